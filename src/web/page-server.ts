@@ -10,8 +10,8 @@ import { type Request, type Streaming, startServer } from "./http/server.ts";
 import { renderDocument } from "./views/document.ts";
 
 /**
- * Only our own files, no inline script or style, no frames, nothing from elsewhere, and no way from text to markup:
- * even if some text slipped through unescaped it could do nothing.
+ * Allows only the page's own files: no inline scripts or styles, no framing and no HTML from
+ * strings. This keeps text harmless even if escaping fails.
  */
 const PAGE_HEADERS = {
   "Content-Security-Policy": [
@@ -120,9 +120,10 @@ function pageAnswer(contentType: string, body: string): Answer {
 const WILDCARD: readonly string[] = ["0.0.0.0", "[::]"];
 
 /**
- * Whether a Host header names this server. A page of somebody else's site can make a browser send requests here by
- * pointing its own name at our address (DNS rebinding); the header still holds that name. An address cannot be rebound,
- * so any is allowed where we listen on all of them. Ports are not compared: a port-forward has another one.
+ * Whether a Host header names this server. This prevents DNS rebinding, where another site points
+ * its own name at our address and the header carries that name. An IP address cannot be rebound, so
+ * any is allowed on a wildcard listener. Ports are not compared, because a port-forward changes
+ * them.
  */
 export function isAllowedHost(header: string, listen: Listen): boolean {
   const found = /^(\[[0-9a-f:.]+\]|[a-z0-9.-]+)(?::\d{1,5})?$/i.exec(header);
@@ -133,17 +134,20 @@ export function isAllowedHost(header: string, listen: Listen): boolean {
   return WILDCARD.includes(own) && (host.startsWith("[") || /^\d{1,3}(?:\.\d{1,3}){3}$/.test(host));
 }
 
-/** A file that the page is made of. */
 interface PageAsset {
   readonly contentType: string;
   readonly body: string;
 }
 
-/** From here the same in `src` and in `dist`; scripts are always the compiled ones. */
+/**
+ * These paths resolve the same from `src` and from `dist`. Scripts are always the compiled ones.
+ */
 const STYLE_ROOT = new URL("../../src/web/page/", import.meta.url);
 const SCRIPT_ROOT = new URL("../../dist/", import.meta.url);
 
-/** The page's script and all that it imports, below `dist`. A test holds it to what is imported. */
+/**
+ * The page's script and its imports, relative to `dist`. A test checks that the list is complete.
+ */
 export const PAGE_SCRIPTS = [
   "web/page/page.js",
   "web/page/follow-events.js",
@@ -154,7 +158,7 @@ export const PAGE_SCRIPTS = [
   "core/base/text.js",
 ] as const;
 
-/** Reads what the page is made of, by the path under which it is served. Nothing else is ever served. */
+/** Reads the static files, keyed by URL path. No other file is ever served. */
 export async function readPageAssets(): Promise<ReadonlyMap<string, PageAsset>> {
   const assets = [
     readAsset("/assets/page.css", new URL("page.css", STYLE_ROOT), "text/css; charset=utf-8"),

@@ -9,11 +9,14 @@ import { type Hooks, startHooksServer } from "./webhooks/server.ts";
 interface AgentServers extends Probes, Omit<Hooks, "readSecret"> {
   readonly view: LiveView;
   readonly metrics: Probes["metrics"] & Hooks["metrics"];
-  /** The secret of hooks, where the config has them. @see Hooks */
+  /** Reads the webhook secret. `undefined` if webhooks are not configured. */
   readonly readSecret: (() => Promise<string>) | undefined;
 }
 
-/** Starts the probes, the page and the listener for hooks of an agent. Throws `ListenError`. @returns the stop function. */
+/**
+ * Starts the agent's probe, page and webhook servers. Throws `ListenError`.
+ * @returns The stop function.
+ */
 export async function serveAgent(
   at: Pick<AgentConfig["agent"], "probes" | "page" | "hooks">,
   servers: AgentServers,
@@ -39,16 +42,19 @@ export async function serveAgent(
 interface Probes {
   /** Loops that have made no progress for longer than all their time-outs. */
   readonly findStuck: () => readonly string[];
-  /** Ready: the config is read, the cluster answers, every stack had its first pass. */
+  /**
+   * True once the configuration is loaded, the cluster is reachable and every stack has had its
+   * first pass.
+   */
   readonly isReady: () => boolean;
   readonly metrics: { readonly text: () => Promise<string>; readonly contentType: string };
 }
 
 /**
- * Serves `/healthz` (no loop is stuck), `/readyz` and `/metrics` at `agent.probes`. Throws `ListenError`.
+ * Serves `/healthz`, `/readyz` and `/metrics` at `agent.probes`. Throws `ListenError`.
  *
- * Unlike the page it answers under any Host: a kubelet asks by the pod's address, a Prometheus by a name that only its cluster
- * knows, and neither is known here. What a stranger's page could read by a name of its own pointing here are figures, no objects.
+ * Unlike the page, it accepts any Host header, because the names that the kubelet and Prometheus
+ * use are not known here. DNS rebinding could expose only metrics, and no objects.
  */
 export async function startProbesServer(listen: Listen, probes: Probes): Promise<RunningServer> {
   return startServer({

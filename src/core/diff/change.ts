@@ -20,10 +20,10 @@ export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff |
 }
 
 /**
- * What a change does to an object.
+ * Describes what a change does to an object.
  *
- * @param tried The result of the dry run, unless the server rejected it.
- * @param options `secrets` are those that people may have pasted into the live object.
+ * @param dryRun The result of the dry run, unless the server rejected it.
+ * @param options `secrets` are values that users may have pasted into the live object.
  */
 export function diffChange(
   change: PendingChange & { readonly step: WriteStep },
@@ -33,7 +33,7 @@ export function diffChange(
   const { live, step } = change;
   const { id } = step.ref;
   const options = optionsOf(id, change, [live, tried]);
-  // The server's defaults would bury what the author of a new object wrote.
+  // Leave out the server's defaults, which would bury what the author wrote.
   if (live === undefined) {
     return {
       diff: { source: "git", isNew: true, fields: diffFields(undefined, step.intent, options) },
@@ -49,7 +49,8 @@ export function diffChange(
   }
   const after = afterTransfer(tried, step, manager);
   const replaces = replacesPods(id, { live: after, intent: undefined, takenBack: [] });
-  // New values are not compared with secrets, or an author could test guesses. Nor is what Git shows anyway.
+  // Only old values that are not in Git are masked. Masking new ones would let an author test
+  // guesses of a secret.
   const inGit = JSON.stringify(change.applied ?? null);
   function maskOld(text: string): string {
     return inGit.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);

@@ -20,7 +20,7 @@ import { formatPath } from "../ownership/fields/path.ts";
 
 const SECRET = "(secret)";
 
-/** Lockstep writes these itself, so they are not part of anyone's change. */
+/** Lockstep writes these keys itself, so diffs leave them out. */
 const BOOKKEEPING: ReadonlySet<string> = new Set([
   CONTROL_KEYS.stack,
   CONTROL_KEYS.partOf,
@@ -36,11 +36,11 @@ export interface DiffOptions {
   readonly id: ObjectId;
   /** Versions of the object from the server, whose `managedFields` tell how list items are identified. */
   readonly served: readonly (JsonObject | undefined)[];
-  /** Any value may be secret. */
+  /** True if any value may be secret. */
   readonly isSensitive: boolean;
   /** Hides known secrets in a text. */
   readonly mask?: (text: string) => string;
-  /** The same, for old values only. */
+  /** Like `mask`, but for old values only. */
   readonly maskOld?: (text: string) => string;
 }
 
@@ -63,7 +63,8 @@ export function diffFields(
   return differences.map((difference) => {
     const old = difference.before && mapTexts(difference.before, options.maskOld ?? String);
     const path = formatPath(difference.path);
-    // An item of a list is named by one of its values. Container names show in every pod anyway.
+    // A list item's path contains one of its values, which may be secret. Container names are
+    // visible in every pod anyway.
     const shown = options.isSensitive
       ? path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET}]`)
       : path;
@@ -100,7 +101,7 @@ function contentOf(object: JsonObject): JsonObject {
   };
 }
 
-/** At any depth, because pod templates carry the digests of their Secrets. */
+/** Recurses, because pod templates carry the digests of their Secrets. */
 function withoutBookkeeping(object: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(object).flatMap(([key, value]): [string, Json][] => {

@@ -10,7 +10,10 @@ const CONTEXT_LINES = 2;
 /** A line diff takes quadratic time, so values that differ in more lines are shown as replaced. */
 const EDITS_MAX = 500;
 
-/** A diff for people: each field's path, then its lines, marked `-`, `+` or with a space. Every line is printable. */
+/**
+ * Renders each field's path, then its lines, marked `-`, `+` or with a space. Control characters
+ * are escaped.
+ */
 export function diffLines(fields: readonly FieldDiff[], linesMax: number): readonly string[] {
   const lines = fields.flatMap((field) => [`  ${readablePath(field.path)}:`, ...valueLines(field)]);
   const shown = lines

@@ -139,7 +139,10 @@ function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {
   );
 }
 
-/** No line can end the block: backticks in a row are written out, since forges differ in where a fence may stand. */
+/**
+ * Escapes runs of backticks so that no line can close the code block. Forges differ in where they
+ * accept a fence.
+ */
 function renderDiff(name: string, lines: readonly string[]): string {
   const code = lines.map((line) =>
     breakCommands(line)

@@ -11,13 +11,13 @@ import { reasonInfo } from "../rollout/reasons.ts";
 
 /** Something that would stop a sync, or a part of it. */
 export interface Failure {
-  /** An object's id, a place in a file, or empty for the whole stack. */
+  /** An object's id, a location in a file, or empty for the whole stack. */
   readonly where: string;
   readonly code: string;
   readonly message: string;
 }
 
-/** A plan as a reviewer reads it. */
+/** A plan, arranged for a reviewer. */
 export interface Review {
   readonly name: Naming;
   /** In rollout order. */
@@ -72,7 +72,10 @@ function findFailures(status: StackStatus): readonly Failure[] {
   ];
 }
 
-/** A kind whose CRD comes with the same commit only waits for that CRD. */
+/**
+ * `NotServed` fails only for the object itself: a blocker that names a CRD of the same commit ends
+ * when that CRD is applied.
+ */
 function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
   const { failsPreview } = reasonInfo(reason);
   return failsPreview === "always" || (failsPreview === "own-object" && to === id);

@@ -5,7 +5,7 @@ import { stackSchema } from "./status-document.ts";
 const adopted = z.object({
   id: z.string(),
   path: z.string(),
-  /** What the file says now; null when the path is removed. */
+  /** The value that the file now has; null if the field is removed. */
   live: redacted,
   /** `shop/web.yaml:12` */
   where: z.string(),
@@ -17,14 +17,14 @@ const unadopted = z.object({
   reason: unadoptedReason,
   /** One sentence. */
   message: z.string(),
-  /** Its place in the file; empty when it has none. */
+  /** The location in the file; empty if there is none. */
   where: z.string(),
 });
 
-/** The adopt edit of one stack. */
+/** The edits that `adopt` makes for one stack. */
 const stackAdoption = z.object({
   name: z.string(),
-  /** The commit that the cluster was compared with; empty when nothing is in force. */
+  /** The commit that the cluster was compared with; empty if there is no active revision. */
   revision: z.string(),
   edited: z.array(adopted),
   refused: z.array(unadopted),
@@ -36,7 +36,7 @@ export type StackAdoption = Published<typeof stackAdoption>;
 
 /** What `lockstep adopt --output json` prints. */
 export const adoptionDocumentSchema = z.object({
-  /** No file was written: it is what would be done. */
+  /** True if the edits were only planned and no file was written. */
   dryRun: z.boolean(),
   /** The working tree, as typed or found. */
   folder: z.string(),

@@ -3,23 +3,28 @@ import { MODES } from "../base/mode.ts";
 import { type Published, redacted } from "./published-schemas.ts";
 
 /**
- * `own`: ours, or to become so. `allowed`: by a rule. `left`: never touched where Git does not set it. `legacy`: from before us,
- * taken over with the next write. `released`: the path is given up, whoever holds it. `foreign`: nothing allows it.
+ * How Lockstep regards an owner of a field.
+ * - `own`: Lockstep's entry, or one that it will take over.
+ * - `allowed`: a rule allows the manager.
+ * - `left`: the field is ignored unless Git sets it.
+ * - `legacy`: the entry predates Lockstep, and the next write takes it over.
+ * - `released`: Lockstep does not manage the path.
+ * - `foreign`: nothing allows the manager.
  */
 const standing = z.enum(["own", "allowed", "left", "legacy", "released", "foreign"]);
 
 const owner = z.object({
   manager: z.string(),
   operation: z.string(),
-  /** Empty: the object itself; else `scale`. */
+  /** `scale`, or empty for the object itself. */
   subresource: z.string(),
   apiVersion: z.string(),
-  /** RFC 3339: when this manager last changed anything of the object. It has owned the field since then, or for longer. Empty: not recorded. */
+  /** RFC 3339: this manager's last change to any field of the object. Empty if not recorded. */
   at: z.string(),
-  /** Whether the entry's name is that of one manager: the server merges the oldest ones. */
+  /** False if the server merged several old managers into this entry. */
   named: z.boolean(),
   standing,
-  /** The right, or what becomes of it, in words. */
+  /** Why the manager may own the field, or what Lockstep will do about it. */
   why: z.string(),
 });
 export type OwnerBlame = Published<typeof owner>;
@@ -30,16 +35,16 @@ const subresource = owner
 export type SubresourceBlame = Published<typeof subresource>;
 
 const field = z.object({
-  /** A pointer as of a drift. */
+  /** A pointer, as in `DriftStatus`. */
   path: z.string(),
-  /** The same as people read it. */
+  /** The path in readable form. */
   where: z.string(),
-  /** `null`: there is no such value, as of an empty map. */
+  /** `null` if there is no value, as for an empty map. */
   value: redacted,
   setByGit: z.boolean(),
-  /** What Git says where that differs in text: the server may mean the same by both. */
+  /** The value in Git, if it is written differently. The server may treat the two as equal. */
   desired: redacted.exactOptional(),
-  /** Ours first, then the newest; never empty. */
+  /** Lockstep's entry first, then newest first. Never empty. */
   owners: z.array(owner),
 });
 export type FieldBlame = Published<typeof field>;
@@ -48,28 +53,36 @@ const place = field.pick({ path: true, where: true, value: true });
 
 const unowned = place.extend({
   desired: redacted,
-  /** What gave it up, in words. */
+  /** The rule or controller that makes the path unmanaged. */
   why: z.string(),
 });
 export type UnownedBlame = Published<typeof unowned>;
 
-/** Who owns which field of one live object, as its `managedFields` say it, and by which right: what `lockstep blame` prints. */
+/**
+ * What `lockstep blame` prints: the owners of each field of a live object, according to
+ * `managedFields`.
+ */
 export const blameSchema = z.object({
   id: z.string(),
   stack: z.string(),
   inGit: z.boolean(),
   mode: z.enum(MODES),
-  /** The commit at which its intent was last applied; empty when never, or by nobody who is ours. */
+  /** The commit that Lockstep last applied to the object; empty if it never did. */
   appliedRevision: z.string(),
-  /** The commit whose manifest the fields are judged by: `appliedRevision`, or Git's newest where that is unknown. Left out: Git does not have it. */
+  /**
+   * The commit that the fields are compared with: `appliedRevision`, or the newest if that is
+   * unknown. Absent if the object is not in Git.
+   */
   judgedBy: z.string().exactOptional(),
-  /** Every field that somebody owns, in the order of the object's parts; defaults that nobody owns are not in it. */
+  /**
+   * Every field that has an owner, in the object's order. Defaults have no owner and are left out.
+   */
   fields: z.array(field),
-  /** What Git sets, is given up, and nobody owns: how it comes to be so is recorded nowhere. Left out: there is none. */
+  /** Unmanaged paths that Git sets and no manager owns. Absent if there are none. */
   unowned: z.array(unowned).exactOptional(),
-  /** What is written through `status` and the like, which is never Git's. */
+  /** Entries for `status` and other subresources that Git never sets. */
   subresources: z.array(subresource),
-  /** The object shows no ownership: the list was reset, or something on the way leaves it out. */
+  /** True if the object has no `managedFields`: they were reset, or a proxy strips them. */
   isStripped: z.boolean(),
 });
 export type Blame = Published<typeof blameSchema>;

@@ -3,28 +3,30 @@ import type { Published } from "./published-schemas.ts";
 
 const consumer = z.object({
   id: z.string(),
-  /** Where its pod template names it, in words. */
+  /** Where the pod template refers to the Secret or ConfigMap. */
   places: z.array(z.string()),
-  /** What another content does: its pods restart, its next run reads it, or nothing. */
+  /**
+   * What a change of the content does: the pods restart, the next run reads it, or nothing happens.
+   */
   effect: z.enum(["restart", "next-run", "none"]),
-  /** By what, or why nothing. */
+  /** What causes the effect, or why there is none. */
   why: z.string(),
 });
 export type Consumer = Published<typeof consumer>;
 
-/** Who of one stack uses a Secret or ConfigMap. */
+/** The workloads of one stack that use a Secret or ConfigMap. */
 const stackConsumers = z.object({
   name: z.string(),
-  /** Its id. */
+  /** The id of the Secret or ConfigMap. */
   id: z.string(),
-  /** As a read of this moment says. */
+  /** The result of a fresh read. */
   source: z.enum(["present", "absent", "unreadable"]),
-  /** By key order. */
+  /** Sorted by object key. */
   consumers: z.array(consumer),
 });
 export type StackConsumers = Published<typeof stackConsumers>;
 
-/** What `lockstep consumers --output json` holds. */
+/** What `lockstep consumers --output json` prints. */
 export const consumersSchema = z.object({
   stacks: z.array(stackConsumers),
 });

@@ -5,17 +5,17 @@ import { driftSchema, stackSchema } from "./status-document.ts";
 const words = z.object({
   /** Who did what where: `kubectl-edit changed spec.replicas from 3 to 5`. */
   what: z.string(),
-  /** The place as people read it; empty for the whole object. */
+  /** The path in readable form; empty for the whole object. */
   where: z.string(),
-  /** How certain the name and the time are, and why. */
+  /** How reliable the manager name and the time are, and why. */
   certainty: z.string(),
-  /** What is done about it, or was, or why nothing is. */
+  /** What Lockstep does or did about it, or why it does nothing. */
   outcome: z.string(),
 });
 
-/** One difference with what a person asks about it, each in a sentence. */
+/** A drift entry with sentences that explain it. */
 const difference = driftSchema.extend({
-  /** `present`: the cluster has it now. `past`: it was taken back before. */
+  /** `present`: still in the cluster. `past`: reverted earlier. */
   state: z.enum(["present", "past"]),
   /** Whether it makes `lockstep drift` end with exit code 1. */
   open: z.boolean(),
@@ -30,11 +30,11 @@ const differences = z.object({
   name: stack.name,
   revision: stack.revision,
   tip: stack.tip,
-  /** How many of them are open. */
+  /** The number of open differences. */
   open: z.int(),
   /** Objects whose change in Git is not applied yet. That is not drift. Left out if there are none. */
   unapplied: z.int().exactOptional(),
-  /** What is there now by object and path, then what was reverted, the newest first. */
+  /** Present differences by object and path, then reverted ones, newest first. */
   differences: z.array(difference),
   problems: stack.problems,
   refusals: stack.refusals,

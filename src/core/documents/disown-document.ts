@@ -1,24 +1,27 @@
 import { z } from "zod";
 import type { Published } from "./published-schemas.ts";
 
-/** What became of the ownerReferences that Wave put on a Secret or ConfigMap for workloads of one stack. */
+/**
+ * The result of removing Wave's ownerReferences from a Secret or ConfigMap, for the workloads of
+ * one stack.
+ */
 const stackDisown = z.object({
   name: z.string(),
-  /** Its id. */
+  /** The id of the Secret or ConfigMap. */
   id: z.string(),
   source: z.enum(["present", "absent"]),
-  /** Nothing was written. */
+  /** True if nothing was written. */
   dryRun: z.boolean(),
-  /** Workloads of the stack that own it no more; of a dry run those that would not. */
+  /** The workloads whose ownerReferences were removed, or would be in a dry run. */
   disowned: z.array(z.string()),
-  /** Those of them that still carry Wave's finalizer. */
+  /** The disowned workloads that still carry Wave's finalizer. */
   finalizers: z.array(z.string()),
-  /** Owners that stay: in Wave's form, and no workloads of this stack. */
+  /** Owners in Wave's format that stay, because they are not workloads of this stack. */
   kept: z.array(z.string()),
 });
 export type StackDisown = Published<typeof stackDisown>;
 
-/** What `lockstep disown --output json` holds. */
+/** What `lockstep disown --output json` prints. */
 export const disownDocumentSchema = z.object({
   stacks: z.array(stackDisown),
 });

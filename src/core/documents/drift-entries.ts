@@ -4,25 +4,30 @@ import { canonicalText } from "../object/json.ts";
 import { pointerSegments } from "../object/pointer.ts";
 import type { DriftStatus } from "./status-document.ts";
 
-/** Which drift: (object, path, manager, live value) as text, fit for a map key. Of a Secret the value is not told apart. */
+/**
+ * A map key for a drift: object, path, manager and live value. Secret values are masked, so they
+ * all give the same key.
+ */
 export function driftIdentity(
   drift: Pick<DriftStatus, "id" | "path" | "manager" | "live">,
 ): string {
   return JSON.stringify([drift.id, drift.path, drift.manager, canonicalText(drift.live)]);
 }
 
-/** Orders by identity, so that a report does not depend on the order in which objects were looked at. */
+/**
+ * Orders by identity, so that a report does not depend on the order in which objects were planned.
+ */
 export function compareDrift(a: DriftStatus, b: DriftStatus): number {
   return compareUtf16(driftIdentity(a), driftIdentity(b));
 }
 
-/** When a drift came about: as the cluster recorded it, or when the agent first saw it. RFC 3339 in UTC. */
+/** When the cluster recorded a drift, or when the agent first saw it. RFC 3339 in UTC. */
 interface DriftTime {
   readonly kind: "recorded" | "seen";
   readonly time: string;
 }
 
-/** When a drift came about, as far as anybody knows: when the cluster says so, else when the agent saw it. */
+/** Prefers the time that the cluster recorded to the time at which the agent saw the drift. */
 export function findDriftTime({
   at,
   seenAt = "",
@@ -31,12 +36,12 @@ export function findDriftTime({
   return seenAt === "" ? undefined : { kind: "seen", time: seenAt };
 }
 
-/** The newest first; those of which nobody knows when last. To the second, times sort as text. */
+/** Newest first, and drift without a time last. RFC 3339 times sort as text, to the second. */
 export function compareNewest(a: DriftStatus, b: DriftStatus): number {
   return compareUtf16(findDriftTime(b)?.time ?? "", findDriftTime(a)?.time ?? "");
 }
 
-/** As the report has it: a time that passes by itself is no news. */
+/** Reports omit the time of the next revert, because it changes without any new drift. */
 export function withoutRevertTime<Told extends { readonly nextRevertAt?: string }>(
   told: Told,
 ): Omit<Told, "nextRevertAt"> {
@@ -44,7 +49,9 @@ export function withoutRevertTime<Told extends { readonly nextRevertAt?: string 
   return rest;
 }
 
-/** Labels and annotations that no manifest may have: the agent adds them to everything that it applies. */
+/**
+ * Labels and annotations that the agent adds to the objects it applies. Manifests may not set them.
+ */
 const OWN_KEYS: readonly (readonly [field: string, key: string])[] = [
   ["labels", CONTROL_KEYS.stack],
   ["labels", CONTROL_KEYS.partOf],
@@ -53,7 +60,7 @@ const OWN_KEYS: readonly (readonly [field: string, key: string])[] = [
   ["annotations", CONTROL_KEYS.filledBy],
 ];
 
-/** Whether the value that is wanted at a path comes from the agent itself and not from Git. */
+/** Whether the desired value at a path comes from the agent rather than from Git. */
 export function isSetByAgent(pointer: string): boolean {
   const [top, field, key, ...below] = pointerSegments(pointer);
   const isOwn = OWN_KEYS.some((each) => each[0] === field && each[1] === key);

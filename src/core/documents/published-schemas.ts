@@ -3,13 +3,13 @@ import { UNADOPTED_REASONS } from "../adopt/adoption.ts";
 import type { Json } from "../object/json.ts";
 import { type RedactedValue, redactAgain } from "./redaction.ts";
 
-/** A value that was redacted. */
+/** A redacted value. It is redacted again when parsed. */
 export const redacted = z.json().transform(redactAgain);
 
-/** Why a live value is in no adopt edit. */
+/** Why a live value cannot be adopted. */
 export const unadoptedReason = z.enum(UNADOPTED_REASONS);
 
-/** The type of what a schema reads, read-only at every depth. */
+/** The output type of a schema, deeply read-only. */
 export type Published<Schema extends z.ZodType> = Immutable<z.output<Schema>>;
 
 /** JSON values are read-only already, and a redacted one must keep its brand. */

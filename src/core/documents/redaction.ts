@@ -15,8 +15,8 @@ import { escapedSegments, pointerOf, pointerSegments } from "../object/pointer.t
 import type { BlockerStatus, DriftStatus } from "./status-document.ts";
 
 /**
- * A value that may be shown: without data of Secrets and credentials, at most 1 KiB. It reads as JSON, but no JSON is
- * one: a real value never slips into a report. A mask is no manifest either: writes take bodies, never these.
+ * A value that is safe to show: no Secret data or credentials, and at most 1 KiB. The brand keeps
+ * raw JSON out of reports.
  */
 export type RedactedValue =
   | null
@@ -27,13 +27,16 @@ export type RedactedValue =
 const BYTES_MAX = 1024;
 const DEPTH_MAX = 32;
 
-/** Fields of a Secret that hold no data of it. Annotations do: appliers keep whole copies of the object there. */
+/**
+ * Fields of a Secret that hold no secret data. Annotations can, because some tools store a copy of
+ * the object there.
+ */
 const OPEN_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "type", "immutable"]);
 
 /**
- * What may be shown of a value.
+ * Redacts a value for display.
  *
- * @param place Of which object, and where in it: a path as in `Drift`, empty for the object itself.
+ * @param location The object, and a path as in `Drift`. The path is empty for the whole object.
  */
 export function redactValue(
   place: { readonly id: ObjectId; readonly path: string; readonly isSensitive?: boolean },
@@ -47,7 +50,10 @@ export function redactValue(
   return redactAgain(maskValue(place.path, shown));
 }
 
-/** Redacts what a published document holds: it was redacted, but other people may have written to it since. */
+/**
+ * Masks credentials and limits the size. Values from a stored document need this too, because users
+ * can edit the document.
+ */
 export function redactAgain(value: Json): RedactedValue {
   const masked = maskLeaves(value, 0);
   const text = typeof masked === "string" ? masked : canonicalText(masked);
@@ -57,7 +63,10 @@ export function redactAgain(value: Json): RedactedValue {
   return shown as RedactedValue;
 }
 
-/** Everything is masked but what is known to be harmless: a mask that stands for any structure says nothing of it. */
+/**
+ * Masks all but the fields known to be harmless. A single mask replaces a whole subtree, so its
+ * structure is hidden too.
+ */
 function redactSecret(path: readonly string[], value: Json): Json {
   const [field, inner] = path;
   if (field === undefined) return redactMembers(path, value);
@@ -96,7 +105,10 @@ function cutText(text: string, sizeBytes: number): string {
   return text.slice(0, end) + note;
 }
 
-/** What may be shown of a path: an item of a set list is part of it. In a pointer the slashes of a URL are written otherwise. */
+/**
+ * Redacts a pointer, which can contain the value of a set item. Segments are unescaped first, so
+ * that URLs are recognized.
+ */
 export function showPath(pointer: string): string {
   const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
   const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(maskStep);
@@ -109,12 +121,12 @@ function maskStep(step: string): string {
   return `[=${JSON.stringify(maskCredentials(item))}]`;
 }
 
-/** A path without the value that names an item of a set list. */
+/** Masks the value that identifies a set item in a path. */
 export function withoutSetItem(pointer: string): string {
   return pointer.replace(/\/\[=[^/]*/, `/[="${WITHHELD}"]`);
 }
 
-/** A stored drift entry as it may be shown today. Earlier releases withheld less. */
+/** Redacts a stored drift entry by the current rules. Earlier releases withheld less. */
 export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(
   entry: Entry,
 ): Entry {
@@ -127,7 +139,10 @@ export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" |
   };
 }
 
-/** What a gate says of its target, as it may be shown: a controller may have written an address with a password there. */
+/**
+ * Masks credentials in a blocker. It quotes the target's status, which may contain a URL with a
+ * password.
+ */
 export function maskBlocker<Said extends Pick<BlockerStatus, "want" | "have" | "note">>(
   said: Said,
 ): Said {
@@ -140,7 +155,10 @@ export function maskBlocker<Said extends Pick<BlockerStatus, "want" | "have" | "
   };
 }
 
-/** What a server or controller says, as it may be shown: it may quote an address with a password. */
+/**
+ * Masks credentials in a message from a server or controller, which may quote a URL with a
+ * password.
+ */
 export function maskMessage<Said extends { readonly message: string }>(said: Said): Said {
   return { ...said, message: maskCredentials(said.message) };
 }

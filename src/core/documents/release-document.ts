@@ -4,20 +4,20 @@ import type { Published } from "./published-schemas.ts";
 const releasedObject = z.object({
   id: z.string(),
   /**
-   * `released`: let go; `gone`: it is not there; `not-ours`: nothing of it is Lockstep's; `refused`: the cluster
-   * said no.
+   * `released`: no longer managed. `gone`: not in the cluster. `not-ours`: not managed by Lockstep.
+   * `refused`: the request failed.
    */
   outcome: z.enum(["released", "gone", "not-ours", "refused"]),
-  /** One sentence, empty for what was let go. */
+  /** One sentence; empty for a released object. */
   message: z.string(),
 });
 export type ReleasedObject = Published<typeof releasedObject>;
 
 /** What `lockstep release --output json` prints. */
 export const releaseDocumentSchema = z.object({
-  /** The stack that had them; empty where nobody can tell. */
+  /** The stack that managed the objects; empty if unknown. */
   stack: z.string(),
-  /** Nothing was written: it is what would be done. */
+  /** True if nothing was written. */
   dryRun: z.boolean(),
   objects: z.array(releasedObject),
 });

@@ -3,7 +3,7 @@ import { MODES } from "../base/mode.ts";
 import type { Json } from "../object/json.ts";
 import { type Published, redacted, unadoptedReason } from "./published-schemas.ts";
 
-/** Reverted drifts that stay in `StackStatus.drift` until newer ones take their place. */
+/** How many reverted drifts `StackStatus.drift` keeps. */
 export const DRIFTS_KEPT_MAX = 100;
 
 const phase = z.enum([
@@ -18,7 +18,7 @@ const phase = z.enum([
 ]);
 export type Phase = z.output<typeof phase>;
 
-/** `recreate`: it is deleted, and created once it is gone. */
+/** `recreate`: the object is deleted, and created again once it is gone. */
 const objectAction = z.enum([
   "apply",
   "recreate",
@@ -32,8 +32,8 @@ const objectAction = z.enum([
 export type ObjectAction = z.output<typeof objectAction>;
 
 /**
- * A request that changes an object: the apply that makes it, the guarded patch of its `managedFields`, an apply to what is
- * there, a delete, the removal of an annotation that asks for a revert.
+ * The requests that change an object. `transfer` patches its `managedFields`, and `answer` removes
+ * the annotation that requested a revert.
  */
 const writes = z.array(z.enum(["create", "transfer", "apply", "delete", "answer"]));
 export type PlannedWrite = z.output<typeof writes>[number];
@@ -71,7 +71,7 @@ const condition = z.object({
     "Waiting",
     "NothingRuns",
     "VersionOverridden",
-    /** Held objects wait for each other in a circle. */
+    /** Held objects wait for each other in a cycle. */
     "Deadlock",
     "Skipped",
     "SkipIgnored",
@@ -93,10 +93,13 @@ export type ConditionStatus = Published<typeof condition>;
 
 export const skipSchema = z.object({
   label: z.string(),
-  /** The field manager that set it, and when (RFC 3339); empty where nobody recorded it. */
+  /** The field manager that set the label, and when (RFC 3339). Empty if not recorded. */
   by: z.string(),
   at: z.string(),
-  /** RFC 3339, or what stands there instead; empty: until the label goes. */
+  /**
+   * The end as the user wrote it, normally RFC 3339. If empty, the skip lasts until the label is
+   * removed.
+   */
   until: z.string(),
 });
 export type SkipStatus = Published<typeof skipSchema>;
@@ -108,7 +111,7 @@ export const blockerSchema = z.object({
   reason: z.string(),
   want: z.string(),
   have: z.string(),
-  /** Why Lockstep itself does nothing about it: the other object is left as it is. */
+  /** Why Lockstep does not change the target, for example because it is skipped. */
   note: z.string().exactOptional(),
   since: z.string(),
 });
@@ -119,38 +122,46 @@ const object = z.object({
   tier: z.int(),
   phase,
   action: objectAction,
-  /** Only in a plan: what the very next pass sends for it, in this order. Without the field it sends nothing. */
+  /**
+   * Only in a plan: the requests that the next pass sends for the object, in order. Absent if there
+   * are none.
+   */
   writes: writes.exactOptional(),
-  /** Only in a plan, of a workload that exists: whether its change replaces the pods. Without the field nobody knows. */
+  /**
+   * Only in a plan, for an existing workload: whether the change replaces its pods. Absent if
+   * unknown.
+   */
   restartsPods: z.boolean().exactOptional(),
   /** In a plan, and while a running agent holds a change. It is not stored. */
   diff: objectDiff.exactOptional(),
   conditions: z.array(condition),
   version: z.object({ declared: z.string().nullable(), running: z.array(z.string()) }),
   blockers: z.array(blockerSchema),
-  /** The commit at which its intent was last applied; empty when never. */
+  /** The commit that was last applied to the object; empty if none was. */
   appliedRevision: z.string(),
-  /** Left out: `enforce`. */
+  /** Absent for `enforce`. */
   mode: mode.exactOptional(),
-  /** What says so, where the mode is said: its annotation, its kind or the stack. */
+  /** Where the mode is set: on the object, for its kind or for the stack. */
   modeFrom: z.enum(["object", "kind", "stack"]).exactOptional(),
   /** A mark against deletion that is in Git and not yet on the live object. */
   unappliedMark: z.string().exactOptional(),
-  /** A person's label on the live object: nothing of it is written. */
+  /** A skip label on the live object, which stops all writes to it. */
   skip: skipSchema.exactOptional(),
-  /** Managers that own it so far, when this sync takes it over. */
+  /** The current managers of an object that this sync takes over. */
   takesOver: z.array(z.string()).exactOptional(),
-  /** Paths that this sync gives up: an autoscaler sets them, or `ignore` names them. */
+  /**
+   * Paths that this sync stops managing, because an autoscaler sets them or `ignore` names them.
+   */
   releases: z.array(z.string()).exactOptional(),
   cause: z.object({ pod: z.string(), reason: z.string(), message: z.string() }).exactOptional(),
 });
 export type ObjectStatus = Published<typeof object>;
 
-/** A drift as every document has it. */
+/** A drift entry, shared by all documents. */
 export const driftSchema = z.object({
   id: z.string(),
   class: z.string(),
-  /** A pointer, empty for the whole object; `readablePath` is for people. */
+  /** A pointer; empty for the whole object. `readablePath` formats it for display. */
   path: z.string(),
   /** `null`: Git does not set the path, or the whole object is `missing`. */
   desired: redacted,
@@ -158,57 +169,67 @@ export const driftSchema = z.object({
   live: redacted,
   manager: z.string(),
   operation: z.string(),
-  /** RFC 3339, when the cluster recorded the change; empty where it records none, as of a removal. */
+  /** RFC 3339: when the cluster recorded the change. Empty if it did not, as for a removal. */
   at: z.string(),
   /** RFC 3339, when the agent first saw it. */
   seenAt: z.string().exactOptional(),
   attribution: z.string(),
   sharedWith: z.array(z.string()).exactOptional(),
   action: z.string(),
-  /** The rule of the config that lets it be (`ignored`): `ignore /spec/replicas`. */
+  /** With `ignored`: the configuration rule, such as `ignore /spec/replicas`. */
   rule: z.string().exactOptional(),
-  /** The mode that left it as it is (`observed`). */
+  /** With `observed`: the mode that prevented a revert. */
   mode: z.string().exactOptional(),
   /** Reverting it changed the pod template, and so replaced pods. */
   rollsPods: z.literal(true).exactOptional(),
-  /** RFC 3339: when it is taken back, where somebody fights for it (`contested`). */
+  /** With `contested`: when the next revert is due (RFC 3339). */
   nextRevertAt: z.string().exactOptional(),
-  /** Why its live value is never in an adopt edit, so that no pull request offers it; left out where one may. */
+  /** Why the live value cannot be adopted or proposed in a pull request. Absent if it can. */
   unadoptable: z.object({ reason: unadoptedReason, where: z.string() }).exactOptional(),
 });
 export type DriftStatus = Published<typeof driftSchema>;
 
-/** A place that was taken again after a revert. */
+/** A field that another manager changed again after a revert. */
 export const fightSchema = z.object({
   id: z.string(),
-  /** A pointer; empty: the object as a whole. */
+  /** A pointer; empty for the whole object. */
   path: z.string(),
-  /** Who took it, as far as the cluster recorded it; the first one first. */
+  /** The managers that changed it, as far as the cluster recorded them, in order of appearance. */
   managers: z.array(z.string()),
-  /** Reverts. */
+  /** The number of reverts. */
   count: z.int(),
   /** RFC 3339: the first and the last revert. */
   first: z.string(),
   last: z.string(),
-  /** The budget is spent, and it was not quiet for a window since: reverts go on more slowly. */
+  /**
+   * True if the revert budget is spent and no quiet window has passed since. Reverts are then
+   * rate-limited.
+   */
   contested: z.boolean(),
   /**
-   * How it stands. `in-budget`: reverted each time at full speed; `contested`; `stopped`; `quiet`: contested earlier and not taken
-   * since; `again`: contested earlier, and within the budget since; `left`: not reverted any more. An earlier version leaves it out.
+   * Absent in a status from an earlier release.
+   * - `in-budget`: every change is reverted at once.
+   * - `contested`, `stopped`: see the fields of those names.
+   * - `quiet`: contested earlier, and unchanged since.
+   * - `again`: contested earlier, and within the budget since.
+   * - `left`: no longer reverted.
    */
   state: z.enum(["in-budget", "contested", "stopped", "quiet", "again", "left"]).exactOptional(),
-  /** Why it is not reverted any more, in words (`left`): a rule, the mode, a skip, an owner, or that Git has dropped it. */
+  /**
+   * With state `left`: why it is no longer reverted, such as a rule, the mode, a skip, another
+   * owner or its removal from Git.
+   */
   left: z.string().exactOptional(),
-  /** RFC 3339: somebody holds it now, and then it is taken back. */
+  /** RFC 3339: when the current change will be reverted. */
   nextRevertAt: z.string().exactOptional(),
-  /** Reverts of it have ended until it was quiet for a window (`fights.onBudget: stop`). */
+  /** True if reverts are paused until a quiet window passes (`fights.onBudget: stop`). */
   stopped: z.boolean().exactOptional(),
   /** While contested: the `ownership.allow` entries that would end it, as YAML, one for each manager. */
   allow: z.array(z.string()).exactOptional(),
 });
 export type FightStatus = Published<typeof fightSchema>;
 
-/** Workloads that one pass restarted for one source. */
+/** The workloads that one pass restarted for one Secret or ConfigMap. */
 export const restartSchema = z.object({
   /** The id of the Secret or ConfigMap. */
   source: z.string(),
@@ -220,22 +241,24 @@ export type RestartStatus = Published<typeof restartSchema>;
 
 export const orphanSchema = z.object({
   id: z.string(),
-  /** `prune`: deleted, or going; `hold`: it waits; `keep`: it stays. */
+  /** `prune`: deleted or terminating. `hold`: the prune waits. `keep`: it is not pruned. */
   action: z.string(),
-  /** Only in a plan, as of an object: what goes already is not deleted again. */
+  /** Only in a plan. Absent for a terminating orphan, which is not deleted again. */
   writes: writes.exactOptional(),
   reason: z.string(),
   /** A hook that is still in Git, and that its delete policy or TTL removes. */
   hook: z.literal(true).exactOptional(),
   /** Which data is deleted with it. Absent if it is kept, or if none is known to be. */
   dataLoss: z.string().exactOptional(),
-  /** The revision that a person may confirm (`lockstep sync --confirm-prune`), where only that is missing. */
+  /**
+   * The revision to pass to `lockstep sync --confirm-prune`, if only the confirmation is missing.
+   */
   confirm: z.string().exactOptional(),
-  /** The pod that holds it is about to go, so `sync` waits. */
+  /** The pod that blocks the prune is about to end, so `sync` waits. */
   endsByItself: z.literal(true).exactOptional(),
   /** The mark that keeps it, although it never reached the live object. */
   unappliedMark: z.string().exactOptional(),
-  /** What its annotation said when Git last had it; left out: it had none. */
+  /** The mode annotation in its last manifest; absent if it had none. */
   mode: mode.exactOptional(),
 });
 export type OrphanStatus = Published<typeof orphanSchema>;
@@ -247,7 +270,7 @@ const problem = z.object({
 });
 
 const refusal = z.object({
-  /** The object's id; empty for the whole. */
+  /** The object's id; empty for an error of the whole stack. */
   id: z.string(),
   code: z.string(),
   message: z.string(),
@@ -258,7 +281,10 @@ export type RefusalStatus = Published<typeof refusal>;
 
 const leftOut = z.object({
   count: z.int(),
-  /** The first of them. `fault` says why a file was not read; else it is `null`. */
+  /**
+   * The first few files. `fault` is the reason why a file was not read, or `null` if it holds no
+   * objects.
+   */
   files: z.array(z.object({ where: z.string(), fault: z.string().nullable() })),
 });
 export type LeftOutStatus = Published<typeof leftOut>;
@@ -276,59 +302,70 @@ const promotion = z.object({
 });
 export type PromotionStatus = Published<typeof promotion>;
 
-/** A pull request of ours. */
+/** A pull request that Lockstep opened. */
 const pullRequest = z.object({
   number: z.int(),
-  /** For people. */
+  /** The web page. */
   url: z.string(),
-  /** Values that its edit takes into Git. */
+  /** The number of values that it proposes to adopt. */
   offered: z.int(),
-  /** The branch that it goes into, where that is not the one that is synced: it is left as it is. */
+  /** Set if it was retargeted away from the synced branch. Lockstep then stops updating it. */
   base: z.string().exactOptional(),
 });
 export type PullRequestStatus = Published<typeof pullRequest>;
 
-/** A drift that a pull request of ours offered which was closed without it, or went into another branch. */
+/** A drift whose pull request was closed without a merge, or merged into another branch. */
 const declined = z.object({
   id: z.string(),
   path: z.string(),
-  /** `null`: the cluster has nothing there. Another value is offered anew. */
+  /** `null` if the field was removed. A different value is proposed again. */
   live: redacted,
   manager: z.string(),
-  /** Its number: opened again, it offers this again. */
+  /** The number of the pull request. Reopening it proposes the change again. */
   pullRequest: z.int(),
-  /** RFC 3339, of one that was taken back: the same change made after that is offered anew. */
+  /**
+   * RFC 3339, for reverted drift: the same change is proposed again if it is made after this time.
+   */
   until: z.string().exactOptional(),
 });
 export type DeclinedStatus = Published<typeof declined>;
 
 const suspension = z.object({
   reason: z.string(),
-  /** RFC 3339; empty: until somebody resumes it. */
+  /** RFC 3339; empty for a suspension that lasts until `lockstep resume`. */
   until: z.string(),
   since: z.string(),
 });
 export type SuspensionStatus = Published<typeof suspension>;
 
-/** Whether an agent looks after a stack, and since when nobody is known to do so. */
+/** Whether an agent is running for the stack, and when one was last active. */
 const watch = z.object({
-  /** `watched`: an agent holds the Lease of the stack. `unwatched`: nobody does. `unknown`: the Lease cannot be read. */
+  /**
+   * `watched`: an agent holds the stack's Lease. `unwatched`: the Lease is not held. `unknown`: it
+   * cannot be read.
+   */
   state: z.enum(["watched", "unwatched", "unknown"]),
-  /** RFC 3339: the last known sign of an agent, the renewal of the Lease or a write of the status. Empty: none is known. */
+  /** RFC 3339: the last Lease renewal or status write. Empty if none is known. */
   asOf: z.string(),
-  /** The process that holds the Lease; empty: nobody, or that is not known. */
+  /** The holder of the Lease; empty if there is none or it is unknown. */
   holder: z.string(),
 });
 export type WatchStatus = Published<typeof watch>;
 
 export const stackSchema = z.object({
   name: z.string(),
-  /** The commit in force; empty before the first one. */
+  /** The active commit; empty before the first one. */
   revision: z.string(),
-  /** The branch's tip when it is another one than `revision` (its problems are below); else equal to it. */
+  /**
+   * The newest commit of the source. If it was rejected, it differs from `revision` and `problems`
+   * lists its errors.
+   */
   tip: z.string(),
   inSync: z.boolean(),
-  /** How far `revision` is. `pruning`: all objects are ready, but orphans remain. Absent while that is unknown. */
+  /**
+   * The progress of `revision`. `pruning`: all objects are ready, but orphans remain. Absent while
+   * unknown.
+   */
   rollout: z.enum(["incomplete", "pruning", "complete"]).exactOptional(),
   /** A slow or incomplete pass has not assessed a known change yet, so `inSync: false` is provisional. */
   reconciling: z.literal(true).exactOptional(),
@@ -337,35 +374,44 @@ export const stackSchema = z.object({
   /** Only from `sync` and `wait`: the timeout passed before the stack came to rest. */
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
-  /** Requests that changed objects of the stack since this run began; in a plan zero. */
+  /** The number of writes since the process started; zero in a plan. */
   writes: z.int(),
   objects: z.array(object),
-  /** What is there first, then what was reverted before, the newest first; bounded. */
+  /** Present drift, then a bounded history of reverted drift, newest first. */
   drift: z.array(driftSchema),
-  /** Contested ones first, then the newest; bounded. Those of the past stay. */
+  /** Contested fights first, then newest first, including ended ones. Bounded. */
   fights: z.array(fightSchema),
   orphans: z.array(orphanSchema),
   cycles: z.array(z.array(z.string())),
   problems: z.array(problem),
   lints: z.array(z.object({ where: z.string(), what: z.string() })),
-  /** Files of the revision in force that hold no Kubernetes object; without the field there are none. */
+  /** Files of the active revision that yield no Kubernetes objects. Absent if there are none. */
   leftOut: leftOut.exactOptional(),
   refusals: z.array(refusal),
-  /** Restarts because a Secret or ConfigMap changed, the newest first; bounded. Without the field there were none. */
+  /**
+   * Restarts for a changed Secret or ConfigMap, newest first. Bounded, and absent if there were
+   * none.
+   */
   restarts: z.array(restartSchema).exactOptional(),
-  /** The open pull request that offers to take changes of the cluster into Git; without the field there is none. */
+  /** The open pull request that proposes to adopt drift, if there is one. */
   pullRequest: pullRequest.exactOptional(),
-  /** What people do not want in Git: not offered again while it is the same; bounded. Without the field there is nothing. */
+  /**
+   * Changes that users declined, which are not proposed again. Bounded, and absent if there are
+   * none.
+   */
   declined: z.array(declined).exactOptional(),
-  /** A person holds the stack still (`lockstep suspend`): nothing of it is written. */
+  /** Set while `lockstep suspend` stops all writes to the stack. */
   suspended: suspension.exactOptional(),
-  /** Only from `lockstep status`: how old the rest may be. */
+  /** Only from `lockstep status`: how stale the other fields may be. */
   watch: watch.exactOptional(),
 });
 export type StackStatus = Published<typeof stackSchema>;
 
-/** What `--output json`, `/status.json` and the parent object's `status.json` hold. Redacted already. */
-// What `status-document.schema.json` is made from; a test keeps the two equal. Unknown fields pass: fields are added, never changed.
+/**
+ * The redacted document in `--output json`, `/status.json` and the state ConfigMap's `status.json`.
+ */
+// This schema generates `status-document.schema.json`. It accepts unknown fields, because later
+// releases may add some.
 export const statusDocumentSchema = z.object({
   stacks: z.array(stackSchema),
 });

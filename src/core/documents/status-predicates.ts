@@ -1,26 +1,32 @@
 import { findReplaced, memoizeScan } from "../base/memoize.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
 
-/** The mode of all its objects is `off`: nothing of the stack was looked at. */
+/** Whether every object has mode `off`, in which case the stack was not checked at all. */
 export function isOff({ objects }: StackStatus): boolean {
   return objects.length > 0 && objects.every(({ mode }) => mode === "off");
 }
 
-/** The drift still stands and nobody allowed it, as `create-only` does. Who merely owns a value beside Git changed nothing. */
+/**
+ * Whether a drift is unresolved. Ownership without a changed value, and changes that `create-only`
+ * allows, do not count.
+ */
 export function isOpen(drift: DriftStatus): boolean {
   const isHarmless = drift.class === "coowned" || drift.class === "legacy";
   const isAllowed = drift.action === "observed" && drift.mode === "create-only";
   return !isHarmless && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action);
 }
 
-/** The object is where it should be: nothing is to be waited for. */
+/** Whether the object has reached a final phase and waits for nothing. */
 export function isSettled(object: ObjectStatus): boolean {
   const { phase, blockers } = object;
   const isEnd = phase === "Ready" || phase === "Done" || phase === "Skipped";
   return isEnd && blockers.length === 0 && !awaitsRestart(object);
 }
 
-/** The newest commit was not applied. Problems of the commit in force are those of a component; those of another one kept that commit from being applied. */
+/**
+ * Whether validation errors kept the newest commit from being applied. Errors in the active
+ * revision hold only their component.
+ */
 export function isTipRefused({
   problems,
   revision,
@@ -29,7 +35,7 @@ export function isTipRefused({
   return problems.length > 0 && (tip !== revision || revision === "");
 }
 
-/** A source of it changed, and its pods are about to restart: it is not where it will be. */
+/** Whether a ready object is about to restart its pods for a changed Secret or ConfigMap. */
 export function awaitsRestart({
   conditions,
   mode = "enforce",
@@ -39,7 +45,10 @@ export function awaitsRestart({
   return isDue && mode === "enforce" && phase === "Ready";
 }
 
-/** The objects that may differ, as they are and as they were. An unchanged object keeps its identity. */
+/**
+ * The new and the old status of each object that may have changed. Unchanged objects keep their
+ * identity.
+ */
 export function findChangedObjects(
   previous: StackStatus | undefined,
   { objects }: StackStatus,

@@ -5,7 +5,7 @@ import { readablePath } from "../object/pointer.ts";
 import { valueText } from "./drift.ts";
 import type { Naming } from "./objects.ts";
 
-/** Why a live value is not written into Git, and what a person can do, in one sentence without its end. */
+/** Why a live value is not adopted, and what the user can do. One sentence without a full stop. */
 export function explainUnadopted(reason: UnadoptedReason): string {
   return SENTENCES[reason];
 }
@@ -55,7 +55,7 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   "no-safe-edit": "the file cannot be edited without changing other values: edit it by hand",
 };
 
-/** What an open pull request of ours offers, and where. */
+/** Describes what the open pull request proposes, with its URL. */
 export function explainPullRequest({ number, url, offered, base }: PullRequestStatus): string {
   const changes = countText(offered, "change");
   if (base !== undefined) {
@@ -65,7 +65,7 @@ export function explainPullRequest({ number, url, offered, base }: PullRequestSt
   return `pull request ${number} proposes adopting ${changes} into Git: ${url}`;
 }
 
-/** What people declined, and what makes it be offered again. */
+/** Describes a declined change, and when it is proposed again. */
 export function explainDeclined(
   { id, path, live, manager, pullRequest, until }: DeclinedStatus,
   name: Naming,

@@ -7,23 +7,26 @@ import { reasonInfo } from "../rollout/reasons.ts";
 import { OWN_ORIGIN, type ReasonCode } from "../rollout/verdict.ts";
 import type { Naming } from "./objects.ts";
 
-/** Why a gate is shut, in words about the target: `it runs 8.19.2, 9.1.0 wanted`. */
+/** Explains a closed gate in terms of its target: `it runs 8.19.2, 9.1.0 wanted`. */
 export function explainBlocker(blocker: BlockerStatus): string {
   return reasonInfo(blocker.reason).message(blocker);
 }
 
-/** The cause of a stall in words: `pod web-1: ImagePullBackOff: …`. */
+/** Formats the cause of a stall: `pod web-1: ImagePullBackOff: …`. */
 export function explainCause({ pod, reason, message }: NonNullable<ObjectStatus["cause"]>): string {
   const where = pod === "" ? "" : `pod ${pod}: `;
   return `${where}${message === "" ? reason : `${reason}: ${message}`}`;
 }
 
-/** What a held object waits for and why, as a sentence about it: `waits for Deployment/shop/db: it runs 1.4.0, 1.5.0 wanted`. */
+/**
+ * Explains what a held object waits for: `waits for Deployment/shop/db: it runs 1.4.0, 1.5.0
+ * wanted`.
+ */
 export function explainHeld(blocker: BlockerStatus, name: Naming): string {
   return heldSentence(blocker, name).join("");
 }
 
-/** The same in parts, where what it waits for is more than a name. */
+/** Like `explainHeld`, but in parts, so that the caller can render the target as a link. */
 export function heldSentence<Target>(
   blocker: BlockerStatus,
   target: (id: string) => Target,
@@ -35,21 +38,24 @@ export function heldSentence<Target>(
   return ["waits for ", target(blocker.to), `: ${words}`];
 }
 
-/** One object waits for another one, and only a write of that one ends it. */
+/** A wait that only a write of the target ends. */
 export interface FirmWait {
   readonly dependent: ObjectId;
   readonly target: ObjectId;
   readonly gate: string;
-  /** Of the edge; empty for an orphan, which waits to be deleted. */
+  /** The origin of the edge; empty for an orphan that waits to be deleted. */
   readonly origin: string;
   readonly reason: ReasonCode | undefined;
-  /** It waits for one that depends on it: dropped in Git, that still counts until the other one is written. */
+  /**
+   * True if the object waits for its own dependent. Removing that edge in Git does not help until
+   * the dependent is written.
+   */
   readonly isOfTarget: boolean;
-  /** How many more gates hold the one that waits. */
+  /** The number of other gates that hold the waiting object. */
   readonly others: number;
 }
 
-/** The circle, each wait with its gate and origin, and what a person can do in Git. */
+/** Lists the cycle, with the gate and origin of each wait, and suggests a fix in Git. */
 export function explainDeadlock(circle: readonly FirmWait[]): string {
   const text = spellCycle(circle, describeWait);
   return `these objects block each other: ${text}; ${adviceOf(circle)}`;
@@ -60,8 +66,8 @@ function describeWait({ gate, origin }: FirmWait): string {
 }
 
 /**
- * What a person wrote to order two objects is given up more easily than a reference that the one needs. Without an edge that Git
- * can drop, one that goes down can do so later.
+ * Prefers to remove an ordering annotation, because the object may need a reference. If no edge can
+ * be removed, suggests postponing a downgrade.
  */
 function adviceOf(circle: readonly FirmWait[]): string {
   const [easiest] = circle

@@ -7,7 +7,7 @@ import { explainHeld } from "./blockers.ts";
 import { groupByTier, nameObjects } from "./objects.ts";
 import { describeState, type StateInWords } from "./stack-state.ts";
 
-/** How far a commit came, as a forge shows it beside the commit. */
+/** A commit status for a forge. */
 export interface CommitState {
   readonly commit: string;
   readonly state: "pending" | "success" | "failure";
@@ -16,9 +16,9 @@ export interface CommitState {
 }
 
 /**
- * What a forge is to be told of the commit in force, and of a newer one that is not applied.
+ * The commit statuses of the active revision and of a newer commit that was rejected.
  *
- * @param max UTF-16 units of a description.
+ * @param max The length limit of a description, in UTF-16 units.
  */
 export function describeCommits(stack: StackStatus, max: number): readonly CommitState[] {
   const refused: readonly CommitState[] = isTipRefused(stack)
@@ -28,7 +28,10 @@ export function describeCommits(stack: StackStatus, max: number): readonly Commi
   return [describeInForce(stack, max), ...refused];
 }
 
-/** What the cluster, the repository or the forge refuses as a whole says nothing of the commit. */
+/**
+ * Ignores outages of the cluster, the repository and the forge, because the commit did not cause
+ * them.
+ */
 function describeInForce(stack: StackStatus, max: number): CommitState {
   const { notEnforcing: _, ...known } = stack;
   const { revision } = stack;
@@ -43,7 +46,7 @@ function describeInForce(stack: StackStatus, max: number): CommitState {
   return { commit: revision, state: stateOf(own, tone), description };
 }
 
-/** A commit that was applied is none that failed, whatever others changed since. */
+/** A fully applied commit counts as a success, even if the cluster has drifted since. */
 function stateOf(own: StackStatus, tone: StateInWords["tone"]): CommitState["state"] {
   if (tone === "wait") return "pending";
   const isApplied =
@@ -51,7 +54,7 @@ function stateOf(own: StackStatus, tone: StateInWords["tone"]): CommitState["sta
   return tone === "good" || isApplied ? "success" : "failure";
 }
 
-/** Of each tier the first held object, with what it waits for. */
+/** Describes the first held object of each tier. */
 function heldTiers(stack: StackStatus): readonly string[] {
   const name = nameObjects(stack);
   const held = stack.objects.filter(({ blockers }) => blockers.length > 0);
@@ -71,7 +74,7 @@ function problemText(problems: readonly Problem[]): string {
 }
 
 function cut(text: string, max: number): string {
-  // A problem may quote what Git holds.
+  // A validation error may quote a manifest.
   const masked = maskCredentials(text.replaceAll(/\s+/g, " "));
   // GitHub refuses a description with characters above U+FFFF.
   const line = masked.replaceAll(/[\u{10000}-\u{10FFFF}]/gu, "\uFFFD");

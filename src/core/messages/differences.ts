@@ -9,10 +9,10 @@ import { explainOutcome } from "./outcomes.ts";
 const UNAPPLIED: ReadonlySet<string> = new Set(["apply", "recreate", "hold"]);
 
 /**
- * Puts each difference into words.
+ * Explains each difference.
  *
- * @param preview What a sync would do now: a drift that it would revert is there.
- * @param earlier The status that an agent left, for what it took back before.
+ * @param preview The plan of a sync. Drift that it marks as reverted is still in the cluster.
+ * @param earlier The stored status, which lists the drift that was reverted before.
  */
 export function describeDifferences(
   preview: StackStatus,
@@ -60,7 +60,7 @@ function describe(
   };
 }
 
-/** What a preview says would be reverted stands until somebody does it. */
+/** In a preview, `reverted` means that a sync would revert the drift, so it is still open. */
 function isStanding(drift: DriftStatus): boolean {
   return isOpen(drift.action === "reverted" ? { ...drift, action: "open" } : drift);
 }

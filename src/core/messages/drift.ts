@@ -4,7 +4,7 @@ import type { RedactedValue } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus, ObjectStatus } from "../documents/status-document.ts";
 import { readablePath } from "../object/pointer.ts";
 
-/** Actions of a drift in words; another one stands for itself. */
+/** An action that is not listed is shown as it is. */
 const DONE: ReadonlyMap<string, string> = new Map([
   ["reverted", "reverted"],
   ["observed", "left unchanged"],
@@ -15,7 +15,7 @@ const DONE: ReadonlyMap<string, string> = new Map([
   ["open", "not reverted yet"],
 ]);
 
-/** What was done about a drift, in words: `reverted`, `left unchanged (mode create-only)`. */
+/** Describes what was done about a drift: `reverted`, `left unchanged (mode create-only)`. */
 export function explainAction({
   action,
   mode,
@@ -28,7 +28,7 @@ export function explainAction({
   return mode === undefined ? done : `${done} (mode ${mode})`;
 }
 
-/** Who did what, in words: `kubectl-edit changed spec.replicas from 3 to 5`. */
+/** Describes a drift with its values: `kubectl-edit changed spec.replicas from 3 to 5`. */
 export function explainChange(drift: DriftStatus): string {
   const path = readablePath(drift.path);
   const who = nameWriter(drift);
@@ -52,25 +52,23 @@ export function explainChange(drift: DriftStatus): string {
   }
 }
 
-/** The agent's own labels stand in no manifest. */
+/** The agent's own labels and annotations are not in Git. */
 function setterOf({ path }: DriftStatus): string {
   return isSetByAgent(path) ? "Lockstep sets it to" : "Git says";
 }
 
-/** The place that holds it all may be the object itself. */
 function placeOf({ path }: DriftStatus): string {
   return path === "" ? "some of its fields" : readablePath(path);
 }
 
-/** Whose entry it is, whoever wrote what is in it. */
+/** Names the owner of the `managedFields` entry, who may not be the one that set the value. */
 function ownerOf(drift: DriftStatus): string {
   return nameWriter({ ...drift, attribution: "recorded" });
 }
 
 /**
- * How certain the name of a drift is, in words. `managedFields` is evidence and no proof: whoever may write an object may write
- * what its entries say.
- *
+ * Explains how reliable a drift's manager name is. Any client that can write an object can also
+ * forge its `managedFields`.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
 export function explainCertainty(drift: DriftStatus): string {
@@ -107,7 +105,10 @@ function ignoranceOf({ class: kind, manager, operation }: DriftStatus): string {
   return "only Lockstep owns the field: a webhook or server default changed it on admission, or ownership was reset";
 }
 
-/** Who did what in words without values, for texts that more people may read than the report: `kubectl-edit changed spec.replicas`. */
+/**
+ * Describes a drift without values, for texts with a wider audience than the report: `kubectl-edit
+ * changed spec.replicas`.
+ */
 export function explainEdit(drift: DriftStatus): string {
   const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
   if (kind !== "changed" && kind !== "added" && kind !== "removed") return explainChange(drift);
@@ -116,7 +117,10 @@ export function explainEdit(drift: DriftStatus): string {
   return `${who} ${kind} ${readablePath(path)}`;
 }
 
-/** Who took what, how often, and how it goes on: `k9s and kubectl changed spec.replicas 7 times: further reverts are rate-limited`. */
+/**
+ * Describes a fight: `k9s and kubectl changed spec.replicas 7 times: further reverts are
+ * rate-limited`.
+ */
 export function explainFight(
   fight: Pick<
     FightStatus,
@@ -131,7 +135,7 @@ export function explainFight(
 /** Precedes each entry of `FightStatus.allow`. */
 export const ALLOW_HINT = "to accept these changes, add to ownership.allow: ";
 
-/** How reverts of it go on. */
+/** Describes whether and how reverts continue. */
 export function explainPace(
   fight: Pick<FightStatus, "contested" | "stopped" | "state" | "left">,
 ): string {
@@ -153,7 +157,7 @@ export function explainPace(
   }
 }
 
-/** Of what an earlier version wrote. */
+/** Earlier releases stored no `state`. */
 function stateOf({
   contested,
   stopped,
@@ -165,7 +169,7 @@ function stateOf({
 /** Paths named in one sentence. */
 const PATHS_MAX = 5;
 
-/** What becomes of paths that are given up; empty when there are none. */
+/** Lists the paths that the sync stops managing; empty if there are none. */
 export function explainReleases({ releases = [] }: Pick<ObjectStatus, "releases">): string {
   if (releases.length === 0) return "";
   const named = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
@@ -173,7 +177,10 @@ export function explainReleases({ releases = [] }: Pick<ObjectStatus, "releases"
   return `${named}${more} released to other field managers`;
 }
 
-/** Who wrote a drifted value, for a sentence: `kubectl-edit`, `kubectl-edit (or k9s)`, `somebody`. */
+/**
+ * Names the writer of a drifted value for use in a sentence: `kubectl-edit`, `kubectl-edit (or
+ * k9s)`.
+ */
 export function nameWriter(
   drift: Pick<DriftStatus, "manager" | "attribution" | "sharedWith">,
 ): string {
@@ -189,7 +196,7 @@ export function nameWriter(
 /** Characters of a value that are shown. */
 const LENGTH_MAX = 60;
 
-/** A value in a sentence, as JSON and cut when it is long. */
+/** Formats a value as JSON, truncated for use in a sentence. */
 export function valueText(value: RedactedValue): string {
   const text = JSON.stringify(value);
   const characters = Array.from(text);

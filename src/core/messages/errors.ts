@@ -5,18 +5,24 @@ import { countText, shortCommit } from "../base/text.ts";
 import type { LeftOutStatus, RefusalStatus } from "../documents/status-document.ts";
 import type { Lint } from "../manifest/manifest.ts";
 
-/** A problem in one line that editors can follow: `shop/web.yaml:12:5: what; expected …`. */
+/**
+ * Formats a validation error in a line that editors can link: `shop/web.yaml:12:5: what; expected
+ * …`.
+ */
 export function describeProblem({ where, what, expected }: Problem): string {
   return `${where === "" ? "" : `${where}: `}${what}${hint(expected)}`;
 }
 
 function hint(expected: string): string {
   if (expected === "") return "";
-  // A suggestion is a question, not a thing.
+  // A spelling suggestion is a complete question.
   return expected.startsWith(DID_YOU_MEAN) ? `; ${expected}` : `; expected ${expected}`;
 }
 
-/** What a person can do about a refusal; empty where that differs from case to case, so that the message says it. */
+/**
+ * The next step for each error code. Empty where it depends on the case, so the message must give
+ * it.
+ */
 const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   conflict: "another client wrote at the same time; will retry",
   throttled: "will retry after a delay",
@@ -52,7 +58,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "no-work-folder": "set agent.workDir to a writable directory",
 };
 
-/** A refusal in one sentence: what, its code, and what to do. */
+/** Formats an API or Git error with its code and the next step. */
 export function describeRefusal({ id, code, message }: RefusalStatus): string {
   const what = message.replace(/[.\s]+$/, "");
   const whole = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
@@ -79,7 +85,7 @@ export function explainFailedRequests(refusals: readonly RefusalStatus[]): strin
   return [...new Set(failures)].join(" and ");
 }
 
-/** The text names the object already, and not only one whose id begins like it. */
+/** Whether the text contains the id itself, and not just a longer id with the same prefix. */
 function mentions(text: string, id: string): boolean {
   const parts = text.split(id).slice(1);
   return parts.some((after) => !/^[\w/-]|^\.\w/.test(after));
@@ -89,7 +95,7 @@ function isKnown(code: string): code is keyof typeof ADVICE {
   return Object.hasOwn(ADVICE, code);
 }
 
-/** What follows from a commit that live objects name and the repository does not give out, and what to do. */
+/** Explains the effect of a last-applied commit that cannot be fetched, and what to do. */
 export function explainLostCommit(commit: string, answer: "unreachable" | "lost"): string {
   const what = `commit ${shortCommit(commit)}, which objects in the cluster were last applied from,`;
   switch (answer) {
@@ -100,10 +106,15 @@ export function explainLostCommit(commit: string, answer: "unreachable" | "lost"
   }
 }
 
-/** Kinds that are named; a narrow service account may list few of a hundred. */
+/**
+ * A restricted service account may be forbidden to list dozens of kinds, so only a few are named.
+ */
 const NAMED_MAX = 5;
 
-/** What follows from kinds that may have members and that nobody lets us list; empty where there are none. */
+/**
+ * A warning about kinds that may have members but that the agent may not list; empty if there are
+ * none.
+ */
 export function explainUnlistable(kinds: Iterable<string>): readonly Lint[] {
   const all = [...kinds].toSorted();
   if (all.length === 0) return [];
@@ -115,7 +126,9 @@ export function explainUnlistable(kinds: Iterable<string>): readonly Lint[] {
 
 type Thing = "file" | "folder";
 
-/** Why something that a person named cannot be read, from the code that the system gave; `undefined` for a code without words. */
+/**
+ * Explains a file system error for a path that the user gave; `undefined` for other error codes.
+ */
 export function explainUnreadable(code: unknown, thing: Thing): string | undefined {
   switch (code) {
     case "ENOENT":
@@ -134,10 +147,12 @@ export function explainMissing(thing: Thing): string {
   return `there is no such ${thing}`;
 }
 
-/** Files named in a line for people. */
 const LEFT_OUT_NAMED_MAX = 5;
 
-/** `2 files skipped: a.cue (not read: …), b.yaml (no Kubernetes objects)`, and what follows for pruning. */
+/**
+ * `2 files skipped: a.cue (not read: …), b.yaml (no Kubernetes objects)`, and the effect on
+ * pruning.
+ */
 export function explainLeftOut({ count, files }: LeftOutStatus): string {
   const named = files.slice(0, LEFT_OUT_NAMED_MAX);
   const names = named.map(({ where, fault }) =>

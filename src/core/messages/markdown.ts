@@ -1,12 +1,15 @@
 import { truncate, visibleText } from "../base/text.ts";
 import { canonicalText, type Json } from "../object/json.ts";
 
-/** Characters of other people's text; the JSON file has more of it. */
+/** The length limit for untrusted text, in characters. The JSON report has more of it. */
 const TEXT_MAX = 160;
-/** Characters of a long sentence, and how many of them are its end, which says what to do. */
+/** The length limit for a sentence. Its end is kept, because that says what to do. */
 const SENTENCE_MAX = 2_000;
 const SENTENCE_END = 600;
-/** Characters of a value: forges break no line inside of it, and a wider table hides its last columns. */
+/**
+ * The length limit for a value. Forges do not wrap code spans, and a wide table hides its last
+ * columns.
+ */
 const VALUE_MAX = 60;
 
 /** Rows from `markdownRow`, or lines of a list where there are no columns. */
@@ -16,9 +19,9 @@ export interface MarkdownTable {
 }
 
 /**
- * The lines of a table or list with at most so many rows, and below it what is said of the others.
+ * Renders a table or list of at most `rowsMax` rows, with notes below it.
  *
- * @param notesOf Takes how many have no place.
+ * @param notesOf Receives the number of omitted rows.
  */
 export function markdownTable(
   { columns = [], rows }: MarkdownTable,
@@ -38,7 +41,7 @@ export function markdownRow(cells: readonly string[]): string {
   return `| ${cells.join(" | ")} |`;
 }
 
-/** A heading and what stands below it; nothing without lines. */
+/** A heading with its content; nothing if there are no lines. */
 export function markdownSection(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [`## ${title}`, lines.join("\n")];
 }
@@ -48,26 +51,25 @@ export function codeOfValue(value: Json): string {
 }
 
 /**
- * Other people's text as a code span, in which forges read neither Markdown, HTML, mentions nor references; what could end the
- * span or a table's cell is written as `\u0060` and `\u007c`.
- *
+ * Wraps untrusted text in a code span, where forges ignore Markdown, HTML, mentions and references.
+ * Backticks and pipes are escaped, because they could end the span or a table cell.
  * @see https://github.github.com/gfm/#code-spans
  */
 export function markdownCode(text: string): string {
   return codeSpan(text, TEXT_MAX);
 }
 
-/** The same for a name or time that is empty where nobody recorded it. */
+/** Like `markdownCode`, for a name or time that is empty if it was not recorded. */
 export function codeOrUnknown(text: string): string {
   return text === "" ? "unknown" : markdownCode(text);
 }
 
-/** The same for a long sentence, outside of tables. */
+/** Like `markdownCode`, for a long sentence outside a table. */
 export function markdownSentence(text: string): string {
   return codeSpan(text, SENTENCE_MAX, SENTENCE_END);
 }
 
-/** @param end How many of the characters are the last ones, where there are too many. */
+/** @param end How many characters to keep from the end when the text is truncated. */
 function codeSpan(text: string, max: number, end = 0): string {
   const characters = Array.from(breakCommands(visibleText(text)));
   const { length } = characters;
@@ -80,20 +82,21 @@ function codeSpan(text: string, max: number, end = 0): string {
 }
 
 /**
- * `[skip ci]`, `[ci-skip]`, `[no ci]` and the like: a commit with it in its message is not built, and a squash takes the text of
- * a pull request as its message.
+ * Matches `[skip ci]`, `[ci-skip]`, `[no ci]` and the like. They disable CI in a commit message,
+ * and a squash merge copies the pull request's text into one.
  * @see https://docs.gitlab.com/ci/pipelines/#skip-a-pipeline
  */
 const CI_MARK = /\[(?=(?:skip|no)[ _-][a-z]{1,20}\]|[a-z]{1,20}[ _-]skip\])/gi;
 
 /**
- * `Closes #12`: GitLab reads it in code spans, too, and all forges do in the message of a commit.
+ * Matches `Closes #12`. GitLab acts on it even in a code span, and all forges do in a commit
+ * message.
  * @see https://docs.gitlab.com/user/project/issues/managing_issues/#closing-issues-automatically
  */
 const CLOSING =
   /\b(clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|implement(?:s|ed|ing)?)(:?) (?= *(?:issues? +)?(?:[\w./-]{0,99}#\d|https?:|[a-z][a-z0-9_]{0,30}-\d))/gi;
 
-/** Other people's text without what forges take for a command, wherever it stands: one character of it is written out. */
+/** Escapes one character of each forge command in untrusted text, which disables the command. */
 export function breakCommands(text: string): string {
   return text.replaceAll(CI_MARK, "\\u005b").replaceAll(CLOSING, "$1$2\\u0020");
 }
@@ -102,8 +105,8 @@ export function breakCommands(text: string): string {
 const COMMIT_TEXT_MAX = 80;
 
 /**
- * Other people's text in a commit message: what forges and CI read there (`@somebody`, `#12`, `[skip ci]`, trailers, further
- * lines) has a character that is written as `?`.
+ * Makes untrusted text safe for a commit message. Characters that could form a mention, an issue
+ * reference, a CI command, a trailer or a new line become `?`.
  */
 export function commitText(text: string): string {
   const plain = breakCommands(text.replaceAll(/[^\w.:/=[\]-]/gu, "?"));

@@ -3,7 +3,7 @@ import { memoizeScan, once } from "../base/memoize.ts";
 import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
 import { kindKey, parseKind } from "../object/object-id.ts";
 
-/** An id as people read it. */
+/** Formats an object id for display. */
 export type Naming = (id: string) => string;
 
 /**
@@ -11,7 +11,7 @@ export type Naming = (id: string) => string;
  * one group.
  */
 export function nameObjects(stack: StackStatus): Naming {
-  // Found at the first use, because most passes name nothing.
+  // Computed on first use, because most passes format no names.
   const ambiguous = once(() => findAmbiguousKinds(stack));
   return (id) => {
     const { kind, rest } = partsOf(id);
@@ -42,7 +42,10 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly rest: st
   return { ...parseKind(key), rest: id.slice(key.length) };
 }
 
-/** Versions in words: one when Git and the cluster agree, else both; empty when the object has none. */
+/**
+ * Shows one version if Git and the cluster agree, and both otherwise. Empty if the object has no
+ * version.
+ */
 export function describeVersion({ declared, running }: ObjectStatus["version"]): string {
   const runs = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runs;

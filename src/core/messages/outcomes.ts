@@ -14,7 +14,7 @@ import { explainHeld } from "./blockers.ts";
 import { describeRefusal } from "./errors.ts";
 import { nameObjects } from "./objects.ts";
 
-/** What is done about a difference that is there now, or why nothing is, in words. */
+/** Explains what Lockstep will do about present drift, or why it will do nothing. */
 export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
   const object = stack.objects.find(({ id }) => id === drift.id);
   switch (drift.action) {
@@ -37,7 +37,6 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
   }
 }
 
-/** Why nobody takes back what is only looked at. */
 function reasonOf({ class: kind, manager, mode }: DriftStatus): string {
   if (mode !== undefined) return `mode ${mode}`;
   if (kind === "coowned") {
@@ -62,7 +61,7 @@ function obstacleOf(
     : explainHeld(blocker, nameObjects(at.stack));
 }
 
-/** What becomes of a member that Git no longer has, after its name: `no longer in Git, kept: pruning is off`. */
+/** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */
 export function explainOrphan(
   orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "dataLoss">,
   tense: "done" | "planned" = "done",
@@ -70,7 +69,7 @@ export function explainOrphan(
   return `${explainFate(orphan, tense)}${explainDataLoss(orphan)}`;
 }
 
-/** The warning to append to what is said of an orphan; empty if its deletion loses no data. */
+/** The warning to append to an orphan's description; empty if its deletion loses no data. */
 export function explainDataLoss({ dataLoss }: Pick<OrphanStatus, "dataLoss">): string {
   return dataLoss === undefined ? "" : `; this deletes data: ${dataLoss}`;
 }
@@ -91,12 +90,15 @@ function explainFate(
   }
 }
 
-/** What a changed Secret or ConfigMap came to: `restarted 2 consumers because Secret/shop/db changed`. */
+/** `restarted 2 consumers because Secret/shop/db changed` */
 export function explainRestart({ source, consumers }: RestartStatus): string {
   return `restarted ${countText(consumers.length, "consumer")} because ${source} changed`;
 }
 
-/** A skip in words: `no changes are applied until 2030-01-31T18:00:00Z (label …, set by kubectl-label)`. What is no time ends nothing. */
+/**
+ * `no changes are applied until 2030-01-31T18:00:00Z (label …, set by kubectl-label)`. An invalid
+ * time does not end a skip, so it is left out.
+ */
 export function explainSkip({
   label,
   by,

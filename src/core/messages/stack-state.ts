@@ -10,13 +10,12 @@ import {
 import { explainFailedRequests } from "./errors.ts";
 import { nameObjects } from "./objects.ts";
 
-/** A sentence and whether it is good news. */
 export interface StateInWords {
   readonly text: string;
   readonly tone: "good" | "bad" | "wait";
 }
 
-/** The state of a stack in one sentence, without its name: the worst first. */
+/** Summarizes a stack in one sentence, without its name. The most severe state wins. */
 export function describeState(stack: StackStatus): StateInWords {
   return (
     findOutage(stack) ??
@@ -43,7 +42,6 @@ function findOutage(stack: StackStatus): StateInWords | undefined {
   return { text: parts.filter((part) => part !== "").join("; "), tone: "bad" };
 }
 
-/** That the agent cannot compare the cluster with Git, and how old its last comparison is. */
 export function explainNotEnforcing({
   lastSeenAt,
 }: NonNullable<StackStatus["notEnforcing"]>): string {
@@ -65,7 +63,7 @@ function findRefusedTip(stack: StackStatus): StateInWords | undefined {
   const { problems, revision, tip } = stack;
   if (!isTipRefused(stack)) return undefined;
   const count = countText(problems.length, "validation error");
-  // Nothing was looked at: what was typed is wrong.
+  // Without a tip, the errors are in the arguments or the configuration.
   if (tip === "") return { text: `not synced: ${count}`, tone: "bad" };
   const rest =
     revision === ""
@@ -92,7 +90,7 @@ function findRefusedPart({ refusals, problems, revision }: StackStatus): StateIn
   return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
 }
 
-/** That the whole stack is left as it is stands nowhere else. */
+/** Appends a mode that is set for the whole stack, since no object's line shows it. */
 function withMode(state: StateInWords, { objects }: StackStatus): StateInWords {
   const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
   if (mode === "observe") {
@@ -138,7 +136,7 @@ function summarizeProgress(stack: StackStatus): StateInWords {
   return { text: `out of sync at ${commit}${why}${left}`, tone: "bad" };
 }
 
-/** What nobody writes, because a person said so on the object or its mode is `off`. */
+/** Counts the objects that have a skip label or mode `off`. */
 function leftText(objects: readonly ObjectStatus[]): string {
   const all = withoutReady(objects).filter(({ phase }) => phase === "Skipped");
   const off = all.filter(({ mode }) => mode === "off").length;
@@ -146,12 +144,16 @@ function leftText(objects: readonly ObjectStatus[]): string {
   return `${skipped === 0 ? "" : `, ${skipped} skipped`}${off === 0 ? "" : `, ${off} off`}`;
 }
 
-/** What Git wants of it never comes by us. */
+/** Whether the object has a pending change that `observe` mode will never apply. */
 function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
   return mode === "observe" && phase === "Pending";
 }
 
-/** Why an agent writes nothing to a stack, and when that ends. @param holder left out where it stands beside the sentence. */
+/**
+ * Explains why a standby agent writes nothing.
+ *
+ * @param holder Omit it if the holder is shown next to the sentence.
+ */
 export function explainWatching(holder?: string): string {
   const other = holder === undefined ? "another agent" : `another agent (${holder})`;
   return `${other} holds the stack's Lease: this agent is on standby and takes over when the leader stops`;
@@ -164,7 +166,9 @@ const WORDS = {
   off: "it is not checked or synced",
 } as const;
 
-/** The mode of an object that is not the stack's own, in words: `mode observe (set by annotation): …`. */
+/**
+ * Explains a mode that is set on the object or for its kind: `mode observe (set by annotation): …`.
+ */
 export function explainMode({ mode, modeFrom }: ObjectStatus): string | undefined {
   if (mode === undefined || modeFrom === undefined || modeFrom === "stack") return undefined;
   const origin = modeFrom === "object" ? "set by annotation" : "set for its kind";

@@ -7,56 +7,67 @@ import { holdsCredential } from "../object/credentials.ts";
 import { canonicalText, type Json } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
 
-/** A drift that belongs in a pull request (`isReportable`), and what was done about it in the pass that found it. */
+/** A drift that may appear in a pull request (`isReportable`), and what the pass did about it. */
 export interface OfferableDrift {
   readonly drift: OfferedDrift;
   readonly action: DriftAction;
-  /** The mode that left it as it is. */
+  /** The mode that prevented a revert. */
   readonly mode?: LeavingMode;
   readonly unadoptable?: Unadoptable;
 }
 
-/** What an offer knows of its drift. The values are the real ones, unless they are withheld. */
+/** The values are unredacted, unless they are withheld. */
 export interface OfferedDrift
   extends Pick<Drift, "id" | "class" | "path" | "desired" | "live" | "manager"> {
   /** Why its values were dropped. Such a drift is only reported, never adopted. */
   readonly withheld?: UnadoptedReason;
 }
 
-/** A change that somebody made in the cluster and that people may take into Git by merging a pull request. */
+/** A change in the cluster that users can adopt into Git by merging a pull request. */
 export interface Offer {
   readonly drift: OfferedDrift;
-  /** `open`: it is still there. `reverted`: we took it back, and people may still want it. */
+  /**
+   * `open`: still in the cluster. `reverted`: Lockstep reverted it, but users may still want it.
+   */
   readonly state: "open" | "reverted";
-  /** When a look last found it, epoch milliseconds. */
+  /** When a pass last found it, in epoch milliseconds. */
   readonly foundAtMs: number;
-  /** The pull request that offered it last; 0: none did; `OPENING`: one that was to be opened. */
+  /** The last pull request that proposed it: 0 if none did, or `OPENING`. */
   readonly pullRequest: number;
-  /** A person closed that pull request without merging it: it is not offered again before it changes. */
+  /**
+   * True if a user closed that pull request without merging it. The change is not proposed again
+   * until it differs.
+   */
   readonly isDeclined: boolean;
   /** The pull request that first listed it as having no edit. It opens no second one. */
   readonly reportedIn?: number;
 }
 
-/** The forge has not said yet which number it has, or whether it is there. */
+/** Stands for a pull request whose creation the forge has not confirmed yet. */
 export const OPENING = -1;
 
-/** What a stack offers, the oldest first. Plain data, so that it can be kept over a restart. */
+/** The proposed changes of a stack, oldest first. This is plain data, so that it can be stored. */
 export type OfferBook = readonly Offer[];
 
-/** What is known of the pull request itself. */
+/** Stored facts about the pull request itself. */
 interface OfferNotes {
-  /** The commit that we pushed to its branch last; empty: none is known. */
+  /** The last commit that Lockstep pushed to its branch; empty if unknown. */
   readonly pushed: string;
-  /** The newest pull request when another one was to be opened: whichever is newer is that one. */
+  /**
+   * The newest pull request number before Lockstep tried to open one. A higher number identifies
+   * the one that it opened.
+   */
   readonly newest: number;
-  /** That one has not got its labels yet. Where nothing is known it counts as labelled: people may have taken them off. */
+  /**
+   * True until the new pull request gets its labels. The default is false, so that labels that
+   * users removed are not added again.
+   */
   readonly isUnlabelled: boolean;
-  /** The one that we closed last, because nothing was left of it; 0: we closed none. */
+  /** The last pull request that Lockstep closed because it had no changes left; 0 if none. */
   readonly closed: number;
   /** Epoch milliseconds. */
   readonly closedAtMs: number;
-  /** How many we closed one soon after the other. */
+  /** How many pull requests Lockstep closed in quick succession. */
   readonly ownCloses: number;
 }
 
@@ -69,30 +80,33 @@ export const NO_NOTES: OfferNotes = {
   ownCloses: 0,
 };
 
-/** What is kept over a restart. */
+/** What is stored across restarts. */
 export interface KeptOffers {
   readonly book: OfferBook;
   readonly notes: OfferNotes;
 }
 
-/** Changes that one pull request offers: of those that can be adopted, the newest. */
+/** The most changes that one pull request proposes. The newest adoptable ones are chosen. */
 export const OFFERS_MAX = 100;
 
-/** Drifts that a book holds, also those that turn out to be none that can be adopted; the newest are kept. */
+/** The most drifts that are tracked, adoptable or not. The newest are kept. */
 export const BOOK_MAX = 1_000;
 
-/** Which drift an offer is of: (object, path, manager, live value) as text. */
+/** A map key for a drift: object, path, manager and live value. */
 export function identityOf({ id, path, manager, live }: OfferedDrift): string {
   const value = live === undefined ? "" : canonicalText(live);
   return JSON.stringify([objectKey(id), path, manager, value]);
 }
 
-/** Values that differ between Git and the cluster; in the other classes an object is gone, or only the owners differ. */
+/**
+ * The classes in which a value differs from Git. In the others, the object is missing or only its
+ * owners differ.
+ */
 const CLASSES: ReadonlySet<OfferedDrift["class"]> = new Set(["changed", "added", "removed"]);
 
 /**
- * Whether its values may be proposed for Git: what a report would mask or cut is in no pull request either. So nothing of a
- * Secret, no credential, and nothing over 1 KiB ever is.
+ * Whether a drift's values may be proposed. Anything that a report would mask or truncate is
+ * excluded: Secret data, credentials and values over 1 KiB.
  */
 export function isOfferable(drift: OfferedDrift): boolean {
   return (

@@ -9,7 +9,10 @@ import { indexOfKey } from "../manifest/parsing/reassembly.ts";
 import { objectKey, parseObjectId } from "../object/object-id.ts";
 import { parsePath } from "../ownership/fields/path.ts";
 
-/** Shorter values occur by chance. Their own fields are still recognized by path. */
+/**
+ * Shorter values would match by chance. The fields that they are substituted into are still
+ * recognized by path.
+ */
 const VARIABLE_LENGTH_MIN = 4;
 const HIDDEN = "(hidden)";
 
@@ -61,7 +64,7 @@ export class PrivateValues {
   }
 }
 
-/** An entry that says only whether Git and the cluster have a value. */
+/** Hides an entry's values, but keeps whether Git and the cluster have one. */
 export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
   const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
     value === null || value === "(secret)" ? value : redactAgain(HIDDEN),

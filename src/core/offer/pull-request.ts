@@ -18,38 +18,37 @@ import { readablePath } from "../object/pointer.ts";
 import type { Offer, OfferedDrift } from "./offer.ts";
 import { type OfferRoom, offeredText } from "./storage.ts";
 
-/** A pull request and the commit behind it, in words. */
+/** The texts of a pull request and of its commit. */
 export interface RenderedOffer {
   readonly title: string;
   readonly body: string;
-  /** Of the commit. Names of the config, objects and paths only: live values are other people's text. */
+  /** The commit message. It has only names and paths, because live values are untrusted. */
   readonly message: string;
 }
 
-/** What is offered, and what is not. */
 interface OfferToRender {
   readonly stack: string;
   readonly cluster: string;
   readonly adoption: Adoption<OfferedDrift>;
-  /** How many more there are than one pull request offers. */
+  /** The number of changes that are deferred to a later pull request. */
   readonly later: number;
-  /** By the drift of the adoption. */
+  /** Keyed by the drifts in `adoption`. */
   readonly offers: ReadonlyMap<OfferedDrift, Offer>;
-  /** Where the stack's drift report lies, with its branch. */
+  /** The location of the stack's drift report. */
   readonly report: {
     readonly path: string;
     readonly branch: string;
-    /** Where people read it; `undefined` where nobody knows that. */
+    /** The URL of its web page, if known. */
     readonly page: string | undefined;
   };
-  /** Characters that the forge takes in a body. */
+  /** The forge's limit on the length of a body, in characters. */
   readonly bodyMax: number;
 }
 
-/** Rows that a body shows at most, before it is shortened further. */
+/** The row limits that are tried in turn until the body fits. */
 const ROWS: readonly number[] = [100, 25, 5, 0];
 
-/** The texts of a pull request. Equal facts give equal texts. */
+/** Renders a pull request. Equal input gives equal text. */
 export function renderOffer(offer: OfferToRender): RenderedOffer {
   const { stack, cluster, adoption } = offer;
   const count = adoption.edited.length;
@@ -178,10 +177,10 @@ function limited(table: MarkdownTable, rows: number): readonly string[] {
   );
 }
 
-/** What one pull request offers of some drifts. */
+/** The edits that fit into one pull request. */
 export interface NewestAdoption {
   readonly adoption: Adoption<OfferedDrift>;
-  /** How many could be adopted too, and are beyond the limit. */
+  /** The number of adoptable changes that exceed the limit. */
   readonly later: number;
 }
 

@@ -16,16 +16,22 @@ import {
   OPENING,
 } from "./offer.ts";
 
-/** What the parent keeps of offers: values of 1 KiB at most, so nearly always all that is offered. */
+/**
+ * The size limit in the state ConfigMap. A value has at most 1 KiB, so nearly always everything
+ * fits.
+ */
 const TEXT_MAX = 60_000;
 
 const CLASSES = ["changed", "added", "removed", "missing", "coowned", "legacy"] as const;
 const STATES = ["open", "reverted"] as const;
 
-/** A value as JSON text: what other people may have nested deep inside stays short. Six characters say a hidden one of 1 KiB. */
+/**
+ * Values are stored as JSON text, so the schema never recurses into deep nesting. Escaping can make
+ * 1 KiB six times as long.
+ */
 const jsonText = z.string().max(6_200).exactOptional();
 
-/** With `reports.offer` added it is still one that a date can say. */
+/** The maximum leaves room to add `reports.offer` and still get a valid `Date`. */
 const timeMs = z.number().min(0).max(8.6e15);
 
 const writtenOffer = z.object({
@@ -55,12 +61,13 @@ const written = z.object({
   offers: z.array(z.unknown()),
 });
 
-/** Of it, for the notes and the brackets. */
+/** The part of `TEXT_MAX` that is reserved for the notes and the brackets. */
 const NOTES_MAX = 500;
 
 /**
- * What the parent keeps; empty when there is nothing to keep. Of a book that is too long, what people declined comes first, then
- * what a pull request offered (people may decline it), then the newest.
+ * Serializes for the state ConfigMap; empty if there is nothing to store. If not all changes fit,
+ * declined ones are kept first, then those in a pull request (which may yet be declined), then the
+ * newest.
  */
 export function renderOffers({ book, notes }: KeptOffers): string {
   if (book.length === 0 && JSON.stringify(notes) === JSON.stringify(NO_NOTES)) return "";
@@ -76,20 +83,22 @@ function rankOf({ isDeclined, pullRequest }: Offer): number {
   return pullRequest === 0 ? 0 : 1;
 }
 
-/** How much more one pull request may offer. */
+/** How much more one pull request may propose. */
 export interface OfferRoom {
   readonly offers: number;
-  /** Of `offeredText`. */
+  /** Measured with `largestStoredText`. */
   readonly bytes: number;
 }
 
-/** What one pull request may offer beside what people declined: they may decline it, too, and that is kept. */
+/**
+ * The budget that declined changes leave. Everything in a pull request must fit into the state,
+ * since it may be declined too.
+ */
 export function findOfferRoom(book: OfferBook): OfferRoom {
   const declined = book.filter(({ isDeclined }) => isDeclined).map(offerText);
   return { offers: OFFERS_MAX, bytes: TEXT_MAX - NOTES_MAX - utf8Size(declined.join("")) };
 }
 
-/** What is left beside these. */
 export function takeOfferRoom(
   { offers, bytes }: OfferRoom,
   taken: readonly OfferedDrift[],
@@ -100,7 +109,7 @@ export function takeOfferRoom(
   };
 }
 
-/** What the parent keeps of an offered drift, at most. */
+/** The stored form of a drift, with the longest possible metadata. */
 export function offeredText(drift: OfferedDrift): string {
   const longest = {
     state: "reverted",
@@ -114,7 +123,10 @@ function offerText(offer: Offer): string {
   return `${JSON.stringify(writeOffer(offer))},`;
 }
 
-/** Reads what an earlier run wrote. Other people can write it: what has another form, or may not be offered, is left out. */
+/**
+ * Parses the stored text. Users can edit the ConfigMap, so malformed entries and values that may
+ * not be proposed are dropped.
+ */
 export function readOffers(text: string): KeptOffers {
   const isShort = text !== "" && text.length <= TEXT_MAX;
   const parsed = written.safeParse(isShort ? parseJsonText(text)?.value : undefined);
@@ -148,7 +160,7 @@ function readOffer(text: unknown): readonly Offer[] {
   const { id: _, class: kind, path, manager, withheld, ...others } = each;
   const { desired: desiredText, live: liveText, ...rest } = others;
   const [desired, live] = [desiredText, liveText].map(readValue);
-  // Else a text that is no JSON would offer to take the value out of Git.
+  // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
   if ((live === undefined) !== (liveText === undefined)) return [];
   const drift = { id, class: kind, path, desired, live, manager };
   if (withheld !== undefined && isReportable(drift)) {

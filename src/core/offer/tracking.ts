@@ -12,10 +12,10 @@ import {
   OPENING,
 } from "./offer.ts";
 
-/** What a look at the cluster brought. */
+/** The drift that one pass found. */
 export interface OfferLook {
   readonly found: readonly OfferableDrift[];
-  /** Keys of the objects that were judged: of these everything that differs is in `found`. */
+  /** The keys of the objects that were checked. All of their drift is in `found`. */
   readonly judged: Pick<ReadonlySet<string>, "has">;
   /** Epoch milliseconds. */
   readonly nowMs: number;
@@ -28,8 +28,9 @@ export interface OfferRules {
 }
 
 /**
- * The book after a look. A drift is offered while it is there, or for some days after it was taken back from a person. At
- * one place the newest counts; the same drift again (object, path, manager, live value) keeps what people said about it.
+ * Updates the proposals after a pass. A drift is proposed while it is present, and for some days
+ * after a user's change was reverted. Each field keeps only its newest drift. A drift with the same
+ * identity keeps its pull request and stays declined.
  */
 export function noteOffers(book: OfferBook, look: OfferLook, rules: OfferRules): OfferBook {
   const known = new Map(book.map((offer) => [identityOf(offer.drift), offer]));
@@ -49,7 +50,8 @@ function offerOf(
 ): readonly Offer[] {
   const state = stateOf(action, mode);
   if (state === undefined) return [];
-  // Whoever is reverted for good has lost: only people are asked whether they meant it.
+  // Reverted changes of controllers are not proposed. Only a user may have meant the change to
+  // stay.
   const isPerson = isPersonLike(drift.manager, rules.people);
   if ((state === "reverted" || action === "contested") && !isPerson) return [];
   const { id, path, desired, live, manager, withheld } = drift;
@@ -74,7 +76,7 @@ function offerOf(
   ];
 }
 
-/** What nobody minds, or somebody asked to be left alone, is not offered. */
+/** Drift that is ignored, skipped or allowed by `create-only` is not proposed. */
 function stateOf(
   action: OfferableDrift["action"],
   mode: OfferableDrift["mode"],
@@ -96,7 +98,7 @@ function stateOf(
 
 function isStillOffered(offer: Offer, look: OfferLook, rules: OfferRules): boolean {
   if (offer.state === "open") return !look.judged.has(objectKey(offer.drift.id));
-  // A clock that was wrong, or somebody who writes the parent, may say a time to come.
+  // The time may be in the future, after a clock error or an edit of the state ConfigMap.
   return Math.abs(look.nowMs - offer.foundAtMs) < rules.offerMs;
 }
 
@@ -104,7 +106,7 @@ function placeOf({ drift }: Offer): string {
   return `${objectKey(drift.id)} ${drift.path}`;
 }
 
-/** The time of the last sight is no news while a drift is there. */
+/** Ignores `foundAtMs` of open drift, which changes on every pass. */
 function isSameBook(book: OfferBook, next: OfferBook): boolean {
   return (
     book.length === next.length &&
@@ -129,15 +131,15 @@ function isSameOffer(offer: Offer, other: Offer): boolean {
 interface SeenPullRequest {
   readonly number: number;
   readonly state: "open" | "merged" | "closed";
-  /** The branch that it goes into. */
+  /** The target branch. */
   readonly base: string;
 }
 
 /**
- * The book after a look at the forge. A person who closes a pull request without merging it declines what it offers; one who
- * opens it again takes that back. When we close one nothing of it is offered any more.
+ * Records the state of the pull request. Closing it without a merge declines its changes, and
+ * reopening it undoes that. Lockstep itself closes only pull requests that have no changes left.
  *
- * @param synced the branch that is synced: what was merged into another one is answered, too, and not offered once more.
+ * @param synced The synced branch. Changes that were merged into another branch count as declined.
  */
 export function answerOffers(
   book: OfferBook,
@@ -153,7 +155,7 @@ export function answerOffers(
   );
 }
 
-/** The book once it is known which pull request was opened. */
+/** Replaces `OPENING` with the number of the new pull request. */
 export function nameOpened(book: OfferBook, number: number): OfferBook {
   return mapChanged(book, (offer) =>
     offer.pullRequest === OPENING ? { ...offer, pullRequest: number } : offer,
@@ -161,9 +163,9 @@ export function nameOpened(book: OfferBook, number: number): OfferBook {
 }
 
 /**
- * The book after a pull request was made, or before it is opened (`OPENING`).
+ * Records which changes a pull request contains. Its number is `OPENING` before it is created.
  *
- * @param offered `identityOf` what it offers; what it offered before is no part of it any more.
+ * @param proposed The `identityOf` each change. Changes that it contained before are unassigned.
  */
 export function enterPullRequest(
   book: OfferBook,
@@ -191,7 +193,6 @@ export function markReported(
   );
 }
 
-/** The book without these. */
 export function dropOffers(book: OfferBook, dropped: ReadonlySet<string>): OfferBook {
   return dropped.size === 0 ? book : book.filter(({ drift }) => !dropped.has(identityOf(drift)));
 }
@@ -201,11 +202,7 @@ function mapChanged(book: OfferBook, change: (offer: Offer) => Offer): OfferBook
   return next.every((offer, index) => offer === book[index]) ? book : next;
 }
 
-/**
- * What people declined by a pull request that ended without it, and that is not offered again so long.
- *
- * @param rules `reports.offer` in milliseconds; the epoch milliseconds of a time as RFC 3339.
- */
+/** The declined changes, for the status. */
 export function describeDeclined(
   book: OfferBook,
   { offerMs, timeText }: { readonly offerMs: number; readonly timeText: (ms: number) => string },
@@ -218,7 +215,7 @@ export function describeDeclined(
       live: redactValue(drift, drift.live),
       manager: drift.manager,
       pullRequest,
-      // While it is there nothing but another value ends it.
+      // Open drift stays declined until its value changes.
       ...(state === "open" ? {} : { until: timeText(foundAtMs + offerMs) }),
     }));
 }

@@ -27,7 +27,9 @@ export class Comparison {
     );
   }
 
-  /** Whether the preview's manifest is not quite the one that a sync would apply. */
+  /**
+   * Whether placeholders make the preview's manifest differ from the one that a sync would apply.
+   */
   hasPlaceholders(key: string): boolean {
     const versions = [this.#active, this.before, this.after].map((each) => each.get(key));
     return (
@@ -36,7 +38,7 @@ export class Comparison {
     );
   }
 
-  /** Whether the live object, or what the planner makes of the manifest, may hold a secret. */
+  /** Whether the live object or the desired object may hold a secret. */
   holdsSecrets(key: string): boolean {
     return (
       key.startsWith("Secret/") ||
@@ -53,7 +55,8 @@ export class Comparison {
       const key = objectKey(each.id);
       return this.changed.has(key) ? each : (this.#active.get(key) ?? each);
     });
-    // Their names or their existence depend on a secret.
+    // These objects are missing from both renders, because their names or their existence depend on
+    // a secret.
     const unseen = [...this.#active.values()]
       .map(({ id }) => objectKey(id))
       .filter((key) => !this.before.has(key) && !this.after.has(key));

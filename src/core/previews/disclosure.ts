@@ -18,7 +18,9 @@ import { stableBody } from "./comparison.ts";
 const WITHHELD =
   "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
 
-/** Their messages are made of names and of Git's own text. */
+/**
+ * Failures whose messages hold only names and text from Git. `REASONS` says the same for blockers.
+ */
 const PUBLIC_CODES: ReadonlySet<string> = new Set(["refused-component", "prune-limit", "Deadlock"]);
 
 const NAMES_MAX = 5;
@@ -93,7 +95,10 @@ export function reviewPullRequest(findings: Findings): Review {
   };
 }
 
-/** Drops what fails without the pull request too, and what a placeholder may have caused. */
+/**
+ * Drops failures that also occur without the pull request, and those that a placeholder may have
+ * caused.
+ */
 function sortFailures(
   review: Review,
   { current, comparison, placeholders }: Findings,

@@ -3,14 +3,17 @@ import { type DriftReport, driftReportSchema } from "../documents/drift-report.t
 import { isJsonList, isJsonObject } from "../object/json.ts";
 
 /**
- * The report for programs, as `drift-report.schema.json` describes it. Equal reports give equal bytes. Characters that
- * hide or move text are escaped, because people read this file too.
+ * Renders the JSON report. Equal reports give equal bytes. Invisible and bidirectional characters
+ * are escaped, because people read this file too.
  */
 export function renderReportJson(report: DriftReport): string {
   return `${spaciousText(report)}\n`;
 }
 
-/** An item of one of a report's lists as it stands there, with a few bytes more. */
+/**
+ * Renders one list item, to measure it. The result is a few bytes longer than the item is in the
+ * report.
+ */
 export function renderReportItem(item: unknown): string {
   return spaciousText({ list: [item] });
 }
@@ -30,13 +33,13 @@ function escapeUnits(character: string): string {
 const DEPTH_MAX = 64;
 
 /**
- * The report in a ledger's JSON file.
+ * Parses a report from the report branch.
  *
- * @param document The parsed file. Whoever may push to the ledger wrote it.
- * @returns `undefined` for what is no report.
+ * @param document Untrusted JSON: any user who can push to the branch may have written it.
+ * @returns `undefined` if it is not a valid report.
  */
 export function parseReport(document: unknown): DriftReport | undefined {
-  // The schema recurses over values, and a stack overflow would look like a defect of ours.
+  // The schema recurses into values, and a stack overflow would be reported as an internal error.
   if (isDeep(document)) return undefined;
   const parsed = driftReportSchema.safeParse(document);
   return parsed.success ? parsed.data : undefined;
@@ -55,12 +58,15 @@ function membersOf(value: unknown): readonly unknown[] {
   return isJsonObject(value) ? Object.values(value) : [];
 }
 
-/** Of each list beside the entries. */
+/** The item limit for each list other than `entries`. */
 const ITEMS_MAX = 1000;
-/** Of each of these lists, so that all of a report is less than 4 MiB: Gitea's API gives no file over 10 MiB. */
+/**
+ * The size limit for each of those lists. It keeps a report below 4 MiB; Gitea's API serves no file
+ * over 10 MiB.
+ */
 const LIST_BYTES_MAX = 256 * 1024;
 
-/** The report with lists that end where there is no room, and with how much that left out. Its entries were chosen before. */
+/** Truncates the lists other than `entries`, and records how many items were omitted. */
 export function fitReport(report: DriftReport): DriftReport {
   const omitted = new Map<string, number>();
   function fit<Item>(name: string, items: readonly Item[]): readonly Item[] {

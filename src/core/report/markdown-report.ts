@@ -18,20 +18,19 @@ import {
 } from "../messages/markdown.ts";
 import { readablePath } from "../object/pointer.ts";
 
-/** Rows of a table or list: of more, forges make slow pages. */
+/** Forges render longer tables and lists slowly. */
 const ROWS_MAX = 200;
 /**
- * Bytes of the text. GitHub shows no diff of a file over 500 KB, GitLab no file over 1 MB.
+ * GitHub shows no diff of a file over 500 KB, and GitLab no file over 1 MB.
  * @see https://docs.github.com/en/repositories/creating-and-managing-repositories/repository-limits
  */
 const BYTES_MAX = 400_000;
 
 /**
- * The report for people. Equal input gives equal bytes, and never more than a forge shows: what has no place is counted.
+ * Renders the Markdown report. Equal input gives equal bytes. Rows that exceed the size limit are
+ * only counted. All text from the cluster is in code spans.
  *
- * Whatever comes from the cluster stands in code spans (`markdownCode`).
- *
- * @param picture The graph as Mermaid text; empty for none.
+ * @param diagram The graph as Mermaid text; empty for none.
  */
 export function renderReportMarkdown(report: DriftReport, picture: string): string {
   const sections = reportSections(report);
@@ -72,17 +71,17 @@ function summaryOf(report: DriftReport): string {
   return `${verdictOf(report)}${since}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
 }
 
-/** With those for which the report has no room. */
+/** Includes the items that the report omits. */
 function countAll(report: DriftReport, list: "held" | "ignored"): number {
   return report[list].length + (report.omitted?.[list] ?? 0);
 }
 
-/** Rows that one look takes in: of more, the summary says who made them. */
+/** With more entries than this, the summary names their managers. */
 const GLANCE_MAX = 10;
 /** Names in the summary. */
 const NAMES_MAX = 4;
 
-/** How many objects, and who changed them, whoever changed most first. */
+/** Counts the objects, and names the managers with the most changes first. */
 function originText({ entries }: DriftReport): string {
   if (entries.length <= GLANCE_MAX) return "";
   const objects = new Set(entries.map(({ id }) => id)).size;
@@ -97,7 +96,7 @@ function originText({ entries }: DriftReport): string {
   return `; on ${countText(objects, "object")}, by ${[...named, ...rest].join(", ")}`;
 }
 
-/** What was reverted differs no more. A held object is not as Git says, whoever changed it. */
+/** Reverted drift no longer differs from Git, but a held object still does. */
 function verdictOf(report: DriftReport): string {
   const { drift, entries } = report;
   if (drift === "none") return "The cluster does not differ from Git.";
@@ -107,14 +106,14 @@ function verdictOf(report: DriftReport): string {
     : "No drift remains, but some objects are held.";
 }
 
-/** A part of the report for people: a table, or a list where it has no columns. */
+/** A table, or a list if it has no columns. */
 interface ReportSection extends MarkdownTable {
   readonly title: string;
-  /** How many more the report itself leaves out. */
+  /** The number of items that the JSON report omits too. */
   readonly unlisted: number;
 }
 
-/** What the report says in tables and lists, in its order; those without rows, too. */
+/** All sections in order, including empty ones. */
 function reportSections(report: DriftReport): readonly ReportSection[] {
   const { entries, fights, held, ignored, orphans = [], overrides = [], restarts = [] } = report;
   const { dropped, omitted = {}, skipped = [] } = report;
@@ -138,15 +137,15 @@ function reportSections(report: DriftReport): readonly ReportSection[] {
   ];
 }
 
-/** What still differs first: only that is left to do. */
+/** Open drift comes first, because only that needs action. */
 function entriesTable(entries: DriftReport["entries"]): MarkdownTable {
-  // Equal ones stay in the report's order.
+  // The sort is stable, so ties keep the report's order.
   const sorted = entries.toSorted(compareRank);
   const rows = sorted.map((entry) => markdownRow([stateText(entry), ...driftCells(entry)]));
   return { columns: ["State", ...DRIFT_COLUMNS], rows };
 }
 
-/** What a person has to answer without an edit of ours; what went without us needs no answer. */
+/** The drift that users must adopt by hand. Drift that is gone needs no action. */
 function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
   const rows = entries
     .filter(({ state }) => state !== "gone")
@@ -172,7 +171,7 @@ function ignoredTable(ignored: readonly DriftStatus[]): MarkdownTable {
   return { columns: DRIFT_COLUMNS, rows: ignored.map((drift) => markdownRow(driftCells(drift))) };
 }
 
-/** Few columns: a cell breaks its lines, and a table with many is wider than the page of a forge. */
+/** Cells wrap, but a table with more columns would be wider than the forge's page. */
 const DRIFT_COLUMNS = ["Difference: Git → cluster", "Who, when"];
 
 function driftCells(drift: DriftStatus): readonly string[] {
@@ -191,20 +190,20 @@ function fieldText(path: string): string {
   return path === "" ? "the whole object" : markdownCode(readablePath(path));
 }
 
-/** Of an object that is missing the value would be the whole manifest. */
+/** For a missing object, the desired value would be the whole manifest. */
 function wantedText({ class: driftClass, path, desired }: DriftStatus): string {
   if (driftClass === "missing") return "present";
   return isSetByAgent(path) ? `${codeOfValue(desired)} (set by Lockstep)` : codeOfValue(desired);
 }
 
-/** The cluster records no time of a removal: the agent only knows when it saw it. */
+/** The cluster records no time for a removal, so the time at which the agent saw it is shown. */
 function whenText(drift: DriftStatus): string {
   const when = findDriftTime(drift);
   if (when === undefined) return "time unknown";
   return when.kind === "seen" ? `seen ${markdownCode(when.time)}` : markdownCode(when.time);
 }
 
-/** Managers name themselves, and a path holds other people's keys; who owns or skips an object says its name, too. */
+/** Manager names, paths and `left` all contain untrusted text, so each goes into a code span. */
 function fightLine(fight: FightStatus): string {
   const { id, path, managers, count, first, last, left } = fight;
   const who = managers.length === 0 ? "somebody" : managers.map(markdownCode).join(", ");
@@ -258,13 +257,12 @@ function heldTable(held: readonly HeldObject[]): MarkdownTable {
   return { columns: ["Tier", "Object", "Waits for (gate)", "Reason", "Since"], rows };
 }
 
-/** Objects on one circle say the same. */
+/** All members of a deadlock have the same message. */
 function deadlockLines(held: readonly HeldObject[]): readonly string[] {
   const messages = new Set(held.flatMap(({ deadlock }) => deadlock ?? []));
   return [...messages].map((message) => `- ${markdownSentence(message)}`);
 }
 
-/** Why nobody opens the gate stands beside what was seen. */
 function haveText({ have, note }: HeldObject["blockers"][number]): string {
   return note === undefined ? markdownCode(have) : `${markdownCode(have)} ${markdownCode(note)}`;
 }

@@ -3,7 +3,10 @@ import type { StackStatus } from "../documents/status-document.ts";
 import type { GraphDocument } from "../graph/document.ts";
 import type { SourceRef } from "../source/ref.ts";
 
-/** What the page shows: the status, and what only a running agent knows beside it. Redacted already. */
+/**
+ * The data of the web page: the status, and what only a running agent knows. It is already
+ * redacted.
+ */
 export interface PageDocument {
   /** The cluster's name in the config. */
   readonly cluster: string;
@@ -17,28 +20,27 @@ export interface PageStack {
   /** RFC 3339, when the last pass ended; empty before the first. */
   readonly lookedAt: string;
   readonly edges: GraphDocument["edges"];
-  /** The youngest first; bounded. */
+  /** Newest first; bounded. */
   readonly passes: readonly PassRecord[];
 }
 
-/** A pass that did or found something new, together with the quiet ones that followed it. */
+/** A pass that wrote or found something, with a count of the idle passes that followed it. */
 export interface PassRecord {
   /** RFC 3339, when it began. */
   readonly at: string;
   readonly durationMs: number;
-  /** The commit in force; empty when there was none. */
+  /** The active commit; empty if there was none. */
   readonly revision: string;
   readonly inSync: boolean;
-  /** What was written, refused, or lost a race; bounded. */
+  /** The writes that succeeded, failed or conflicted; bounded. */
   readonly steps: readonly PassStepRecord[];
-  /** How many there were of each. */
   readonly counts: {
     readonly applied: number;
     readonly reverted: number;
     readonly refused: number;
     readonly held: number;
   };
-  /** Passes since that wrote nothing and found nothing new. */
+  /** The number of later passes that wrote nothing and found nothing new. */
   readonly quietPasses: number;
 }
 

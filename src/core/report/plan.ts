@@ -20,9 +20,12 @@ import { noteLook, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
 
 interface ReportInput {
   readonly place: { readonly path: string; readonly cluster: string; readonly stack: string };
-  /** The one at the ledger's tip, if there is one. */
+  /** The report at the tip of the report branch, if there is one. */
   readonly previous: DriftReport | undefined;
-  /** The drifts that this pass found, with what it did; `undefined` when no new look was made (a timer, a retry). */
+  /**
+   * The drift that this pass found, with its outcome. `undefined` if the call comes from a timer or
+   * a retry.
+   */
   readonly drifts: readonly DriftStatus[] | undefined;
   readonly queue: ReportQueue;
   readonly nowMs: number;
@@ -36,14 +39,14 @@ interface ReportInput {
   readonly graph: Graph;
 }
 
-/** What to do about the ledger. `queue` is to be kept for the next time. */
+/** Whether to commit to the report branch. The caller passes `queue` to the next call. */
 export type ReportDecision =
   | { readonly kind: "keep"; readonly queue: ReportQueue }
-  /** There is something to say, but not before `untilMs` (epoch milliseconds). */
+  /** A commit is due at `untilMs` (epoch milliseconds). */
   | {
       readonly kind: "wait";
       readonly untilMs: number;
-      /** Something is in the queue that the ledger does not have; else only the closing commit waits. */
+      /** True if the queue has unreported drift. Otherwise only the closing commit is pending. */
       readonly hasNews: boolean;
       readonly queue: ReportQueue;
     }
@@ -53,19 +56,23 @@ export type ReportDecision =
       readonly message: string;
       /** The next call's `previous`, once it is committed. */
       readonly report: DriftReport;
-      /** To keep until it is committed: nothing is lost when that fails. */
+      /** Keep this until the commit succeeds, so that a failure loses nothing. */
       readonly queue: ReportQueue;
     };
 
-/** Mermaid gives up at 500 arrows, and forges at 50,000 characters; people earlier. */
+/**
+ * Mermaid renders at most 500 edges, and forges at most 50,000 characters. A diagram is unreadable
+ * well before that.
+ */
 const PICTURE_MAX = { nodes: 200, edges: 400, characters: 50_000 };
 
 /**
- * Decides when the ledger gets a commit: at once for the first news, then at most one per `everyMs`. News is
- * an entry that the report at the tip does not have in the same state; held objects, the graph and ignored differences
- * never cause a commit. When the last look finds nothing and nothing was found for `everyMs`, one commit closes
- * the report; a commit of news that finds the cluster clean already closes it, too. So a fight over one value makes two
- * commits, one at its beginning and one at its end.
+ * Decides when to commit a report: at once for the first change, then at most once per `everyMs`.
+ *
+ * A change is an entry that the previous report does not have in the same state. Held objects, the
+ * graph and ignored differences never trigger a commit. Once no drift was found for `everyMs`, a
+ * last commit closes the report, as does any commit that finds the cluster clean. A fight over one
+ * value therefore makes two commits, at its start and at its end.
  */
 export function planReport(input: ReportInput): ReportDecision {
   const queue =
@@ -89,13 +96,13 @@ export function planReport(input: ReportInput): ReportDecision {
   };
 }
 
-/** When a commit is due, in epoch milliseconds; `undefined` when there is nothing to say. */
+/** When a commit is due, in epoch milliseconds; `undefined` if there is nothing to report. */
 function dueOf(
   chosen: ChosenEntries,
   previous: DriftReport | undefined,
   { queue, ...input }: ReportInput,
 ): number | undefined {
-  // Before the first look nothing can be said, least of all that something is gone.
+  // Before the first pass, an empty queue does not mean that the drift is gone.
   if (queue.present === undefined) return undefined;
   if (input.status.suspended !== undefined && isReopened(chosen, previous)) return input.nowMs;
   const afterCommitMs = afterPause(input.lastCommitAtMs, input);
@@ -204,7 +211,10 @@ function pictureOf(graph: Graph): string {
   return picture.length > PICTURE_MAX.characters ? "" : picture;
 }
 
-/** What drifted and who did it: the newest in one line, and each below when that says too little. Values are in the files only. */
+/**
+ * The commit message. The subject names the newest drift, and the body lists all if there are
+ * several. It contains no values.
+ */
 function messageOf(report: DriftReport): string {
   const { cluster, stack, entries } = report;
   const counts = summarizeReport(report);
@@ -243,25 +253,25 @@ function entryText({ id, path, manager }: ReportEntry): string {
   return `${commitText(id)}${place} by ${manager === "" ? "unknown" : commitText(manager)}`;
 }
 
-/** Of the report for programs: all of it has to be read in one piece, from a forge, too. */
+/** The JSON report must be small enough to read in one request to a forge. */
 const ENTRIES_BYTES_MAX = 2 * 1024 * 1024;
 
 interface ChosenEntries {
   /** Sorted by identity. */
   readonly entries: readonly ReportEntry[];
   readonly dropped: number;
-  /** Whether they tell something that the previous report does not. */
+  /** Whether any entry is new or has changed since the previous report. */
   readonly hasNews: boolean;
 }
 
 /**
- * What a report made now lists: what is there, and once what came and went since the last commit. The report that says
- * "no drift" lists once more what the one before it listed, so that its end can be read there.
+ * Chooses the present drift, and the drift that ended since the last commit. A closing report
+ * repeats the entries of the previous one, to show how they ended.
  *
- * @param previous The report at the ledger's tip.
+ * @param previous The report at the tip of the report branch.
  */
 function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): ChosenEntries {
-  // A closed report is history: the same drift again is a new one.
+  // After a closing report, the same drift counts as new.
   const listed = byIdentity(previous?.drift === "found" ? previous.entries : []);
   const present = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
   const passed = queue.passed.map((drift) => entryOf(drift, "gone"));
@@ -271,7 +281,7 @@ function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): C
     .map(([, entry]): ReportEntry => ({ ...entry, state: "gone" }));
   const ended = [...vanished, ...passed].filter((entry) => isNews(entry, listed));
   const repeated = present.length === 0 ? [...listed.values()] : [];
-  // The most important last: these are kept.
+  // The most important entries come last, because truncation keeps the end.
   const all = [...byIdentity([...repeated, ...ended, ...present.toSorted(compareOldest)]).values()];
   const newest = all.slice(-REPORT_ENTRIES_MAX).toReversed();
   const entries = takeFitting(newest, ENTRIES_BYTES_MAX, renderReportItem);
@@ -286,13 +296,13 @@ function entryOf(drift: DriftStatus, state: "open" | "gone"): ReportEntry {
   return { ...drift, state: drift.action === "reverted" ? "reverted" : state };
 }
 
-/** The time alone is no news: the same drift again is told once. */
+/** Times are not compared, so drift that recurs is reported once. */
 function isNews(entry: ReportEntry, listed: ReadonlyMap<string, ReportEntry>): boolean {
   const before = listed.get(driftIdentity(entry));
   return before === undefined || before.state !== entry.state || before.action !== entry.action;
 }
 
-/** Of entries with the same identity the last one counts. */
+/** The last entry with each identity wins. */
 function byIdentity(entries: readonly ReportEntry[]): ReadonlyMap<string, ReportEntry> {
   return new Map(entries.map((entry) => [driftIdentity(entry), entry] as const));
 }
@@ -301,7 +311,7 @@ function compareOldest(a: ReportEntry, b: ReportEntry): number {
   return compareNewest(b, a) || compareDrift(a, b);
 }
 
-/** Where a stack's report lies in the ledger. */
+/** The paths of a stack's report on the report branch. */
 export function reportPaths(place: ReportInput["place"]): {
   readonly markdown: string;
   readonly json: string;

@@ -4,17 +4,23 @@ import { redactEntry } from "../documents/redaction.ts";
 import { type DriftStatus, driftSchema } from "../documents/status-document.ts";
 import { parseJsonText } from "../object/json.ts";
 
-/** What was seen since the last commit of a report. Plain data, so that it can be kept over a restart. */
+/** The drift seen since the last report commit. This is plain data, so that it can be stored. */
 export interface ReportQueue {
-  /** What the last look found, ignored differences aside; `undefined` before the first look. */
+  /**
+   * The drift that the last pass found, without ignored differences; `undefined` before the first
+   * pass.
+   */
   readonly present: readonly DriftStatus[] | undefined;
-  /** Found since the last commit and no longer there, the newest last; at most `REPORT_ENTRIES_MAX`. */
+  /**
+   * Drift that was found since the last commit and has ended, newest last. At most
+   * `REPORT_ENTRIES_MAX`.
+   */
   readonly passed: readonly DriftStatus[];
-  /** How many of `passed` were dropped over that bound. */
+  /** How many entries were dropped from `passed` to keep that limit. */
   readonly dropped: number;
-  /** Differences that a rule ignores, of the last look. */
+  /** The differences that a rule ignored in the last pass. */
   readonly ignored: readonly DriftStatus[];
-  /** When a look last found drift, epoch milliseconds. */
+  /** When a pass last found drift, in epoch milliseconds. */
   readonly lastFoundAtMs: number | undefined;
 }
 
@@ -29,7 +35,7 @@ export const EMPTY_QUEUE: ReportQueue = {
 /** Entries of one report. */
 export const REPORT_ENTRIES_MAX = 1000;
 
-/** The queue after a look. What was there and is there no more has passed. */
+/** Records the drift of a pass. Drift that is no longer present moves to `passed`. */
 export function noteLook(
   queue: ReportQueue,
   look: { readonly drifts: readonly DriftStatus[]; readonly nowMs: number },
@@ -39,7 +45,7 @@ export function noteLook(
       .filter(({ action }) => action !== "ignored")
       .map((drift) => [driftIdentity(drift), drift] as const),
   );
-  // A later sight of the same drift takes the place of the earlier one, at the end.
+  // Deleting first moves a repeated drift to the end.
   const passed = new Map<string, DriftStatus>();
   for (const drift of [...queue.passed, ...(queue.present ?? [])]) {
     const identity = driftIdentity(drift);
@@ -57,12 +63,13 @@ export function noteLook(
 }
 
 /**
- * The queue after a commit.
+ * Removes what a commit has published.
  *
- * @param committed The queue that the commit was made from. What was seen while it was on its way stays.
+ * @param committed The queue that the commit was made from. Drift that was found during the push
+ * stays.
  */
 export function forgetCommitted(queue: ReportQueue, committed: ReportQueue): ReportQueue {
-  // By reference: the same drift seen anew is another sight of it.
+  // Compare by reference, so that a later occurrence of the same drift stays in the queue.
   const told = new Set(committed.passed);
   return {
     ...queue,
@@ -71,12 +78,12 @@ export function forgetCommitted(queue: ReportQueue, committed: ReportQueue): Rep
   };
 }
 
-/** What the parent keeps of a report that could not be delivered yet, in UTF-16 units; the newest are kept. */
+/** The size limit in the state ConfigMap, in UTF-16 units. The newest entries are kept. */
 const TEXT_MAX = 100_000;
 
 /**
- * What the ledger has not been told, as the parent keeps it; empty when there is nothing. What is there now is part of it: it may
- * be gone before another process looks.
+ * Serializes the unpublished drift for the state ConfigMap; empty if there is none. Present drift
+ * is included, because it may end before the next process starts.
  */
 export function renderQueue({ passed, present = [] }: ReportQueue): string {
   const drifts = [...passed, ...present].toReversed();
@@ -91,10 +98,11 @@ export function renderQueue({ passed, present = [] }: ReportQueue): string {
   return kept.length === 0 ? "" : `[${kept.toReversed().join(",")}]`;
 }
 
-/** Drifts that wait for the ledger, as the parent keeps them. */
 const queuedDriftsSchema = z.array(driftSchema).max(10_000);
 
-/** The queue that an earlier run left. Other people can write that: what has another form counts as nothing. */
+/**
+ * Parses a stored queue. Users can edit the ConfigMap, so malformed text counts as an empty queue.
+ */
 export function readQueue(text: string): ReportQueue {
   if (text === "" || text.length > TEXT_MAX) return EMPTY_QUEUE;
   const { data } = queuedDriftsSchema.safeParse(parseJsonText(text)?.value);

@@ -42,7 +42,10 @@ export function waitForStack(name: string, reason: ReasonCode, have: string): St
   };
 }
 
-/** Why a stack with this graph has to wait for a dependency. Its prunes do not count, because they may wait for the dependent. */
+/**
+ * Returns why a stack must wait for a dependency, if it must. The dependency's prunes do not count,
+ * because they may wait for this stack.
+ */
 export function checkDependency(dependency: Dependency, graph: Graph): StackWait | undefined {
   const { status, tip } = dependency;
   const rollout = status.revision === tip ? rolloutOf(status) : undefined;
@@ -74,7 +77,8 @@ function explainUnstarted({ status, tip, isAttended }: Dependency): Explanation 
   if (status.tip === tip && status.problems.length > 0) {
     return ["Refused", `its commit ${commit} is invalid`];
   }
-  // These say nothing about the rollout once the stack has been planned, because they include errors of the forge.
+  // Once the stack has been planned, its errors may come from the forge and do not affect the
+  // rollout.
   const error =
     status.rollout === undefined ? status.refusals.find(({ id }) => id === "") : undefined;
   if (error !== undefined && error.code !== "throttled") {
@@ -102,7 +106,10 @@ function explainUnfinished({ status, tip, isAttended, isVisible }: Dependency): 
   return ["RollingOut", `it has not rolled out ${commit} yet${detail}`];
 }
 
-/** A downgrade runs in reverse. These objects go first, with their own targets and their dependents in lockstep. */
+/**
+ * A downgrade runs in reverse order. Returns the objects that must go first: those in `ahead`,
+ * their targets and their lockstep dependents.
+ */
 function findDowngraded(ahead: readonly string[], { edges }: Graph): ReadonlySet<string> {
   const links = edges
     .filter(({ informational }) => !informational)

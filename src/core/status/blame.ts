@@ -51,16 +51,15 @@ import {
 } from "../released/released-path.ts";
 import { replaceReleased } from "../released/replacement.ts";
 
-/** What Git has of the object that somebody asks about. */
+/** The object as Git defines it. */
 interface GitGround {
-  /** What it was last given, with our labels and with what is released of it. */
+  /** The last applied object, including Lockstep's labels and the unmanaged paths. */
   readonly intent: JsonObject;
-  /** The commit that says so. */
+  /** The commit that it comes from. */
   readonly revision: string;
   readonly released: readonly ReleasedPath[];
 }
 
-/** What is known of the object that somebody asks about. */
 export interface BlameInput {
   readonly id: ObjectId;
   readonly live: JsonObject;
@@ -72,7 +71,10 @@ export interface BlameInput {
   readonly secrets?: SecretValues;
 }
 
-/** Says of each field that somebody owns who that is, since when, and by which right. Values of Secrets are masked. */
+/**
+ * Lists the owners of each field, with the time of their last write and why they may own it. Secret
+ * values are masked.
+ */
 export function describeBlame(input: BlameInput): Blame {
   const { id, live, manifest, git, rules } = input;
   const { entries, isStripped } = readManagerEntries(live);
@@ -100,7 +102,7 @@ function holdsSecrets({ manifest, live }: BlameInput): boolean {
 }
 
 interface Ground {
-  /** The intent with the live values that an apply repeats. */
+  /** The desired object, with the live values that an apply copies. */
   readonly applied: JsonObject;
   readonly input: BlameInput;
   readonly entries: readonly ManagerEntry[];
@@ -158,7 +160,7 @@ function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): num
   return (b.time ?? "") < (a.time ?? "") ? -1 : 1;
 }
 
-/** Names, keys and items are other people's text. */
+/** Manager names and annotations are untrusted, and may hold credentials. */
 function shown(text: string): string {
   return maskCredentials(text);
 }
@@ -168,16 +170,19 @@ interface OwnedPlace {
   /** Text of `formatPath`. */
   readonly path: string;
   readonly isSetByGit: boolean;
-  /** Our own entry owns it as well, so the value is Git's. */
+  /** True if Lockstep owns the field too, which means that it has the value from Git. */
   readonly hasOwn: boolean;
-  /** What gave the path up. */
+  /** The rule or controller that makes the path unmanaged. */
   readonly release?: ReleasedPath | undefined;
   readonly released: readonly ReleasedPath[];
   readonly object: ManagedObject;
   readonly change: Mismatch;
 }
 
-/** By which right an entry owns a field, and what becomes of it. The same rules as those of drift, asked in the same order. */
+/**
+ * Explains why a manager owns a field. This must use the rules of drift detection, in the same
+ * order.
+ */
 function explainOwner(
   entry: ManagerEntry,
   place: OwnedPlace,
@@ -221,7 +226,9 @@ function explainAllowance(
   return isLeft(place, rules) ? undefined : inferAllowance(entry, change.path, { object, rules });
 }
 
-/** Whoever holds it: the right is the path's. Ours is moved out before the next apply. */
+/**
+ * Any manager may own an unmanaged path. Lockstep gives up its own ownership before the next apply.
+ */
 function explainHolder(
   release: ReleasedPath,
   standing: Standing,
@@ -246,10 +253,10 @@ function explainForeign({ isSetByGit, hasOwn }: OwnedPlace): string {
 }
 
 /**
- * Released places that Git sets and no manager owns: after we gave `replicas` up, one who writes it through `scale` is not always
- * recorded.
+ * Finds unmanaged paths that Git sets and no manager owns. For example, a write of `replicas`
+ * through `scale` is not always recorded.
  *
- * @param owned What the managers of the object own together.
+ * @param owned The union of all managers' fields.
  */
 function findUnownedReleases(
   git: GitGround,

@@ -13,7 +13,7 @@ import { objectKey } from "../object/object-id.ts";
 import type { Condition } from "../plan/model/plan.ts";
 import type { Blocker } from "../rollout/verdict.ts";
 
-/** A blocker as it may be shown, with since when it is so, by what the status said before. `now`: RFC 3339. */
+/** Redacts a blocker, and keeps its `since` from the previous status. `now` is RFC 3339. */
 export function sinceBlocker(
   blocker: Blocker,
   before: ObjectStatus | undefined,
@@ -26,7 +26,7 @@ export function sinceBlocker(
   return { ...maskBlocker(blocker), to, since: known?.since ?? now };
 }
 
-/** The same of a condition. */
+/** Redacts a condition, and keeps its `since` from the previous status. */
 export function sinceCondition(
   condition: Condition,
   before: ObjectStatus | undefined,
@@ -36,7 +36,7 @@ export function sinceCondition(
   return { ...maskMessage(condition), since: known?.since ?? now };
 }
 
-/** What was reverted, or stayed although Git dropped it, is told once more in each later status, the newest first. */
+/** Returns the unresolved drift, followed by a bounded history of resolved drift, newest first. */
 export function keepAnswered(
   previous: readonly DriftStatus[],
   current: readonly DriftStatus[],
@@ -47,16 +47,19 @@ export function keepAnswered(
   return [...current.filter((each) => !isPast(each)), ...reverted];
 }
 
-/** What a step did, or left on purpose: no later look finds it again. */
+/**
+ * Whether a write reverted the drift or deliberately left it to another owner, so that no later
+ * pass finds it again.
+ */
 export function isPast({ action, class: kind }: DriftStatus): boolean {
   return action === "reverted" || (action === "ignored" && kind === "coowned");
 }
 
 /**
- * What was found contested by an earlier pass, is not there now, and is still fought for: between a slow revert and the next
- * taking the warning stays, and the report tells one fight and not each round of it.
+ * Finds contested drift of earlier passes that is absent now, although its fight continues. Keeping
+ * it between rounds holds the warning steady, and makes the report show one fight.
  *
- * @param current What this pass found, or could not judge.
+ * @param current The drift that this pass found or could not check.
  */
 export function findStanding(
   previous: readonly DriftStatus[],
@@ -73,13 +76,14 @@ export function findStanding(
     .filter(
       (each) =>
         places.has(placeOf(each)) ||
-        // Where places change from one round to the next, the last ones stand for them all.
+        // In a fight over the whole object, the fields differ from round to round, so keep those of
+        // the last round.
         (places.has(placeOf({ id: each.id, path: "" })) && !foundIds.has(each.id)),
     )
     .map(withoutRevertTime);
 }
 
-/** With the time of the next revert where somebody fights for it. */
+/** Adds the time of the next revert to contested drift. */
 export function addRevertTime(drift: DriftStatus, fights: readonly FightStatus[]): DriftStatus {
   if (drift.action !== "contested") return drift;
   const own = fights.find((each) => placeOf(each) === placeOf(drift));
@@ -92,7 +96,10 @@ function placeOf({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${id}\n${path}`;
 }
 
-/** When what is still there was first seen, by identity. What was answered since is another drift when it comes again. */
+/**
+ * When each unresolved drift was first seen, by identity. Drift that recurs after a revert counts
+ * as new.
+ */
 export function findSeen({ drift }: StackStatus): ReadonlyMap<string, string> {
   const present = drift.filter((each) => !isPast(each));
   return new Map(

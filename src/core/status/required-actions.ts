@@ -1,6 +1,6 @@
 import type { ConditionStatus, ObjectStatus } from "../documents/status-document.ts";
 
-/** The conditions that ask a person to do something, and that the earlier status of the object did not have. */
+/** The conditions that require user action and that the object's previous status did not have. */
 export function findNewActions(
   { conditions }: ObjectStatus,
   before: ObjectStatus | undefined,

@@ -7,8 +7,9 @@ import { STACK_ORIGIN } from "../rollout/verdict.ts";
 import { indexStatuses } from "./object-statuses.ts";
 
 /**
- * Whether nothing of the stack moves any more by itself: every object is Ready, Done, Stalled, Skipped, refused, only
- * observed, in a deadlock, or held only behind such. A target outside the stack is waited for.
+ * Whether the stack will make no more progress by itself: every object is Ready, Done, Stalled,
+ * Skipped, rejected, only observed, deadlocked, or held behind such an object. A target outside the
+ * stack may still progress.
  */
 export function isAtRest(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
@@ -30,7 +31,7 @@ export function isAtRest(status: StackStatus): boolean {
   return moving.every(({ blockers }) => blockers.length > 0) && areAllStuck(moving, status);
 }
 
-/** Targets come first, so a chain ends in one round. */
+/** Objects are ordered with targets first, so one round resolves a whole chain. */
 function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
   const targets = new Set(held.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
   const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
@@ -52,17 +53,19 @@ function isEnded(object: ObjectStatus): boolean {
   return isEnd || isOnlyObserved(object) || isDeadlocked(object);
 }
 
-/** Only a person ends that. */
 function isDeadlocked({ conditions }: ObjectStatus): boolean {
   return conditions.some(({ type }) => type === "Deadlock");
 }
 
-/** Restarts for a source that never stops changing never end: nobody waits for them. */
+/**
+ * A Secret or ConfigMap that keeps changing causes endless restarts, so slowed restarts are not
+ * waited for.
+ */
 function isToRestart(object: ObjectStatus): boolean {
   return awaitsRestart(object) && !object.conditions.some(({ type }) => type === "RestartsSlowed");
 }
 
-/** What waits for us to do something waits for ever. */
+/** In `observe` mode, a pending change is never applied. */
 function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
   return mode === "observe" && (phase === "Pending" || phase === "DelayingChanges");
 }
@@ -72,7 +75,7 @@ interface Others {
   isReady(id: string): boolean;
 }
 
-/** One gate that stays shut is enough to stay held, whatever the others do. */
+/** One permanently closed gate is enough to keep an object held. */
 function isHeldBehind(object: ObjectStatus, others: Others): boolean {
   return object.blockers.some((blocker) => isStuck(object, blocker, others));
 }

@@ -48,11 +48,11 @@ import {
 } from "./history.ts";
 import { ObjectStatuses, type ObjectSummary } from "./object-statuses.ts";
 
-/** What became of an object's step. */
+/** The result of an object's step. */
 export type StepResult =
-  /** `object`: as the server returned it for a write. */
+  /** `object` is the server's response to a write. */
   | { readonly kind: "written" | "deleted" | "skipped"; readonly object?: JsonObject | undefined }
-  /** `isHalfDone`: ownership was transferred before that. */
+  /** `isHalfDone`: the ownership transfer succeeded before the apply failed. */
   | { readonly kind: "conflict"; readonly isHalfDone?: boolean }
   | { readonly kind: "refused"; readonly refusal: WriteRefusal; readonly isHalfDone?: boolean };
 
@@ -60,9 +60,9 @@ export interface PassRecord {
   readonly plan: Plan;
   /** Empty for a preview. */
   readonly results: ReadonlyMap<ObjectKey, StepResult>;
-  /** Nothing was to be written. */
+  /** True for a plan that is not executed. */
   readonly isPreview?: boolean;
-  /** What became of the requests that were answered. */
+  /** The results of removing revert-request annotations. */
   readonly answers?: ReadonlyMap<ObjectKey, StepResult>;
   readonly previous: StackStatus;
   /** People may have pasted these into objects that hold no secret in Git. */
@@ -71,12 +71,11 @@ export interface PassRecord {
   readonly problems: readonly Problem[];
   readonly lints: readonly { readonly where: string; readonly what: string }[];
   readonly leftOut: readonly LeftOut[];
-  /** A person holds the stack still. */
   readonly suspension?: SuspensionStatus | undefined;
-  /** What the repository or the cluster refused as a whole. */
+  /** Errors of the whole stack, from the repository or the cluster. */
   readonly refusals: readonly RefusalStatus[];
   readonly pullRequest?: PullRequestStatus | undefined;
-  /** What people declined in one. */
+  /** Changes that users declined in a pull request. */
   readonly declined?: readonly DeclinedStatus[];
   /** After the pass's writes. */
   readonly fights: readonly FightStatus[];
@@ -86,20 +85,25 @@ export interface PassRecord {
   readonly now: string;
 }
 
-/** What a pass came to. */
 export interface PassSummary extends Pick<ObjectSummary, "positions"> {
-  /** Equal input gives an equal status: nothing in it changes when nothing happened. */
+  /** Equal input gives an equal status, so an idle pass changes nothing. */
   readonly status: StackStatus;
   /**
-   * The drifts of this very pass with what was done; the status also keeps what was reverted before. One whose revert lost
-   * a race, or waits for what this pass made, is not in it: the next look, at once, tells what became of it.
+   * The drift of this pass only, with its outcome. Drift whose revert conflicted or waits for
+   * another write is left to the next pass, which follows at once.
    */
   readonly drift: readonly DriftStatus[];
-  /** What earlier passes found, is not there now, and is still fought for: the report tells it as there. */
+  /**
+   * Contested drift of earlier passes that is absent now. The report lists it as present while the
+   * fight continues.
+   */
   readonly standing: readonly DriftStatus[];
-  /** Those of `drift` that may be offered, with their values whole: nothing of them would be masked. */
+  /**
+   * The entries of `drift` that may appear in a pull request. Their values are unredacted or
+   * withheld.
+   */
   readonly found: readonly OfferableDrift[];
-  /** Objects of which everything that differs is in `found`. */
+  /** The objects that were checked. All of their reportable drift is in `found`. */
   readonly judged: Pick<ReadonlySet<string>, "has">;
 }
 
@@ -222,7 +226,10 @@ function markOf({
   return unappliedMark === undefined ? {} : { unappliedMark };
 }
 
-/** Of a preview alone: there no step has a result. Of a suspended stack nothing is sent. */
+/**
+ * Lists the steps that have no result, which in a preview is all of them. A suspended stack sends
+ * nothing.
+ */
 function describeWrites(
   plan: ObjectPlan | OrphanPlan,
   { results, suspension }: PassRecord,
@@ -234,7 +241,7 @@ function describeWrites(
   return writes.length > 0 && isSent ? { writes } : {};
 }
 
-/** Of a preview alone: later passes make no dry run that would tell. */
+/** Only a preview makes the dry run that shows whether pods restart. */
 function describeRestart(
   { restartsPods }: ObjectPlan,
   { isPreview }: PassRecord,
@@ -280,7 +287,7 @@ function summarizeObject(
   return hasMessages ? (record.secrets?.maskMessages(status) ?? status) : status;
 }
 
-/** What was deleted to be made anew carries nothing that was applied. */
+/** An object that was deleted for a recreate has no applied revision. */
 function appliedRevisionOf(plan: ObjectPlan, record: PassRecord): string {
   const result = resultOf(plan, record)?.kind;
   if (result === "deleted") return "";
@@ -289,7 +296,9 @@ function appliedRevisionOf(plan: ObjectPlan, record: PassRecord): string {
     : plan.appliedRevision;
 }
 
-/** What is written rolls out. What a suspended stack keeps back does not: nobody sends it. */
+/**
+ * A written change is rolling out. In a suspended stack it stays pending, because it is not sent.
+ */
 function phaseOf(plan: ObjectPlan, record: PassRecord): ObjectStatus["phase"] {
   const { step } = plan;
   if (step === undefined) return plan.phase;
@@ -325,7 +334,7 @@ function driftsOf(
   });
 }
 
-/** The whole value is judged, before it is cut. */
+/** Checks for pasted secrets before the value is truncated. */
 function withoutPasted(planned: PlannedDrift, { secrets }: PassRecord): PlannedDrift {
   const { drift } = planned;
   if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
@@ -338,14 +347,19 @@ function foundOf(plan: ObjectPlan, record: PassRecord): readonly OfferableDrift[
     .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, record) }));
 }
 
-/** The step was neither done nor refused, and the next look does it, unless somebody is always faster. */
+/**
+ * Whether the step was skipped or conflicted, and the next pass retries it. Repeated conflicts stop
+ * counting.
+ */
 function isSoonDone(plan: ObjectPlan, record: PassRecord): boolean {
   const result = resultOf(plan, record);
   if (result?.kind === "skipped") return true;
   return result?.kind === "conflict" && plan.learned.lostRaces < LOST_RACES_MAX;
 }
 
-/** A revert counts as done only when its step was; what was deleted to be made anew took its drift along. */
+/**
+ * A revert counts as done only if its write succeeded, or the object was deleted for a recreate.
+ */
 function actionOf(
   planned: PlannedDrift,
   plan: ObjectPlan,
@@ -358,7 +372,9 @@ function actionOf(
   return result?.kind === "refused" ? "failed" : "open";
 }
 
-/** In a suspended stack no revert has a time: a preview says what would be done without that. */
+/**
+ * A suspended stack schedules no reverts. Its preview shows what a sync would do after a resume.
+ */
 function actionOfContested({ isPreview, suspension }: PassRecord): PlannedDrift["action"] {
   if (suspension === undefined) return "contested";
   return isPreview === true ? "reverted" : "open";
@@ -392,14 +408,14 @@ function resultOf(plan: ObjectPlan, record: PassRecord): StepResult | undefined 
   return record.results.size === 0 ? undefined : record.results.get(objectKey(plan.ref.id));
 }
 
-/** A revert that was done leaves nothing to do; one that a preview only shows does. */
+/** A write that a preview only plans still counts as work to do. */
 function hasNothingToDo(plan: ObjectPlan, record: PassRecord): boolean {
   const isHeard =
     plan.answer === undefined || record.answers?.get(objectKey(plan.ref.id))?.kind === "written";
   return isHeard && (plan.step === undefined || resultOf(plan, record)?.kind === "written");
 }
 
-/** What was found on an object that could not be judged this time is not over. */
+/** Keeps the unresolved drift of objects that this pass could not check. */
 function findUnjudged({ plan, previous }: PassRecord): readonly DriftStatus[] {
   const unsettled = new Set<string>(
     plan.active.flatMap((each) => (each.isUnsettled ? [objectKey(each.ref.id)] : [])),
@@ -408,10 +424,9 @@ function findUnjudged({ plan, previous }: PassRecord): readonly DriftStatus[] {
   return previous.drift.filter((each) => unsettled.has(each.id) && !isPast(each));
 }
 
-/** Restarts that a status remembers. */
 const RESTARTS_MAX = 20;
 
-/** What this pass restarted, by source, and what was restarted before. */
+/** The restarts of this pass, grouped by Secret or ConfigMap, followed by earlier ones. */
 function summarizeRestarts({
   plan,
   results,
@@ -434,7 +449,10 @@ function summarizeRestarts({
   return all.length === 0 ? {} : { restarts: all };
 }
 
-/** How an object is treated, where that is not as ever: its mode, a skip, and what its step gives up. */
+/**
+ * The fields for anything but the default handling: a mode, a skip, or paths that the step stops
+ * managing.
+ */
 function describeTreatment({
   mode,
   skip,

@@ -4,7 +4,10 @@ import { type ObjectId, type ObjectKey, type ObjectRef, objectKey } from "../obj
 import { isOfSibling, keysOf, type Look } from "../plan/model/look.ts";
 import type { Plan } from "../plan/model/plan.ts";
 
-/** The other stacks of the config for which something here waits: an orphan that they use, or a target of their live dependents. */
+/**
+ * The other stacks that this one waits for, because they use one of its orphans or their objects
+ * block one of its writes.
+ */
 export function findAwaited(plan: Plan, { siblings }: Look): ReadonlySet<string> {
   const blocking = siblings.length === 0 ? [] : [...findBlocking(plan).keys()];
   const above = siblings.filter((sibling) =>
@@ -20,8 +23,8 @@ export function findAwaited(plan: Plan, { siblings }: Look): ReadonlySet<string>
 }
 
 /**
- * Objects of outsiders that hold a write of ours. Who follows them by name hears when they let go, and needs not ask the cluster
- * meanwhile.
+ * The unmanaged objects that block a write. The agent watches them by name, so that it need not
+ * poll.
  */
 export function findHolders(plan: Plan, look: Look): readonly ObjectRef[] {
   return [...findBlocking(plan)]
@@ -31,7 +34,10 @@ export function findHolders(plan: Plan, look: Look): readonly ObjectRef[] {
     .flatMap(([, id]) => refOf(id, look) ?? []);
 }
 
-/** Waves make many blockers that name few objects. */
+/**
+ * Sync waves produce many blockers with few targets, so ids are deduplicated before their keys are
+ * computed.
+ */
 function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
   const ids = new Set<ObjectId>();
   for (const { blockers } of active) for (const { to } of blockers) ids.add(to);
@@ -47,7 +53,10 @@ function refOf(id: ObjectId, { readings }: Look): ObjectRef | undefined {
   return apiVersion === undefined ? undefined : { id, apiVersion };
 }
 
-/** What a pass found fought for and not taken back any more, by object key. Of an orphan that is all of it. */
+/**
+ * The fought-over paths that are no longer reverted, by object key. For an orphan, that is the
+ * whole object.
+ */
 export function findLeftFights({ active, orphans }: Plan): ReadonlyMap<string, LeftPlaces> {
   return new Map([
     ...active

@@ -5,7 +5,7 @@ import { renderPage, summarizePage } from "../views/page.ts";
 
 /** The page at one moment. */
 export interface Frame {
-  /** Unlike that of every other frame, also of an agent that ran before. */
+  /** Unique, even across restarts of the agent. */
   readonly id: string;
   readonly title: string;
   readonly document: PageDocument;
@@ -14,11 +14,14 @@ export interface Frame {
 
 export interface FrameSeries {
   readonly frame: () => Frame;
-  /** Renders again. @returns the frame that was the newest until now; `undefined` when nothing changed on the page. */
+  /**
+   * Renders the page again.
+   * @returns The previous frame, or `undefined` if the page has not changed.
+   */
   readonly advance: () => Frame | undefined;
 }
 
-/** Frames of the page one after another; two in a row are never alike. */
+/** Creates a series of frames in which each differs from the one before. */
 export function openFrameSeries(read: () => PageDocument, startedAtMs: number): FrameSeries {
   let count = 0;
   let frame = render();
@@ -45,8 +48,8 @@ export function openFrameSeries(read: () => PageDocument, startedAtMs: number): 
 }
 
 /**
- * A frame as it is sent to somebody who has the one before: elements with an `id` that are as they were, and where they
- * were, are only named. Keeps what goes over the wire near to what changed.
+ * Reduces a frame for a client that has the previous one. An element with an `id` is replaced by a
+ * reference if its content and parent are unchanged.
  */
 export function shrinkFrame(before: PageNode, next: PageNode): PageNode {
   const known = new Map<string, PageNode>();
@@ -55,9 +58,9 @@ export function shrinkFrame(before: PageNode, next: PageNode): PageNode {
 }
 
 interface Shrinking {
-  /** The elements of the frame before, by place. */
+  /** The elements of the previous frame, by parent id and id. */
   readonly known: Map<string, PageNode>;
-  /** The nearest `id` above. */
+  /** The `id` of the nearest ancestor that has one. */
   readonly parent: string;
 }
 

@@ -4,16 +4,15 @@ import type { PageNode } from "../html/node.ts";
 import { type Frame, type FrameSeries, shrinkFrame } from "./frames.ts";
 
 const PACE = {
-  /** A burst of changes makes one frame. */
+  /** Changes within this time are sent as one frame. */
   coalesceMs: 250,
-  /** A reader that hears nothing for longer knows that the connection is lost. */
+  /** A client that receives nothing for longer assumes that the connection is lost. */
   beatMs: 10_000,
-  /** The longest that one stream lasts. */
   lifeMs: 15 * 60_000,
   readersMax: 20,
 } as const;
 
-/** The longest that a large page waits for its next frame. */
+/** The longest delay between frames of a large page. */
 const REST_MS_MAX = 5_000;
 
 export type HubPace = { readonly [Key in keyof typeof PACE]: number };
@@ -27,7 +26,7 @@ interface HubOptions {
   readonly pace: Partial<HubPace>;
 }
 
-/** Sends frames to everybody who has the page open, as server-sent events. Owns their connections. */
+/** Sends frames to all open pages as server-sent events, and owns their connections. */
 export class EventHub {
   readonly #series: FrameSeries;
   readonly #now: () => number;
@@ -61,7 +60,10 @@ export class EventHub {
     return this.#readers.size >= this.#pace.readersMax;
   }
 
-  /** Sends events to `body` until either side ends. `knownId`: the frame that the reader has. */
+  /**
+   * Sends events to `body` until either side closes it. `knownId` is the frame that the client
+   * already has.
+   */
   attach(body: Writable, knownId: string): void {
     const { id } = this.current();
     const reader = openEventReader({
@@ -96,7 +98,7 @@ export class EventHub {
 
   #refreshSoon(): void {
     const { coalesceMs } = this.#pace;
-    // A large page takes a tenth of the process at most: passes go before.
+    // Rendering a large page may use at most a tenth of the time, so that it does not delay passes.
     const restMs = Math.min(this.#costMs * 9, REST_MS_MAX);
     this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, restMs)).unref();
   }
@@ -123,7 +125,7 @@ export class EventHub {
   }
 }
 
-/** The texts are made when the first reader needs them. */
+/** Serializes lazily, when the first client needs each form. */
 function frameEvents(frame: Frame, before: Frame | undefined, nowMs: number): FrameEvents {
   const whole = once(() => frameEvent(frame, frame.main, nowMs));
   const shrunk = once(() => {
@@ -142,35 +144,41 @@ function beatEvent(nowMs: number): string {
   return `event: beat\ndata: ${JSON.stringify({ nowMs })}\n\n`;
 }
 
-/** A frame as events. */
+/** A frame as a server-sent event, in two forms. */
 export interface FrameEvents {
   readonly id: string;
-  /** For everybody. */
+  /** The full frame. */
   readonly whole: () => string;
-  /** For who has the frame `beforeId`. */
+  /** The difference, for a client that has the frame `beforeId`. */
   readonly shrunk: () => string;
   readonly beforeId: string;
 }
 
-/** Somebody who has the page open. */
+/** The connection of one open page. */
 interface EventReader {
-  /** Sends the frame, unless what was sent before is not taken yet: then the newest is sent once it is. */
+  /**
+   * Sends a frame. Under backpressure it is skipped, and the newest frame is sent when the stream
+   * drains.
+   */
   readonly tell: (events: FrameEvents) => void;
-  /** Sends a sign of life; ends the stream when its time is over or nothing is taken any more. */
+  /** Sends a heartbeat. Ends the stream if it has expired or the client has stopped reading. */
   readonly beat: (event: string, nowMs: number) => void;
   readonly end: () => void;
 }
 
 interface ReaderOptions {
   readonly body: Writable;
-  /** Epoch milliseconds: then the stream ends and the reader comes again. One that is gone without a word is not kept. */
+  /**
+   * When the stream ends, in epoch milliseconds. Live clients reconnect, and clients that vanished
+   * are dropped.
+   */
   readonly endsAtMs: number;
-  /** The frame that it has already. */
+  /** The frame that the client already has. */
   readonly knownId: string;
   readonly newest: () => FrameEvents;
 }
 
-/** Beats that a reader may be behind before it is dropped. */
+/** A client that stays under backpressure for more heartbeats than this is dropped. */
 const MISSED_BEATS_MAX = 3;
 
 export function openEventReader({ body, endsAtMs, knownId, newest }: ReaderOptions): EventReader {
@@ -207,5 +215,5 @@ export function openEventReader({ body, endsAtMs, knownId, newest }: ReaderOptio
   };
 }
 
-/** A reader that lost the connection comes again after so many milliseconds. */
+/** Sets the client's reconnection delay, in milliseconds. */
 const RETRY = "retry: 2000\n\n";

@@ -3,21 +3,21 @@ import { shortCommit } from "../../core/base/text.ts";
 import { type IconName, icon } from "./icon.ts";
 import { type Content, element, type PageNode, spaced } from "./node.ts";
 
-/** A short `id` for an element about something whose name has any length and characters: the same for the same texts. */
+/** A short, stable element `id` derived from arbitrary text. */
 export function anchor(kind: string, ...texts: readonly string[]): string {
   const digest = createHash("sha256").update(JSON.stringify(texts)).digest("base64url");
   return `${kind}-${digest.slice(0, 16)}`;
 }
 
-/** A commit as people read it; the whole one is its title. */
+/** A short commit id, with the full id as its tooltip. */
 export function commitElement(commit: string): PageNode {
   return element("code", { title: commit === "" ? undefined : commit }, shortCommit(commit));
 }
 
 /**
- * How long ago something was, as an element that the browser keeps current; the exact time is its title.
+ * An age that the browser keeps current, with the exact time as its tooltip.
  *
- * @param at RFC 3339. Something else is shown as it is.
+ * @param at RFC 3339. Other text is shown as it is.
  */
 export function timeElement(at: string): Content {
   const atMs = Date.parse(at);
@@ -26,7 +26,7 @@ export function timeElement(at: string): Content {
   return element("time", { datetime, title: utcText(atMs), "data-age": "" });
 }
 
-/** A moment for people, in whole seconds: `2026-01-31 12:00:00 UTC`. */
+/** Formats a time in whole seconds: `2026-01-31 12:00:00 UTC`. */
 export function utcText(atMs: number): string {
   return new Date(atMs)
     .toISOString()

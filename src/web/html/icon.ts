@@ -1,6 +1,6 @@
 import { element, type PageNode } from "./node.ts";
 
-/** Line drawings on a grid of 16 by 16. The word beside an icon says the same. */
+/** SVG paths on a 16 by 16 grid. */
 const PATHS = {
   alert: "M8 2 1.5 13.5h13zM8 6.5v3.2M8 11.6v.4",
   clock: "M8 1.8a6.2 6.2 0 1 0 0 12.4A6.2 6.2 0 0 0 8 1.8M8 4.6V8l2.3 1.6",
@@ -16,7 +16,10 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS;
 
-/** A reference to a drawing of the sprite. Hidden from screen readers: the word beside it says the same. */
+/**
+ * A reference to an icon in the sprite. It is hidden from screen readers, because the text next to
+ * it has the same meaning.
+ */
 export function icon(name: IconName): PageNode {
   return element(
     "svg",
@@ -25,7 +28,7 @@ export function icon(name: IconName): PageNode {
   );
 }
 
-/** The drawings, once per page. */
+/** The icon definitions, included once per page. */
 export function iconSprite(): PageNode {
   return element(
     "svg",

@@ -1,8 +1,8 @@
 import { visibleText } from "../../core/base/text.ts";
 
 /**
- * A piece of the page as data: the server makes HTML of it, the browser changes its elements after it. An element whose
- * `id` is set is the same one from frame to frame; the others are told apart by their place.
+ * A virtual DOM element. The server renders it as HTML, and the browser patches its DOM to match.
+ * Elements are matched between frames by `id`, or else by position.
  */
 export interface PageNode {
   readonly tag: string;
@@ -10,7 +10,7 @@ export interface PageNode {
   readonly children: readonly PageChild[];
 }
 
-/** Stands for an element that is as it was in the frame before. */
+/** A reference to an element that is unchanged since the previous frame. */
 export interface KeptNode {
   /** The element's `id`. */
   readonly kept: string;
@@ -18,17 +18,18 @@ export interface KeptNode {
 
 export type PageChild = string | PageNode | KeptNode;
 
-/** What an element may be given: nothing and lists are fine too. */
+/** The content of an element. `undefined` is skipped and lists are flattened. */
 export type Content = string | PageNode | undefined | readonly Content[];
 
-/** Characters of one text, and of one attribute; `/status.json` has the whole. */
+/** Length limits in characters. `/status.json` has the full text. */
 const TEXT_MAX = 300;
 const ATTRIBUTE_MAX = 4000;
 
 /**
- * The only way to make a node: whatever the text is, it is bounded, and hidden or text-turning characters are written out.
+ * Creates a node. All nodes must come from here, because it truncates text and escapes invisible
+ * and bidirectional characters.
  *
- * @param attributes those that are `undefined` are left out.
+ * @param attributes Those that are `undefined` are left out.
  */
 export function element(
   tag: string,
@@ -42,7 +43,7 @@ export function element(
   return { tag, attributes: Object.fromEntries(given), children };
 }
 
-/** Texts side by side are one, as they are to a reader of HTML. */
+/** Merges adjacent texts, as an HTML parser does. */
 function joinTexts(children: readonly PageChild[]): readonly PageChild[] {
   const joined: PageChild[] = [];
   for (const child of children) {
@@ -53,12 +54,12 @@ function joinTexts(children: readonly PageChild[]): readonly PageChild[] {
   return joined;
 }
 
-/** Parts with a space between: they stay apart also where no style sheet holds them apart. */
+/** Joins parts with spaces, so that they stay apart without the style sheet. */
 export function spaced(...parts: readonly Content[]): Content {
   return separated(" ", parts);
 }
 
-/** The parts that are given, with a separator between each two. */
+/** Joins the defined parts with a separator. */
 export function separated(separator: Content, parts: readonly Content[]): Content {
   return parts
     .filter((part) => part !== undefined)

@@ -9,13 +9,13 @@ export interface ListenerOptions {
   /** The key of the config that sets the address, for messages: `agent.page`. */
   readonly key: string;
   readonly connectionsMax?: number;
-  /** From the first byte of a request to the last of its body, in milliseconds: then it is cut. */
+  /** The time limit for receiving a whole request. */
   readonly requestMs?: number;
   readonly respond: (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 }
 
 export interface RunningServer {
-  /** The one that was chosen, when the config says 0. */
+  /** The actual port, which the system chooses if the configured one is 0. */
   readonly port: number;
   close(): Promise<void>;
 }
@@ -26,9 +26,9 @@ const LIMITS = {
   headersMs: 5000,
   requestMs: 10_000,
   idleMs: 5000,
-  /** How often the time limits are looked at. */
+  /** How often Node checks the timeouts. */
   checkMs: 1000,
-  /** Connections that did not end by then are cut. */
+  /** Connections that are still open this long after `close` are destroyed. */
   closeMs: 1000,
 } as const;
 
@@ -95,13 +95,14 @@ function portOf(address: AddressInfo | string | null): number {
 }
 
 /**
- * Holds a server to a number of connections. Over it, the one that has waited longest without a whole request goes: clients that
- * open connections and send nothing, or a body byte by byte, keep nobody out. While all are being answered, the new one goes.
+ * Limits the number of connections. Above the limit, the one that has waited longest for a complete
+ * request is closed, so idle or slow clients cannot lock others out. If all are being served, the
+ * new one is closed.
  */
 function limitConnections(server: Server, connectionsMax: number): void {
-  /** In the order in which they began to wait. */
+  /** Oldest first. */
   const waiting = new Set<Socket>();
-  /** Requests that are being answered: a client may send the next ones before it has the answer to the first. */
+  /** The number of unanswered requests per socket. A client may pipeline several. */
   const answered = new WeakMap<Socket, number>();
   let count = 0;
   server.on("connection", (socket: Socket) => {

@@ -7,7 +7,6 @@ export interface Answer {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** What every answer says, whatever it is. */
 export const COMMON_HEADERS = {
   "Cache-Control": "no-store",
   "X-Content-Type-Options": "nosniff",
@@ -17,7 +16,7 @@ export function textAnswer(status: number, text: string): Answer {
   return { status, contentType: "text/plain; charset=utf-8", body: `${text}\n` };
 }
 
-/** Writes the head of an answer whose length is known. */
+/** Writes the status and headers of a response whose length is known. */
 export function writeHead(response: ServerResponse, answer: Answer): void {
   response.writeHead(answer.status, {
     "Content-Type": answer.contentType,

@@ -3,7 +3,7 @@ import type { Writable } from "node:stream";
 import { type ListenerOptions, type RunningServer, startListener } from "./listener.ts";
 import { type Answer, COMMON_HEADERS, textAnswer, writeHead } from "./response.ts";
 
-/** An answer without an end: `open` gets the body once the head is sent, and ends or destroys it. */
+/** `open` receives the body stream after the headers are sent, and must end or destroy it. */
 export interface Streaming {
   readonly contentType: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -13,9 +13,9 @@ export interface Streaming {
 export interface Request {
   readonly path: string;
   readonly query: URLSearchParams;
-  /** The header `Host`. */
+  /** The `Host` header. */
   readonly host: string;
-  /** The header `Last-Event-ID`, empty without one. */
+  /** The `Last-Event-ID` header, or empty. */
   readonly lastEventId: string;
 }
 

@@ -1,7 +1,6 @@
 /**
- * Shows, in each stack, the objects with all words of its filter box in their text.
- *
- * @returns a function that filters again, after objects came and went.
+ * Filters each stack's objects by the words in its search box.
+ * @returns A function that filters again after the objects have changed.
  */
 export function startFilters(main: Element): () => void {
   function apply(): void {
@@ -12,7 +11,7 @@ export function startFilters(main: Element): () => void {
     if (stack !== null) applyFilter(stack);
   });
   document.documentElement.toggleAttribute("data-script-ready", true);
-  // The browser may have kept what stood in them from before a reload.
+  // The browser may have restored the boxes' text after a reload.
   apply();
   return apply;
 }

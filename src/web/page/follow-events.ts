@@ -11,20 +11,25 @@ interface FrameMessage {
 export interface EventOptions {
   /** The frame that the page was loaded with. */
   readonly knownId: string;
-  /** Where the state of the connection is told. */
+  /** The element that shows the connection state. */
   readonly connection: HTMLElement;
   readonly onFrame: (frame: FrameMessage) => void;
   readonly onBeat: (nowMs: number) => void;
 }
 
-/** The server gives a sign of life every ten seconds; nothing for so long means that it is gone. */
+/**
+ * The server sends a heartbeat every ten seconds, so this much silence means that the connection is
+ * lost.
+ */
 const SILENCE_MS = 25_000;
-/** A connection that comes back within so long was never lost for the reader. */
+/** An interruption shorter than this is not shown. */
 const PATIENCE_MS = 3_000;
-/** The browser gives up by itself when it is refused; then we ask again, in milliseconds. */
+/** `EventSource` does not reconnect after an HTTP error, so we do after this delay. */
 const RETRY_MS = 5_000;
 
-/** Follows the server's events until the page is left, and says whether they still come. */
+/**
+ * Subscribes to the server's events until the user leaves the page, and shows the connection state.
+ */
 export function followEvents({ knownId, connection, onFrame, onBeat }: EventOptions): void {
   let lastId = knownId;
   let heardAtMs = Date.now();
@@ -61,7 +66,7 @@ export function followEvents({ knownId, connection, onFrame, onBeat }: EventOpti
       state: "lost",
       text: `Connection lost; showing the status as of ${clock(heardAtMs)}. Reconnecting.`,
     });
-    // A connection that is open and silent never ends by itself.
+    // The browser never times out an open but silent connection.
     if (!isBroken && silentMs > SILENCE_MS * 2) open();
   }
   open();
@@ -75,7 +80,7 @@ export function followEvents({ knownId, connection, onFrame, onBeat }: EventOpti
   });
 }
 
-/** Only changes are written: a live region that is written again is read again. */
+/** Writes only on a change, because screen readers announce every write to a live region. */
 function tell(
   connection: HTMLElement,
   next: { readonly state: "live" | "lost"; readonly text: string },

@@ -3,14 +3,14 @@ import { durationText } from "../../core/base/text.ts";
 /** Ages are in whole seconds. */
 const TICK_MS = 1000;
 
-/** The words of all `time` elements that tell an age. */
+/** Updates the text of the `time` elements that show an age. */
 export interface Ages {
-  /** Takes the server's clock, in epoch milliseconds: the reader's may be wrong. */
+  /** Sets the server's time, in epoch milliseconds. The browser's clock may be wrong. */
   readonly setNow: (nowMs: number) => void;
   readonly tick: () => void;
 }
 
-/** Keeps ages current. An element is only touched when its words change. */
+/** Keeps ages current. An element is written only when its text changes. */
 export function keepAges(firstNowMs: number): Ages {
   let aheadMs = 0;
   function setNow(nowMs: number): void {

@@ -4,7 +4,6 @@ import { keepAges } from "./keep-ages.ts";
 import { patchMain } from "./patch-element.ts";
 import { startEdges } from "./show-edges.ts";
 
-/** Joins the parts of the page's script. Everything but the joining is elsewhere. */
 function start(): void {
   const main = document.querySelector("main");
   const connection = document.getElementById("connection");

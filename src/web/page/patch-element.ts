@@ -3,27 +3,27 @@ import type { KeptNode, PageChild, PageNode } from "../html/node.ts";
 const SVG = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);
 
-/** What the reader sets, or the script: the server only says how it begins. */
+/** The user or the script controls these attributes. The server sets only their initial values. */
 const READERS_OWN: ReadonlySet<string> = new Set(["open", "checked"]);
 const SCRIPTS_OWN = "data-script";
 
 /**
- * Changes the page's main element into what a frame says, touching only what differs: an element of the frame before
- * stays the same element, so focus, scroll positions, selections and open details survive. Texts never become markup.
+ * Patches the main element to match a frame. Existing elements are reused, so focus, scroll
+ * positions, selections and open details survive. Text is never parsed as HTML.
  */
 export function patchMain(main: HTMLElement, node: PageNode): void {
   const focused = document.activeElement;
   const home = focused?.closest("[id]")?.id ?? "";
   patchElement(main, node);
   if (focused === null || focused.isConnected) return;
-  // What had the focus is gone: go on from the same object elsewhere, or from the top of the page's content.
+  // The focused element was removed. Focus the same object's new card, or else the main element.
   const next = document.getElementById(home)?.querySelector("summary") ?? main;
   next.focus({ preventScroll: true });
 }
 
 function patchElement(target: Element, node: PageNode): void {
   patchAttributes(target, node.attributes);
-  // What is inside of these is the script's: ages, counts of matches.
+  // The script owns the content of these elements: ages and match counts.
   if ("data-age" in node.attributes || SCRIPTS_OWN in node.attributes) return;
   patchChildren(target, node.children);
 }
@@ -39,7 +39,7 @@ function patchAttributes(target: Element, wanted: PageNode["attributes"]): void 
   }
 }
 
-/** Children that are named find each other by name, the others by place. */
+/** Matches children by id, or else by position. */
 function patchChildren(target: Element, children: readonly PageChild[]): void {
   removeOthers(target, children);
   let here = target.firstChild;
@@ -85,7 +85,7 @@ function findMatch(
   return isAlike(here, child) ? here : undefined;
 }
 
-/** Not named, and of the same tag. */
+/** Whether an element has no id and the same tag. */
 function isAlike(here: ChildNode, child: PageNode | KeptNode): boolean {
   if ("kept" in child || !(here instanceof Element)) return false;
   return here.id === "" && here.localName === child.tag;
@@ -110,7 +110,7 @@ function placeBefore(target: Element, node: ChildNode, here: ChildNode | null): 
 
 function buildChild(child: PageChild): ChildNode | undefined {
   if (typeof child === "string") return document.createTextNode(child);
-  // The frame before is not what the server took it for; the next whole one heals it.
+  // The server assumed a different previous frame. The next full frame repairs the page.
   if ("kept" in child) return undefined;
   return buildElement(child);
 }

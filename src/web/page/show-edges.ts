@@ -29,7 +29,7 @@ export function startEdges(main: Element): () => void {
     redraw();
   });
   for (const type of ["focusin", "focusout", "toggle", "change"]) {
-    // Focus is where it will be only after the event.
+    // The focus moves only after the event.
     main.addEventListener(type, () => requestAnimationFrame(redraw), { capture: true });
   }
   addEventListener("resize", redraw);
@@ -73,7 +73,9 @@ function targetsOf(card: Element): readonly string[] {
   return (card.getAttribute("data-targets") ?? "").split(" ").filter((id) => id !== "");
 }
 
-/** From the right side of what comes first to the left side of what comes after; nothing when either is not to be seen. */
+/**
+ * A curve from the right edge of `from` to the left edge of `to`; `undefined` if either is hidden.
+ */
 function pathBetween(board: Element, from: Element, to: Element): Element | undefined {
   const origin = board.getBoundingClientRect();
   const start = from.getBoundingClientRect();

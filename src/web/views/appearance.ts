@@ -2,7 +2,7 @@ import type { ObjectStatus, Phase } from "../../core/documents/status-document.t
 import { PHASE_NAMES } from "../../core/messages/objects.ts";
 import type { IconName } from "../html/icon.ts";
 
-/** What a person who looks at many objects wants to tell apart. */
+/** The groups of phases by which the page colours and filters objects. */
 export type ObjectGroup = "stalled" | "held" | "moving" | "ready";
 
 export interface ObjectLook {
@@ -30,7 +30,7 @@ export function phasesOf(group: ObjectGroup): string {
     .join(", ");
 }
 
-/** How an object's phase is shown. Whatever has a blocker is held, also when nothing of it is in the cluster yet. */
+/** An object with a blocker is shown as held, even if it does not exist in the cluster yet. */
 export function objectLook({ phase, blockers }: ObjectStatus): ObjectLook {
   const look = LOOKS[phase];
   const isHeld = blockers.length > 0 && look.group !== "stalled";

@@ -9,7 +9,7 @@ import { type ObjectGroup, objectLook, phasesOf } from "./appearance.ts";
 import { renderCard } from "./card.ts";
 import type { StackScene } from "./stack-context.ts";
 
-/** Objects at rest that are shown unasked; with more of them in the stack they are hidden at first. */
+/** With more ready objects than this, the page hides them at first. */
 const READY_MAX = 60;
 
 const GROUPS: readonly {
@@ -94,7 +94,7 @@ function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNod
   );
 }
 
-/** Works with the script alone, which shows it. */
+/** The filter needs the script, and is hidden until that runs. */
 function renderFilter(name: string): PageNode {
   return element(
     "div",
@@ -141,7 +141,9 @@ function renderTier(tier: number, members: readonly ObjectStatus[], scene: Stack
   );
 }
 
-/** Widths are attributes of a drawing: the page's policy allows no styles in attributes. */
+/**
+ * Uses SVG attributes for the widths, because the Content-Security-Policy forbids inline styles.
+ */
 function renderBar(members: readonly ObjectStatus[]): PageNode {
   const looks = members.map((each) => objectLook(each).group);
   const order: readonly ObjectGroup[] = ["ready", "moving", "held", "stalled"];

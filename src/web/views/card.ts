@@ -15,15 +15,14 @@ import { type Content, element, type PageNode, separated, spaced } from "../html
 import { objectLook } from "./appearance.ts";
 import { objectLink, type SceneEdge, type StackScene } from "./stack-context.ts";
 
-/** Edges of one object that are listed, and that are drawn. */
+/** The most edges of one object that are listed, and the most that are drawn. */
 const LISTED_MAX = 12;
 const DRAWN_MAX = 150;
-/** Blockers of one object that are told. */
 const BLOCKERS_MAX = 8;
 
 const DIFF_LINES_MAX = 40;
 
-/** One object: its phase, versions and blockers, and on demand its edges. */
+/** An object's card: its phase, versions and blockers, with its edges in a collapsed section. */
 export function renderCard(object: ObjectStatus, scene: StackScene): PageNode {
   const look = objectLook(object);
   const { kind, name, namespace } = partsOf(object.id, scene);
@@ -69,7 +68,7 @@ export function renderCard(object: ObjectStatus, scene: StackScene): PageNode {
   );
 }
 
-/** An id that is none stands for itself. */
+/** An id that does not parse is used as the name. */
 function partsOf(
   id: string,
   scene: StackScene,
@@ -87,7 +86,7 @@ function targetsText({ id, blockers }: ObjectStatus, scene: StackScene): string 
   return cards.size === 0 ? undefined : [...cards].slice(0, DRAWN_MAX).join(" ");
 }
 
-/** What a person has to know without asking. */
+/** The notes that are visible while the card is collapsed. */
 function renderNotes(object: ObjectStatus, scene: StackScene): Content {
   const { blockers, conditions, cause, takesOver = [] } = object;
   const mode = explainMode(object);

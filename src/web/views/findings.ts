@@ -27,14 +27,16 @@ import { objectLink, type StackScene } from "./stack-context.ts";
 /** Entries of one list; `/status.json` has all. */
 const ENTRIES_MAX = 200;
 
-/** What was reverted before these is there on demand. */
+/** Older reverted drift is collapsed. */
 const REVERTED_MAX = 5;
 
-/** Restarts that are shown, and workloads that one names. */
+/** The most restarts that are shown, and the most workloads that each one names. */
 const RESTARTS_MAX = 5;
 const CONSUMERS_MAX = 5;
 
-/** What is not as Git says and is no fault of Git: drift with who and when, fights, restarts, orphans, lints. */
+/**
+ * The lists below the objects: promotion, drift, fights, restarts, proposals, orphans and warnings.
+ */
 export function renderFindings(scene: StackScene): readonly PageNode[] {
   const { orphans, lints, fights, pullRequest, declined = [], restarts = [] } = scene.stack.status;
   return [
@@ -71,7 +73,7 @@ function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
   return [entry(drawing, tone, [explainPromotion(promotion)])];
 }
 
-/** What is there, and what was reverted last; older reverts are folded, with how long they stay. */
+/** Shows present and recently reverted drift. Older reverts are collapsed. */
 function renderDrifts(scene: StackScene): PageNode | undefined {
   const { drift, objects } = scene.stack.status;
   const reverted = drift.filter(({ action }) => action === "reverted");
@@ -90,9 +92,9 @@ function renderDrifts(scene: StackScene): PageNode | undefined {
 
 interface FindingList {
   readonly entries: readonly PageNode[];
-  /** Said when there is no entry; empty: then there is no list. */
+  /** The text for an empty list. Without it, an empty list is omitted. */
   readonly none?: string;
-  /** Further entries, there on demand. */
+  /** Further entries, collapsed at first. */
   readonly folded?: readonly PageNode[];
   readonly note?: string;
 }
@@ -160,7 +162,7 @@ function renderDrift(drift: DriftStatus, scene: StackScene): PageNode {
   );
 }
 
-/** Where the cluster recorded no time, when the agent saw it. */
+/** Falls back to the time at which the agent saw the drift. */
 function whenElement(drift: DriftStatus): Content {
   const when = findDriftTime(drift);
   if (when === undefined) return undefined;
@@ -173,7 +175,7 @@ function driftTone(drift: DriftStatus): string {
   return drift.action === "reverted" ? "good" : "quiet";
 }
 
-/** How sure the name is: managers name themselves. */
+/** Describes how reliable the manager name is. */
 function attributionText(attribution: string): string {
   switch (attribution) {
     case "recorded":

@@ -4,13 +4,16 @@ import { anchor } from "../html/elements.ts";
 import { type Content, element, type PageNode, spaced } from "../html/node.ts";
 import { renderStack, stackState, stateLine } from "./stack.ts";
 
-/** What of the page changes while it is open: the content of its main element. Pure: ages are times, not words. */
+/**
+ * Renders the main element, which is the part that live updates replace. Ages are timestamps here,
+ * so the result does not depend on the clock.
+ */
 export function renderPage(document: PageDocument): PageNode {
   const { stacks } = document;
   return element(
     "main",
     { id: "main", tabindex: "-1" },
-    // The only part that screen readers tell unasked.
+    // Screen readers announce changes to this element.
     element("p", { class: "unseen", role: "status" }, summarizePage(document)),
     stacks.length === 0 ? renderNoStacks() : renderOverview(document),
     stacks.map(renderStack),

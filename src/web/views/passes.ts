@@ -8,7 +8,7 @@ import { objectLink, type StackScene } from "./stack-context.ts";
 /** Steps of one pass that are listed. */
 const STEPS_MAX = 20;
 
-/** The history of passes, the youngest first. */
+/** The history of passes, newest first. */
 export function renderPasses(scene: StackScene): PageNode | undefined {
   const { passes, status } = scene.stack;
   if (passes.length === 0) return undefined;

@@ -12,7 +12,7 @@ export interface SceneEdge {
   readonly origin: string;
 }
 
-/** A stack with what its parts look up in each other. */
+/** A stack with the lookups that its views share. */
 export interface StackScene {
   readonly stack: PageStack;
   readonly name: Naming;
@@ -22,7 +22,6 @@ export interface StackScene {
   readonly dependentsOf: (id: string) => readonly SceneEdge[];
 }
 
-/** Objects that have a card. */
 const CARDS_MAX = 2000;
 
 export function openScene(stack: PageStack): StackScene {
@@ -50,14 +49,14 @@ export function openScene(stack: PageStack): StackScene {
 /** An object's name, as a link to its card when it has one. */
 export function objectLink({ cardOf, name }: StackScene, id: string): Content {
   const card = cardOf(id);
-  // A long name is broken where a person would break it.
+  // Long names wrap after a slash.
   const parts = separated(element("wbr", {}), name(id).split(/(?<=\/)/));
   return card === undefined
     ? element("span", { class: "object-name" }, parts)
     : element("a", { class: "object-name", href: `#${card}` }, parts);
 }
 
-/** Those that are not at rest come first when not all have room. */
+/** If there are too many objects, those that are not ready are shown first. */
 function chooseShown(objects: readonly ObjectStatus[]): readonly ObjectStatus[] {
   if (objects.length <= CARDS_MAX) return objects;
   return objects

@@ -17,7 +17,10 @@ const ICONS: Readonly<Record<StateInWords["tone"], IconName>> = {
   wait: "rolling",
 };
 
-/** The state of a stack as its heading and the overview tell it. Before the first pass it is only being looked at. */
+/**
+ * The state in a stack's heading and in the overview. Before the first pass, it shows that the
+ * stack is loading.
+ */
 export function stackState({ status, lookedAt }: PageStack): StateInWords {
   return lookedAt === "" && status.notEnforcing === undefined
     ? { text: "reading the repository and the cluster", tone: "wait" }
@@ -35,7 +38,6 @@ export function stateLine(stack: PageStack): Content {
   );
 }
 
-/** One stack with all that is known of it. */
 export function renderStack(stack: PageStack): PageNode {
   const { name } = stack.status;
   const heading = anchor("stack-name", name);
@@ -101,7 +103,7 @@ function fact(name: string, ...content: readonly Content[]): PageNode {
   return element("div", {}, spaced(element("dt", {}, name), element("dd", {}, content)));
 }
 
-/** What to do when there is nothing to show. */
+/** Explains why the stack has no objects, and what to do. */
 function renderEmpty({ status, source, lookedAt }: PageStack): PageNode {
   const place = source.path === "." ? "" : ` under ${source.path}`;
   if (lookedAt === "") {
@@ -131,10 +133,10 @@ function emptyNote(title: string, text: string): PageNode {
   return element("section", { class: "empty" }, element("h3", {}, title), element("p", {}, text));
 }
 
-/** Faults that are told; `/status.json` has all. */
+/** `/status.json` has all of them. */
 const FAULTS_MAX = 50;
 
-/** What was refused and what is wrong with the repository's text: problems, refusals, cycles. */
+/** Lists API errors, validation errors and cycles. */
 function renderFaults(scene: StackScene): PageNode | undefined {
   const { name, refusals, problems, cycles } = scene.stack.status;
   const faults: readonly (readonly [string, Content])[] = [

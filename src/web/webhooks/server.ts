@@ -12,9 +12,16 @@ import { type Answer, textAnswer, writeHead } from "../http/response.ts";
 import { isSigned, readHookSignatures } from "./signature.ts";
 
 export interface Hooks {
-  /** Read at each hook: it may be rotated. @throws {AgentError} when there is none. */
+  /**
+   * Called for each webhook, so that the secret can be rotated.
+   * @throws {AgentError} If there is no secret.
+   */
   readonly readSecret: () => Promise<string>;
-  /** Has the stacks of these repositories look, all of them when no URL is among them. @returns how many. */
+  /**
+   * Triggers a fetch in the stacks that use these repositories, or in all stacks if no URL is
+   * given.
+   * @returns The number of stacks.
+   */
   readonly ring: (repositories: readonly string[]) => number;
   readonly metrics: HookMetrics;
   readonly log: LogPort;
@@ -27,26 +34,29 @@ const PATH = "/hooks/git";
 const BODY_BYTES_MAX = 25 * 1024 * 1024;
 /** A longer body is verified but not parsed, so it triggers all stacks. */
 const PARSED_BYTES_MAX = 1024 * 1024;
-/** Each may hold a body. */
+/** Each connection may buffer a body. */
 const CONNECTIONS_MAX = 64;
-/** Forges send at once, and wait ten seconds for the answer. */
+/** Forges send the body at once, and wait ten seconds for the response. */
 const REQUEST_MS = 5_000;
-/** How long and how much of what a refused client still sends is thrown away, so that it hears the answer. */
+/**
+ * How long, and up to how many bytes, the body of a rejected request is drained, so that the client
+ * receives the response.
+ */
 const LINGER_MS = 500;
 const LINGER_BYTES_MAX = 32 * 1024 * 1024;
 const LOGGED_MAX = 200;
 
-/** What became of a request, with what the log is to say of it. */
+/** The outcome of a request, with fields for the log. */
 interface Heard {
   readonly outcome: HookOutcome;
   readonly fields?: LogFields;
 }
 
 /**
- * Takes the hooks of forges, `POST /hooks/git`, at `agent.hooks`. Throws `ListenError`.
+ * Serves `POST /hooks/git` at `agent.hooks`. Throws `ListenError`.
  *
- * Nothing that a hook says is trusted: once its signature is right it rings, and the stacks ask the repository and the forge
- * themselves. So one that somebody recorded and sends again can do no more than have them ask, at the pace of `ring`.
+ * The payload is never trusted. A valid signature only triggers the stacks to query the repository
+ * and the forge, so a replayed webhook can cause no more than a rate-limited fetch.
  */
 export async function startHooksServer(listen: Listen, hooks: Hooks): Promise<RunningServer> {
   const tell = openHookLog(hooks.log, hooks.now);
@@ -62,13 +72,13 @@ export async function startHooksServer(listen: Listen, hooks: Hooks): Promise<Ru
       send(request, response, ANSWERS[outcome]);
     },
   });
-  // Whoever starts the agent is to hear of it, not the first who pushes.
+  // Log a missing secret at startup, rather than at the first push.
   const secret = await readSecret(hooks);
   if (typeof secret !== "string") tell(secret.outcome, secret.fields ?? {});
   return server;
 }
 
-/** What everybody hears; why a signature is wrong is said to nobody. */
+/** The response does not reveal why a signature was rejected. */
 const ANSWERS: Readonly<Record<HookOutcome, Answer>> = {
   rung: textAnswer(202, "Sync triggered for the stacks that use this repository."),
   "no-stack": textAnswer(202, "No stack uses this repository."),
@@ -95,7 +105,7 @@ async function hear(request: IncomingMessage, hooks: Hooks): Promise<Heard> {
   if (method !== "POST") return { outcome: "wrong-method" };
   if (!isHookType(contentType)) return { outcome: "wrong-type" };
   const signatures = readHookSignatures(headers);
-  // Nobody has a body read without at least saying that it is signed.
+  // Reject unsigned requests before reading their body.
   if (signatures.length === 0) return { outcome: "unsigned" };
   const secret = await readSecret(hooks);
   if (typeof secret !== "string") return secret;
@@ -126,7 +136,9 @@ function ring(repositories: readonly string[], hooks: Hooks): Heard {
   return { outcome: "no-stack", fields: { repository: shown } };
 }
 
-/** A body that was not read to its end is thrown away for a moment: a connection that is cut at once takes the answer with it. */
+/**
+ * Drains an unread body briefly, because closing the connection at once could discard the response.
+ */
 function send(request: IncomingMessage, response: ServerResponse, answer: Answer): void {
   if (request.complete) {
     writeHead(response, answer);
@@ -146,7 +158,7 @@ function send(request: IncomingMessage, response: ServerResponse, answer: Answer
   request.resume();
 }
 
-/** What is said of hooks that nobody looks for; each of them at most once in this time, in milliseconds. */
+/** Each kind of rejection is logged at most once in this interval. */
 const QUIET_MS = 60_000;
 
 const MESSAGES: Readonly<Record<Exclude<HookOutcome, "rung">, string>> = {
@@ -162,7 +174,11 @@ const MESSAGES: Readonly<Record<Exclude<HookOutcome, "rung">, string>> = {
   "no-secret": "rejecting all webhooks",
 };
 
-/** Says what went wrong with hooks, in one line for each kind, however many come. @param now Epoch milliseconds. */
+/**
+ * Creates a rate-limited logger for rejected and ignored webhooks.
+ *
+ * @param now Epoch milliseconds.
+ */
 function openHookLog(
   log: LogPort,
   now: () => number,
@@ -233,7 +249,7 @@ async function readBody(
   { bytesMax, keptBytesMax, onChunk }: BodyOptions,
 ): Promise<Buffer | "too-large" | "cut"> {
   if (Number(request.headers["content-length"] ?? 0) > bytesMax) return "too-large";
-  // One buffer that grows: a million chunks of one byte each take no more than that.
+  // A single growing buffer keeps memory bounded, even if the body arrives in one-byte chunks.
   let body: Buffer = Buffer.alloc(FIRST_BYTES);
   let size = 0;
   return new Promise((resolve) => {

@@ -5,7 +5,9 @@ import type { IncomingHttpHeaders } from "node:http";
 export type HookSignature =
   /** HMAC-SHA256 of the raw body. */
   | { readonly kind: "hmac"; readonly digest: Buffer }
-  /** The secret itself, as SHA-256: equal lengths compare in equal time. */
+  /**
+   * The secret itself, hashed with SHA-256 because a constant-time comparison needs equal lengths.
+   */
   | { readonly kind: "token"; readonly digest: Buffer };
 
 /**
@@ -24,7 +26,7 @@ const HMAC_HEADERS = [
 /** @see https://docs.gitlab.com/user/project/integrations/webhooks/ */
 const TOKEN_HEADER = "x-gitlab-token";
 
-/** The signatures of known forms; whether they are right is another question. */
+/** Extracts the well-formed signatures, without verifying them. */
 export function readHookSignatures(headers: IncomingHttpHeaders): readonly HookSignature[] {
   const signatures: HookSignature[] = HMAC_HEADERS.flatMap(({ name, form }) => {
     const [, hex] = form.exec(textOf(headers[name])) ?? [];
@@ -38,7 +40,7 @@ export function readHookSignatures(headers: IncomingHttpHeaders): readonly HookS
   return signatures;
 }
 
-/** Whether one of the signatures was made with the secret, compared in a time that tells nothing of it. */
+/** Whether any signature matches the secret. The comparison takes constant time. */
 export function isSigned(
   signatures: readonly HookSignature[],
   { secret, hmac }: { readonly secret: string; readonly hmac: Buffer },

@@ -9,7 +9,11 @@ import { explainUnadopted } from "../../messages/adoption.ts";
 import { maskLines } from "../../object/credentials.ts";
 import { objectKey } from "../../object/object-id.ts";
 
-/** What may be shown of an adopt edit. @param files - The texts before it. */
+/**
+ * Describes an adoption for output, with values redacted.
+ *
+ * @param of `files` has the texts before the edit.
+ */
 export function describeAdoption(
   adoption: Adoption<Drift>,
   of: { readonly status: StackStatus; readonly files: ReadonlyMap<string, string> },
@@ -48,9 +52,8 @@ function whereOf({ file, line }: { readonly file?: string; readonly line?: numbe
 const CHANGED_LINES_MAX = 4_000;
 
 /**
- * The difference of two texts in the unified form, without lines around it: they may be those of a Secret beside it. Empty when
- * they are equal.
- *
+ * A unified diff without context lines, which might belong to a Secret in the same file. Empty if
+ * the texts are equal.
  * @see https://www.gnu.org/software/diffutils/manual/html_node/Detailed-Unified.html
  */
 export function renderDiff(path: string, before: string, after: string): string {

@@ -14,7 +14,7 @@ interface ToldDrift {
   readonly unadoptable?: Unadoptable;
 }
 
-/** What may be shown of a drift, and what was done about it, or which mode leaves it as it is. */
+/** Converts a drift and its outcome to a redacted status entry. */
 export function describeDrift(drift: Drift, { action, mode, unadoptable }: ToldDrift): DriftStatus {
   return {
     id: objectKey(drift.id),
@@ -34,16 +34,19 @@ export function describeDrift(drift: Drift, { action, mode, unadoptable }: ToldD
   };
 }
 
-/** Fights that are told; the oldest of those that are over give way first. */
+/** The most fights in a status. The oldest uncontested ones are dropped first. */
 const FIGHTS_MAX = 100;
 
-/** What may be shown of the fights of a stack, by object key: contested ones first, then the newest. */
+/**
+ * Converts the fights of each object to redacted status entries: contested ones first, then newest
+ * first.
+ */
 export function describeFights(
   fights: ReadonlyMap<string, ObjectFights>,
   at: FightClock & {
-    /** What nobody takes back any more, by object key. */
+    /** The paths that are no longer reverted, by object key. */
     readonly left: ReadonlyMap<string, LeftPlaces>;
-    /** Epoch milliseconds as RFC 3339. */
+    /** Formats epoch milliseconds as RFC 3339. */
     readonly timeText: (ms: number) => string;
   },
 ): readonly FightStatus[] {

@@ -1,10 +1,10 @@
 import type { LeftOutStatus } from "../../documents/status-document.ts";
 import type { LeftOut } from "../../manifest/manifest.ts";
 
-/** Files named in a document; the count tells of the rest. */
+/** The most files that a document names. The rest are only counted. */
 const NAMED_MAX = 100;
 
-/** The field of a document that says which files hold no Kubernetes object; no field when there are none. */
+/** The `leftOut` field of a document, which is absent if no file was skipped. */
 export function describeLeftOut(files: readonly LeftOut[]): { readonly leftOut?: LeftOutStatus } {
   if (files.length === 0) return {};
   // Files that hold pruning come first, so that they are among those named.

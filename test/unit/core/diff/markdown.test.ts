@@ -43,7 +43,7 @@ test.each(["```", "`````", "\r```", "/merge", "  /close now", "\u001b[2J"])(
   },
 );
 
-test("a prune that deletes data says so in its row and in the summary", () => {
+test("a prune that deletes data is flagged in its row and in the summary", () => {
   const orphans = [{ id: "Namespace/old", action: "hold", reason: "", dataLoss: "all of it" }];
   const text = renderReview("Plan", reviewPlan({ ...emptyStatus("shop"), orphans }));
   expect(text).toContain("**1 to prune; this deletes data**");
@@ -54,7 +54,7 @@ test("the order has no column for waits if nothing waits", () => {
   expect(render(1, "a")).toContain("| Step | Object | Action |\n");
 });
 
-test("an object that already has the new values says so", () => {
+test("an object that already has the new values is shown without field changes", () => {
   const diff = { source: "server", fields: [] };
   const objects = [{ id: "ConfigMap/shop/a", action: "apply", blockers: [], conditions: [], diff }];
   expect(renderReview("Plan", reviewPlan({ ...emptyStatus("shop"), objects }))).toContain(

@@ -30,17 +30,17 @@ test.each([
   ["disown-document", disownDocumentSchema, "What lockstep disown --output json prints"],
   ["adoption-document", adoptionDocumentSchema, "What lockstep adopt --output json prints"],
   ["blame", blameSchema, "What lockstep blame --output json prints"],
-])("%s.schema.json is what the code reads and writes", async (name, schema, title) => {
+])("%s.schema.json matches the schema in the code", async (name, schema, title) => {
   const published = { title, ...z.toJSONSchema(schema, { io: "input" }) };
   await expect(formatJson(published)).toMatchFileSnapshot(`${FOLDER}/${name}.schema.json`);
 });
 
-test("a rendered report is one of the schema", () => {
+test("a rendered report conforms to the schema", () => {
   const report = driftReport();
   expect(driftReportSchema.parse(JSON.parse(renderReportJson(report)))).toEqual(report);
 });
 
-test("a status document is one of the schema", () => {
+test("a status document conforms to the schema", () => {
   const document = {
     stacks: [
       stackStatus({
@@ -60,7 +60,7 @@ test("a status document is one of the schema", () => {
   expect(statusDocumentSchema.parse(JSON.parse(JSON.stringify(document)))).toEqual(document);
 });
 
-test("a field of a later version is no fault", () => {
+test("a field from a later version is accepted", () => {
   const document = { ...driftReport(), later: 1 };
   expect(driftReportSchema.safeParse(document).success).toBe(true);
 });

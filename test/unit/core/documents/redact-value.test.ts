@@ -53,7 +53,7 @@ describe("a value of a Secret", () => {
     expect(redact("Secret/shop/db", path, value)).toBe(expected);
   });
 
-  test("only Kubernetes' own kind is one", () => {
+  test("a kind named Secret in another API group is not masked", () => {
     expect(redact("Secret.example.org/shop/db", "/data/x", "plain")).toBe('"plain"');
   });
 });
@@ -80,7 +80,7 @@ describe("any other value", () => {
     expect(redact("ConfigMap/shop/a", "/data/x", value)).toBe(expected);
   });
 
-  test("an object deeper than the stack", () => {
+  test("deep nesting does not overflow the stack", () => {
     let deep: Json = [];
     for (let depth = 0; depth < 20_000; depth += 1) deep = [deep];
     expect(redact("ConfigMap/shop/a", "/data/x", deep)).toContain("(too deep to show)");
@@ -139,7 +139,7 @@ test("credentials in a path are masked, however a pointer writes the URL", () =>
   expect(path).toBe("/data/https:~1~1(credentials)@host~1a~0b");
 });
 
-test("a drift is described with what may be shown", () => {
+test("a drift's status entry is redacted", () => {
   const id = { group: "", kind: "Secret", namespace: "shop", name: "db" };
   const status = describeDrift(
     {

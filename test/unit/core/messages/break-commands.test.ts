@@ -13,11 +13,11 @@ test.each([
   ["Implements ABC-7", "Implements\\u0020ABC-7"],
   ["close https://forge.example/i/1", "close\\u0020https://forge.example/i/1"],
   ["close the door, #12, fix it", "close the door, #12, fix it"],
-])("%j has no command: %j", (text, expected) => {
+])("%j is escaped as %j", (text, expected) => {
   expect(breakCommands(text)).toBe(expected);
 });
 
-test("no command is in a code span", () => {
+test("commands are escaped in code spans too", () => {
   expect(markdownCode("Fixes #1 [skip ci]")).toBe("`Fixes\\u0020#1 \\u005bskip ci]`");
 });
 

@@ -31,14 +31,14 @@ function lines(status: Partial<StackStatus>, max = 500): readonly string[] {
   );
 }
 
-describe("what the forge is told of commits", () => {
-  test("in sync", () => {
+describe("commit statuses", () => {
+  test("a stack in sync is a success", () => {
     expect(lines({ inSync: true })).toEqual([
       expect.stringMatching(/^c0ff success in sync at c0ffee\w* \(1 object\)$/),
     ]);
   });
 
-  test("held: the tier, what waits, for what and why", () => {
+  test("a held stack is pending, with the tier, the object, its target and the reason", () => {
     const [line] = lines({ inSync: false, objects: [ready, held] });
     expect(line).toMatch(/^c0ff pending c0ffee\w* is rolling out, 1 of 2 objects ready, 1 held; /);
     expect(line).toContain(
@@ -46,7 +46,7 @@ describe("what the forge is told of commits", () => {
     );
   });
 
-  test("what a problem quotes is told without credentials", () => {
+  test("credentials in a validation error are masked", () => {
     const problem = {
       where: "a.yaml:1:1",
       what: "https://u:hunter2@h is no id",
@@ -56,14 +56,14 @@ describe("what the forge is told of commits", () => {
     expect(line).toBe("beef failure not applied: a.yaml:1:1: https://(credentials)@h is no id");
   });
 
-  test("stalled, or an object refused: failure", () => {
+  test("a stalled or rejected object is a failure", () => {
     const stalled = { ...ready, phase: "Stalled" as const };
     expect(lines({ inSync: false, objects: [stalled] })[0]).toMatch(/^c0ff failure stalled at/);
     const refusals = [{ id: ready.id, code: "forbidden", message: "no" }];
     expect(lines({ inSync: false, refusals })[0]).toMatch(/^c0ff failure .* 1 error$/);
   });
 
-  test("what others changed since is no fault of the commit, nor is a ledger that is down", () => {
+  test("drift and an unreachable report branch do not fail the commit", () => {
     const drift = [driftStatus(ready.id, { action: "observed" })];
     expect(lines({ inSync: false, drift })[0]).toMatch(
       /^c0ff success out of sync at c0ffee\w* with 1 unresolved difference/,
@@ -72,7 +72,7 @@ describe("what the forge is told of commits", () => {
     expect(lines({ inSync: false, refusals })[0]).not.toMatch(/failed|error/);
   });
 
-  test("a newer commit with problems: failure with the first of them, beside the one in force", () => {
+  test("an invalid newer commit fails with its first error, and the active commit keeps its status", () => {
     const problems = [
       { where: "web.yaml:3:1", what: "no such field", expected: "" },
       { where: "db.yaml:1:1", what: "no kind", expected: "" },
@@ -84,7 +84,7 @@ describe("what the forge is told of commits", () => {
     expect(lines({ revision: "", tip: TIP, problems, objects: [] })).toHaveLength(1);
   });
 
-  test("is one line of at most the forge's length", () => {
+  test("a description is one line within the forge's length limit", () => {
     const problems = [{ where: "web.yaml", what: `a\nb ${"x".repeat(300)}`, expected: "" }];
     const [, line = ""] = lines({ tip: TIP, problems }, 140);
     expect(line).toHaveLength("beef failure ".length + 140);

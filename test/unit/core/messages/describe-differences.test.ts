@@ -54,7 +54,7 @@ test.each(rows)("%j → %s", (written, outcome) => {
   expect(open).toBe(outcome.startsWith("open") ? 1 : 0);
 });
 
-test("what an agent took back before follows, unless it is there again", () => {
+test("reverted drift is listed last, unless it has recurred", () => {
   const [again, over] = [driftStatus(WEB), driftStatus(WEB, { live: 7 })];
   const preview = stackStatus({ drift: [again], suspended: { reason: "", until: "", since: "" } });
   const { differences } = describeDifferences(preview, stackStatus({ drift: [again, over] }));

@@ -16,7 +16,7 @@ test.each([
     { id: WEB, code: "forbidden", message: `${WEB}: no` },
     `${WEB}: no (forbidden); grant the account this permission`,
   ],
-  // The place comes first, so that an editor follows it; the object is named once.
+  // The location comes first, so that editors can link it. The object is named once.
   [
     { id: WEB, code: "refused-component", message: `a.yaml:1:1: ${WEB} waits for itself` },
     `a.yaml:1:1: ${WEB} waits for itself (refused-component)`,
@@ -25,7 +25,7 @@ test.each([
     { id: WEB, code: "refused-component", message: `a.yaml:1:1: ${WEB}2 waits for itself` },
     `${WEB}: a.yaml:1:1: ${WEB}2 waits for itself (refused-component)`,
   ],
-  // What was not found differs from case to case: the message says what to do.
+  // `not-found` has no fixed advice, so the message gives it.
   [
     { id: "", code: "not-found", message: "the folder a does not exist: check source.url" },
     "the folder a does not exist: check source.url (not-found)",

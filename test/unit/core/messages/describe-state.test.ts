@@ -8,7 +8,7 @@ const problem = { where: "a.yaml:1:1", what: "is broken", expected: "none" };
 
 test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
   [
-    "a change of an observed object never comes",
+    "a pending change in observe mode is out of sync, not rolling out",
     {
       inSync: false,
       objects: [
@@ -24,17 +24,17 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "in sync at 1a2b3c4 (1 object); mode: observe, no changes are applied",
   ],
   [
-    "a stack in which nothing is changed",
+    "a stack in create-only mode",
     { objects: [objectStatus(WEB, { mode: "create-only", modeFrom: "stack" })] },
     "in sync at 1a2b3c4 (1 object); mode: create-only, existing objects are not updated",
   ],
   [
-    "what was typed is wrong",
+    "invalid arguments or configuration",
     { inSync: false, problems: [problem], revision: "", tip: "" },
     "not synced: 1 validation error",
   ],
   [
-    "what people skip is counted, and what is off",
+    "skipped objects and those with mode off are counted",
     {
       inSync: true,
       objects: [
@@ -47,7 +47,7 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "in sync at 1a2b3c4 (4 objects, 2 skipped, 1 off)",
   ],
   [
-    "what is skipped is not counted as ready",
+    "a skipped object is not counted as ready",
     {
       inSync: false,
       objects: [

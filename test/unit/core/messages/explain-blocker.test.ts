@@ -6,7 +6,7 @@ import { elastic, partyOf } from "../../../support/rollout/rollout-builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 
-test("a target that has written no version yet is waited for, in words that blame nobody", () => {
+test("a target that has not reported a version yet is not described as an error", () => {
   const silent = partyOf(elastic(ES, "9.1.0", { version: undefined }));
   const verdict = assessRolledOut(silent, { paths: new Map(), trust: "status" });
   const { reason = "", message = "" } = verdict.kind === "waiting" ? verdict : {};

@@ -42,7 +42,7 @@ test.each<{ readonly circle: readonly FirmWait[]; readonly advice: string }>([
   expect(explainDeadlock(circle).slice(-end.length)).toBe(end);
 });
 
-test("a long circle and a long range are cut", () => {
+test("a long cycle and a long range are truncated", () => {
   const names = Array.from({ length: 200 }, (_, index) => `n${index}`);
   const range = ">=1.0.0 <2.0.0 || ".repeat(100);
   const circle = names.map((name, index) =>

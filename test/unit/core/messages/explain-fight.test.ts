@@ -26,7 +26,7 @@ test.each<readonly [Partial<FightStatus>, string]>([
     { state: "left", left: "ignored by a rule (ignore /data/*)" },
     "painter changed data.sky 9 times: no longer reverted: ignored by a rule (ignore /data/*)",
   ],
-  // What an earlier version wrote.
+  // Earlier releases stored no `state`.
   [{}, "painter changed data.sky 9 times: not contested now"],
   [{ contested: true }, "painter changed data.sky 9 times: further reverts are rate-limited"],
   [

@@ -4,7 +4,7 @@ import { explainLostCommit } from "../../../../src/core/messages/errors.ts";
 test.each([
   ["lost", /^commit 1a2b3c4, .* is not in the repository: .* reapplied; /],
   ["unreachable", /^commit 1a2b3c4, .* cannot be read: .* held until the repository is reachable$/],
-] as const)("a commit that is %s: which one, what follows, what to do", (answer, sentence) => {
+] as const)("explains the effect of a commit that is %s", (answer, sentence) => {
   expect(explainLostCommit("1a2b3c4d5e6f", answer)).toMatch(sentence);
 });
 

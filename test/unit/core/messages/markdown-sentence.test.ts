@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { markdownSentence } from "../../../../src/core/messages/markdown.ts";
 
-test("of a sentence that is too long the end is kept: it says what to do", () => {
+test("a truncated sentence keeps its end, which says what to do", () => {
   const text = markdownSentence(`no order: ${"a → ".repeat(1_000)}; in Git, drop one`);
   expect(text).toMatch(/^`no order: a → .*….*; in Git, drop one`$/);
   expect(Array.from(text)).toHaveLength(2_000 + 3);

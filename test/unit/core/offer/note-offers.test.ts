@@ -11,7 +11,7 @@ import {
   RULES,
 } from "../../../support/documents/offer-builder.ts";
 
-describe("what is offered", () => {
+describe("which drift is proposed", () => {
   test.each<[string, OfferableDrift, readonly string[]]>([
     ["is observed", found(offered("x"), "observed"), ["open /data/x=2"]],
     [
@@ -27,8 +27,8 @@ describe("what is offered", () => {
       found(offered("x", { manager: "bot" }), "failed"),
       ["open /data/x=2"],
     ],
-    ["is fought for by a controller", found(offered("x", { manager: "bot" }), "contested"), []],
-    ["is fought for by a person", found(offered("x"), "contested"), ["open /data/x=2"]],
+    ["is contested by a controller", found(offered("x", { manager: "bot" }), "contested"), []],
+    ["is contested by a user", found(offered("x"), "contested"), ["open /data/x=2"]],
     ["is ignored", found(offered("x"), "ignored"), []],
     ["is skipped", found(offered("x"), "skipped"), []],
   ])("a drift that %s", (_, drift, offers) => {
@@ -44,7 +44,7 @@ describe("what is offered", () => {
     "lens",
     "Mozilla",
     "node-fetch",
-  ])("%s is a person's tool, and others are by reports.people", (manager) => {
+  ])("%s counts as a user's tool, and reports.people adds others", (manager) => {
     const drift = found(offered("x", { manager }), "reverted");
     expect(lookAt([], 0, [drift])).toHaveLength(1);
     const other = found(offered("x", { manager: `not-${manager}` }), "reverted");
@@ -53,14 +53,14 @@ describe("what is offered", () => {
     expect(lookWith({ ...RULES, people }, { book: [], day: 0, drifts: [other] })).toHaveLength(1);
   });
 
-  test("an open one goes with its drift, a reverted one after its time", () => {
+  test("open drift is proposed until it ends, and reverted drift until it expires", () => {
     const book = lookAt([], 0, [found(offered("x"), "observed"), found(offered("y"), "reverted")]);
     expect(brief(lookAt(book, 1, []))).toEqual(["reverted /data/y=2"]);
     expect(brief(lookAt(book, 6.9, []))).toEqual(["reverted /data/y=2"]);
     expect(brief(lookAt(book, 7, []))).toEqual([]);
   });
 
-  test("an object that was not judged keeps its offers", () => {
+  test("an object that was not checked keeps its proposals", () => {
     const other = offered("x", {
       id: { group: "", kind: "ConfigMap", namespace: "shop", name: "b" },
     });
@@ -68,7 +68,7 @@ describe("what is offered", () => {
     expect(brief(lookAt(book, 30, []))).toEqual(["open /data/x=2"]);
   });
 
-  test("at one place the newest counts, and what people said of another value is forgotten", () => {
+  test("a new value replaces the proposal for its field, and is not declined", () => {
     const first = declined(lookAt([], 0, [found(offered("x"), "reverted")]));
     expect(brief(first)).toEqual(["reverted /data/x=2 in 3 declined"]);
     expect(brief(lookAt(first, 1, [found(offered("x", { live: "3" }), "reverted")]))).toEqual([
@@ -76,14 +76,14 @@ describe("what is offered", () => {
     ]);
   });
 
-  test("the same drift again stays declined, and its time begins anew", () => {
+  test("repeated drift stays declined, and its expiry restarts", () => {
     const book = declined(lookAt([], 0, [found(offered("x"), "reverted")]));
     const again = lookAt(book, 6, [found(offered("x"), "reverted")]);
     expect(brief(again)).toEqual(["reverted /data/x=2 in 3 declined"]);
     expect(brief(lookAt(again, 12, []))).toEqual(["reverted /data/x=2 in 3 declined"]);
   });
 
-  test("nothing new leaves the very same book", () => {
+  test("the list keeps its identity if nothing changes", () => {
     const drifts = [found(offered("x"), "observed")];
     const book = lookAt([], 0, drifts);
     expect(lookAt(book, 1, drifts)).toBe(book);
@@ -92,7 +92,7 @@ describe("what is offered", () => {
     expect(dropOffers(book, new Set())).toBe(book);
   });
 
-  test("the newest are kept", () => {
+  test("the newest proposals are kept", () => {
     const drifts = Array.from({ length: BOOK_MAX + 5 }, (_, index) =>
       found(offered(`k${index}`), "observed"),
     );
@@ -102,31 +102,31 @@ describe("what is offered", () => {
   });
 });
 
-test("a time to come, of a wrong clock or somebody else's hand: it is not offered for ever", () => {
+test("a proposal with a time in the future expires", () => {
   const book = lookAt([], 0, [found(offered("x"), "reverted")]);
   const later = book.map((offer) => ({ ...offer, foundAtMs: 8.64e15 }));
   expect(lookAt(later, 1, [])).toEqual([]);
 });
 
-describe("what people say in the pull request", () => {
+describe("the state of the pull request", () => {
   const book = lookAt([], 0, [found(offered("x"), "observed"), found(offered("y"), "observed")]);
   const offers = book.slice(0, 1).map(({ drift }) => identityOf(drift));
   const entered = enterPullRequest(book, 3, new Set(offers));
 
-  test("closed: what it offered is declined, and nothing else", () => {
+  test("closing it declines only the changes that it contains", () => {
     expect(
       brief(answerOffers(entered, { number: 3, state: "closed", base: "main" }, "main")),
     ).toEqual(["open /data/x=2 in 3 declined", "open /data/y=2"]);
   });
 
-  test("opened again: it is offered again", () => {
+  test("reopening it proposes the changes again", () => {
     const closed = answerOffers(entered, { number: 3, state: "closed", base: "main" }, "main");
     expect(answerOffers(closed, { number: 3, state: "open", base: "main" }, "main")).toEqual(
       entered,
     );
   });
 
-  test("merged: Git says the rest", () => {
+  test("merging it declines its changes only if the target is another branch", () => {
     expect(answerOffers(entered, { number: 3, state: "merged", base: "main" }, "main")).toBe(
       entered,
     );
@@ -136,7 +136,7 @@ describe("what people say in the pull request", () => {
     );
   });
 
-  test("what a pull request offers no more is not declined with it", () => {
+  test("a change that was removed from it is not declined with it", () => {
     const without = enterPullRequest(entered, 3, new Set());
     expect(
       brief(answerOffers(without, { number: 3, state: "closed", base: "main" }, "main")),

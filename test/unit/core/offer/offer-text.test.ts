@@ -9,8 +9,8 @@ import { readOffers, renderOffers } from "../../../../src/core/offer/storage.ts"
 import { answerOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
 import { found, lookAt, offered } from "../../../support/documents/offer-builder.ts";
 
-describe("the text that the parent keeps", () => {
-  test("reads back as the same book", () => {
+describe("proposals in the state ConfigMap", () => {
+  test("survive a round trip", () => {
     const values = [null, true, 7, "é\n", { a: [1, { b: null }] }, undefined];
     const book = lookAt(
       [],
@@ -27,7 +27,7 @@ describe("the text that the parent keeps", () => {
   });
 
   test.each(['"', "\n", "\u0001"])(
-    "a value of many %j is kept, and all else beside it",
+    "a value of many %j is stored along with the other entries",
     (character) => {
       const drift = offered("k", { live: character.repeat(1_024) });
       expect(isOfferable(drift)).toBe(true);
@@ -37,14 +37,14 @@ describe("the text that the parent keeps", () => {
     },
   );
 
-  test("an offer of another form takes no other one with it", () => {
+  test("a malformed entry is dropped without affecting the others", () => {
     const drifts = [found(offered("x"), "observed"), found(offered("y"), "observed")];
     const text = renderOffers({ book: lookAt([], 3, drifts), notes: NO_NOTES });
     const { book } = readOffers(text.replace('"open"', '"lost"'));
     expect(book.map(({ drift }) => drift.path)).toEqual(["/data/y"]);
   });
 
-  test("is bounded: the newest of a book that is too long", () => {
+  test("only the newest are stored if the list is too long", () => {
     const live = "x".repeat(1000);
     const drifts = Array.from({ length: 100 }, (_, index) =>
       found(offered(`k${index}`, { live: live + index }), "observed"),
@@ -54,7 +54,7 @@ describe("the text that the parent keeps", () => {
     expect(readOffers(text).book.at(-1)?.drift.path).toBe("/data/k99");
   });
 
-  test("what somebody declined is kept before what is newer", () => {
+  test("declined changes are stored in preference to newer ones", () => {
     const live = "x".repeat(1000);
     const all = Array.from({ length: 100 }, (_, index) => offered(`k${index}`, { live }));
     const looked = lookAt(
@@ -77,7 +77,7 @@ describe("the text that the parent keeps", () => {
     ["no id", textWith({ id: "nobody" })],
     ["a credential", textWith({ live: '"https://bot:hunter2@git.example"' })],
     ["a whole object", textWith({ path: "" })],
-    ["a value that is no JSON", textWith({ live: "[".repeat(500) })],
+    ["a value that is not JSON", textWith({ live: "[".repeat(500) })],
   ])("%s reads as nothing", (_, text) => {
     expect(readOffers(text)).toEqual({ book: [], notes: NO_NOTES });
   });
@@ -92,13 +92,13 @@ test.each<[string, Partial<OfferedDrift>, boolean]>([
     false,
   ],
   ["a URL with a password", { live: "https://bot:hunter2@host" }, false],
-  ["more than a report shows", { live: "x".repeat(2000) }, false],
+  ["a value that a report truncates", { live: "x".repeat(2000) }, false],
   ["an object that is gone", { class: "missing", path: "" }, false],
-  ["an owner beside us", { class: "coowned" }, false],
+  ["a co-owned field", { class: "coowned" }, false],
   ["our own annotation", { path: "/metadata/annotations/lockstep.dev~1revision" }, false],
   ["a manager that a report masks", { manager: "https://bot:hunter2@host" }, false],
   ["a path that a report masks", { path: "/data/https:~1~1bot:hunter2@host" }, false],
-])("%s: offerable is %o", (_, drift, expected) => {
+])("%s: proposable is %o", (_, drift, expected) => {
   expect(isOfferable(offered("x", drift))).toBe(expected);
 });
 

@@ -8,7 +8,7 @@ const BODY_MAX = 65_536;
 const STATES = ["reverted", "open"] as const;
 
 describe("the texts of a pull request", () => {
-  test("as a person reads them: what happened, the changes, then what to do", () => {
+  test("have a summary, then the changes, then what to do", () => {
     const { title, body, message } = render({
       edited: [drift(), drift({ path: "/data/note", manager: "", desired: undefined })],
       refused: [drift({ id: "Service/shop/web", path: "/spec/type" })],
@@ -49,7 +49,7 @@ Lockstep-Offer: demo/shop
 `);
   });
 
-  test("the report is named without a link where nobody knows its page", () => {
+  test("name the report without a link if its URL is unknown", () => {
     const { body } = render({ edited: [drift()], page: "" });
     expect(body).toContain("The full drift report is `drift-reports/demo/shop.md` on branch");
   });
@@ -88,7 +88,7 @@ Lockstep-Offer: demo/shop
     );
   });
 
-  test("a forge that takes less gets fewer rows, and the answers all the same", () => {
+  test("drop rows to fit the forge's limit, but keep the instructions", () => {
     const edited = Array.from({ length: 90 }, (_, at) => drift({ path: `/data/key-${at}` }));
     const { body } = render({ edited, bodyMax: 4_300 });
     expect(body.length).toBeLessThanOrEqual(4_300);
@@ -96,7 +96,7 @@ Lockstep-Offer: demo/shop
     expect(body).toContain("\n\n65 more rows do not fit here.\n");
   });
 
-  test("other people's text stands in code spans, and the message has none of it", () => {
+  test("put untrusted text in code spans, and keep it out of the commit message", () => {
     const bad = "`</code>|\n@team #1 [x](y)";
     const { body, message } = render({
       edited: [drift({ desired: bad, live: bad, manager: bad, path: `/data/${bad}` })],
@@ -136,7 +136,7 @@ function render({
   readonly refused?: readonly OfferedDrift[];
   readonly states?: readonly Offer["state"][];
   readonly bodyMax?: number;
-  /** Empty: nobody knows it. */
+  /** Empty if the URL is unknown. */
   readonly page?: string;
 }): ReturnType<typeof renderOffer> {
   const offers = edited.map((each, at): [OfferedDrift, Offer] => {

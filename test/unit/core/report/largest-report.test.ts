@@ -17,12 +17,12 @@ import {
 
 /** GitHub shows no diff of a larger file. */
 const MARKDOWN_BYTES_MAX = 500_000;
-/** Gitea's API gives no larger file in one piece by default: half of that. */
+/** Half of the largest file that Gitea's API serves by default. */
 const JSON_BYTES_MAX = 5_000_000;
 const MANY = 1_100;
 const EVERY_MS = 60_000;
 
-/** Values that take most room once they are written, by the characters in them. */
+/** The values that grow most when they are escaped. */
 const WORST: readonly (readonly [what: string, value: Json, text: string])[] = [
   ["plain text", "x".repeat(5_000), "x".repeat(5_000)],
   ["backticks", "`".repeat(5_000), "`".repeat(5_000)],
@@ -102,14 +102,14 @@ function plan(value: Json, text: string, previous: DriftReport | undefined): Rep
   });
 }
 
-describe("G1: the largest report", () => {
-  test.each(WORST)("of %s fits a forge", (_, value, text) => {
+describe("the largest report", () => {
+  test.each(WORST)("fits a forge's limits with %s", (_, value, text) => {
     const { json, markdown } = commit(value, text);
     expect(utf8Size(markdown)).toBeLessThan(MARKDOWN_BYTES_MAX);
     expect(utf8Size(json)).toBeLessThan(JSON_BYTES_MAX);
   });
 
-  test("says what it leaves out, and is read back", () => {
+  test("counts what it omits, and can be parsed", () => {
     const { json, markdown } = commit("\u0001".repeat(5_000), "x");
     const report = parseReport(JSON.parse(json)) ?? driftReport();
     expect(report.entries.length + report.dropped).toBe(MANY);
@@ -127,7 +127,7 @@ describe("G1: the largest report", () => {
     expect(differences).toContain(`${report.dropped} more are not listed.`);
   });
 
-  test("what has no room is no news the next time", () => {
+  test("does not cause another commit for omitted entries", () => {
     const { report } = commit("\u0001".repeat(5_000), "x");
     expect(plan("\u0001".repeat(5_000), "x", report).kind).toBe("keep");
   });

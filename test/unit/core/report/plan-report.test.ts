@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { Ledger } from "../../../support/documents/report-ledger.ts";
 
-describe("G1: when the ledger gets a commit", () => {
-  test("nothing was ever found: no file at all", () => {
+describe("when a report is committed", () => {
+  test("no report is written if there was never any drift", () => {
     const ledger = new Ledger();
     expect([ledger.at(0), ledger.at(1, []), ledger.at(9, [])]).toEqual(["keep", "keep", "keep"]);
   });
@@ -26,7 +26,7 @@ describe("G1: when the ledger gets a commit", () => {
     ]);
   });
 
-  test("the same drift again, before the report is closed: no commit, and closed when it rests", () => {
+  test("drift that recurs before the report is closed causes no commit, and delays the closing one", () => {
     const ledger = new Ledger();
     const looks = [
       ledger.at(0, ["a=1"]),
@@ -41,7 +41,7 @@ describe("G1: when the ledger gets a commit", () => {
     ]);
   });
 
-  test("the same drift again after the closing commit: a new one", () => {
+  test("drift that recurs after the closing commit is reported again", () => {
     const ledger = new Ledger();
     ledger.at(0, ["a=1"]);
     ledger.at(5, []);
@@ -63,7 +63,7 @@ describe("G1: when the ledger gets a commit", () => {
     expect(named.size).toBe(50);
   });
 
-  test("an open drift is told once, and its end without us at once", () => {
+  test("open drift is reported once, and again as soon as it is gone", () => {
     const ledger = new Ledger();
     expect([
       ledger.at(0, ["a=1 observed"]),
@@ -73,7 +73,7 @@ describe("G1: when the ledger gets a commit", () => {
     ]).toEqual(["commit found: a=1 open", "keep", "commit none: a=1 gone", "keep"]);
   });
 
-  test("one of two ends: the report says so, and is closed with the other", () => {
+  test("when one of two drifts ends, the report is updated and stays open until the other ends", () => {
     const ledger = new Ledger();
     expect([
       ledger.at(0, ["a=1 observed", "b=1 observed"]),
@@ -86,7 +86,7 @@ describe("G1: when the ledger gets a commit", () => {
     ]);
   });
 
-  test("a new value, a failed revert and its success are news", () => {
+  test("a new value, a failed revert and a successful retry each cause a commit", () => {
     const ledger = new Ledger();
     expect([
       ledger.at(0, ["a=1 failed"]),
@@ -101,7 +101,7 @@ describe("G1: when the ledger gets a commit", () => {
     ]);
   });
 
-  test("what is done about an open drift is news, too", () => {
+  test("a new action on open drift causes a commit", () => {
     const ledger = new Ledger();
     expect([ledger.at(0, ["a=1 observed"]), ledger.at(9, ["a=1 failed"])]).toEqual([
       "commit found: a=1 open",
@@ -109,7 +109,7 @@ describe("G1: when the ledger gets a commit", () => {
     ]);
   });
 
-  test("what came and went while waiting is listed once", () => {
+  test("drift that appears and ends between two commits is listed once", () => {
     const ledger = new Ledger();
     ledger.at(0, ["a=1"]);
     ledger.at(1, ["b=1 observed"]);
@@ -120,7 +120,7 @@ describe("G1: when the ledger gets a commit", () => {
     ]);
   });
 
-  test("ignored differences are no drift", () => {
+  test("ignored differences cause no commit", () => {
     const ledger = new Ledger();
     expect([ledger.at(0, ["a=1 ignored"]), ledger.at(9, ["b=1", "a=1 ignored"])]).toEqual([
       "keep",
@@ -129,8 +129,8 @@ describe("G1: when the ledger gets a commit", () => {
   });
 });
 
-describe("G4: the ledger is down", () => {
-  test("what came and went meanwhile is delivered as one commit", () => {
+describe("the report branch is unreachable", () => {
+  test("the drift found during the outage is delivered in one commit", () => {
     const ledger = new Ledger();
     ledger.isDown = true;
     ledger.at(0, ["a=1"]);
@@ -161,7 +161,7 @@ describe("G4: the ledger is down", () => {
     expect(line).toContain("3 dropped");
   });
 
-  test("more than 1,000 open drifts are no news again and again", () => {
+  test("more than 1,000 open drifts do not cause repeated commits", () => {
     const ledger = new Ledger();
     const many = Array.from({ length: 1500 }, (_, index) => `d${index}=1 observed`);
     expect(ledger.at(0, many)).toContain("500 dropped");
@@ -170,14 +170,14 @@ describe("G4: the ledger is down", () => {
 });
 
 describe("the agent was restarted", () => {
-  test("an open drift that the ledger names is not told again", () => {
+  test("open drift that is already in the report causes no commit", () => {
     const ledger = new Ledger();
     ledger.at(0, ["a=1 observed"]);
     ledger.restart();
     expect([ledger.at(1), ledger.at(2, ["a=1 observed"])]).toEqual(["keep", "keep"]);
   });
 
-  test("a drift that ended meanwhile is told, a reverted one closed", () => {
+  test("drift that ended during the restart is reported, and the report is closed", () => {
     const ledger = new Ledger();
     ledger.at(0, ["a=1 observed", "b=1"]);
     ledger.restart();

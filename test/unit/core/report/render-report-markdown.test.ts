@@ -5,7 +5,7 @@ import { renderReportMarkdown } from "../../../../src/core/report/markdown-repor
 import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
 import { ago, blockerStatus, driftStatus } from "../../../support/documents/status-builder.ts";
 
-test("who has an object skipped, and why nobody opens a gate", () => {
+test("shows who set a skip label, and why a target is not changed", () => {
   const skipped = { label: "lockstep.dev/skip-reconciliation", at: "2026-03-01T11:00:00Z" };
   const report = driftReport({
     skipped: [
@@ -30,7 +30,7 @@ test("who has an object skipped, and why nobody opens a gate", () => {
   ]);
 });
 
-test("a report as a person reads it", () => {
+test("renders a complete report", () => {
   const report = driftReport({
     entries: [
       reportEntry("Deployment.apps/shop/web"),
@@ -132,7 +132,7 @@ test.each([
   expect(renderReportMarkdown(report, "").split("\n")[2]).toMatch(new RegExp(`^${verdict} `));
 });
 
-test("the newest stands first, and what the cluster recorded no time of when it was seen", () => {
+test("lists the newest drift first, using the time it was seen if none was recorded", () => {
   const gone = {
     class: "missing",
     path: "",
@@ -171,14 +171,14 @@ test("the newest stands first, and what the cluster recorded no time of when it 
   ]);
 });
 
-test("a closing report says so in its first line", () => {
+test("a closing report states in its first line that there is no drift", () => {
   const text = renderReportMarkdown(driftReport({ drift: "none", entries: [], revision: "" }), "");
   expect(text).toBe(
     "# Drift of shop on demo\n\nThe cluster does not differ from Git.  \nCompared with no commit yet; 0 held, 0 ignored.\n",
   );
 });
 
-describe("other people's text is shown, never obeyed", () => {
+describe("untrusted text is escaped", () => {
   test.each([
     ["a pipe", "a|b", '"a\\u007cb"'],
     ["an escaped pipe", "a\\|b", '"a\\\\\\u007cb"'],
@@ -199,7 +199,7 @@ describe("other people's text is shown, never obeyed", () => {
     expect(row?.split(" | ").at(1)?.split(" → ").at(1)).toBe(`\`${shown}\``);
   });
 
-  test("in every place that comes from the cluster", () => {
+  test("in every field that comes from the cluster", () => {
     const bad = "`</code>|\n@team\u202E";
     const entry = reportEntry(bad, {
       path: bad,
@@ -243,7 +243,7 @@ describe("other people's text is shown, never obeyed", () => {
   });
 });
 
-test("a table ends before forges stop rendering it", () => {
+test("a table is truncated before forges stop rendering it", () => {
   const entries = Array.from({ length: 250 }, (_, index) =>
     reportEntry(`ConfigMap/shop/a${index}`),
   );
@@ -256,7 +256,7 @@ function outsideOfCode(text: string): string {
   return text.replaceAll(/`[^`\n]*`/g, "");
 }
 
-test("a revert that replaced pods says so", () => {
+test("a revert that replaced pods is marked", () => {
   const entries = [reportEntry("Deployment.apps/shop/web", { rollsPods: true })];
   expect(renderReportMarkdown(driftReport({ entries }), "")).toContain(
     "| reverted, which restarted its pods, `changed` |",

@@ -3,7 +3,7 @@ import { renderReportMarkdown } from "../../../../src/core/report/markdown-repor
 import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
 import { ago } from "../../../support/documents/status-builder.ts";
 
-test("what still differs stands before what is over, however old it is", () => {
+test("open drift is listed before ended drift, whatever its age", () => {
   const entries = [
     reportEntry("A/reverted", { at: ago(1) }),
     reportEntry("B/gone", { at: ago(2), state: "gone" }),
@@ -13,7 +13,7 @@ test("what still differs stands before what is over, however old it is", () => {
   expect(text.match(/[ABC]\/\w+/g)).toEqual(["C/open", "A/reverted", "B/gone"]);
 });
 
-test("of many differences the summary says on how many objects, and who made most of them", () => {
+test("the summary of many differences counts the objects and names the top managers", () => {
   const managers = ["k9s", "k9s", "k9s", "b", "b", "", "", "a|b", "d", "e", "f"];
   function secondLine(count: number): string | undefined {
     const entries = managers

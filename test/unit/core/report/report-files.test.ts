@@ -33,7 +33,7 @@ describe("the files", () => {
     return decision.kind === "commit" ? decision : undefined;
   }
 
-  /** Both files, when each object has that condition. */
+  /** The text of both files when every object has the condition. */
   function textsWith(condition: ObjectStatus["conditions"][number]): readonly string[] {
     const objects = input.status.objects.map((each) => ({ ...each, conditions: [condition] }));
     const decision = planReport({
@@ -55,7 +55,7 @@ describe("the files", () => {
     );
   });
 
-  test("of several drifts, and at their end, the message names each with who it was", () => {
+  test("with several drifts, the opening and closing commit messages name each with its manager", () => {
     const drifts = Array.from({ length: 22 }, (_, at) => driftAt(`k${at}=1`, 0));
     const found = planReport({ ...input, drifts, previous: undefined });
     if (found.kind !== "commit") throw new Error(found.kind);
@@ -79,7 +79,7 @@ describe("the files", () => {
     { names: 10, length: 20, isShown: true },
     { names: 200, length: 240, isShown: false },
   ])(
-    "a picture of $names objects with names of $length characters: $isShown",
+    "a diagram of $names objects with names of $length characters is shown: $isShown",
     ({ names, length, isShown }) => {
       const ids = Array.from(
         { length: names },
@@ -91,7 +91,7 @@ describe("the files", () => {
     },
   );
 
-  test("held objects and tiers are in it, masked", () => {
+  test("the report lists held objects and tiers, with credentials masked", () => {
     expect(commitOf(undefined)?.report).toMatchObject({
       held: [
         { id: "Deployment.apps/shop/web", blockers: [{ have: "https://(credentials)@host" }] },
@@ -103,7 +103,7 @@ describe("the files", () => {
     });
   });
 
-  test("what was let through with an unknown version is in both files", () => {
+  test("a gate that was opened despite an unknown version is in both files", () => {
     const message = "Elasticsearch/shop/es (lockstep) counts as allowed: status reports no version";
     const condition = {
       type: "VersionOverridden",
@@ -114,7 +114,7 @@ describe("the files", () => {
     expect(texts.map((text) => text.includes(message))).toEqual([true, true]);
   });
 
-  test("a deadlock is in both files to its end", () => {
+  test("a deadlock's message is in both files in full", () => {
     const message = `${"Elasticsearch/shop/es → ".repeat(20)}in Git, remove or relax one of them`;
     const condition = { type: "Deadlock", since: "2026-01-01T00:00:00Z", message } as const;
     const texts = textsWith(condition);
@@ -130,9 +130,9 @@ describe("the files", () => {
   test.each([
     ["something else", { a: 1 }],
     ["text", "drift"],
-    ["deeper than the stack", deep],
-    ["a report that somebody nested deep", { ...commitOf(undefined)?.report, fights: deep }],
-  ])("at the tip is %s: it counts as none", (_title, previous) => {
+    ["deeply nested JSON", deep],
+    ["a deeply nested report", { ...commitOf(undefined)?.report, fights: deep }],
+  ])("a previous report that is %s is ignored", (_title, previous) => {
     expect(commitOf(previous)?.report.entries.length).toBe(1);
   });
 });

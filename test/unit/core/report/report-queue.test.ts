@@ -7,7 +7,7 @@ import {
 } from "../../../../src/core/report/queue.ts";
 import { driftAt } from "../../../support/documents/report-ledger.ts";
 
-/** The queue after looks that each found these drifts. */
+/** The queue after a series of passes, each of which found the given drifts. */
 function after(queue: ReportQueue, ...looks: readonly (readonly string[])[]): ReportQueue {
   return looks.reduce(
     (before, written) =>
@@ -24,13 +24,13 @@ function brief({ present, passed }: ReportQueue): string {
   return `present: ${now}; passed: ${then}`;
 }
 
-test("what is there no more has passed, the newest last, each once", () => {
+test("ended drift is queued once, newest last", () => {
   expect(brief(after(EMPTY_QUEUE, ["a=1"], ["b=1"], ["a=1"], ["c=1"], []))).toBe(
     "present: ; passed: b, a, c",
   );
 });
 
-test("what passes while a commit is on its way is not forgotten with it", () => {
+test("drift that ends during a push stays in the queue", () => {
   const committed = after(EMPTY_QUEUE, ["a=1"], ["b=1"]);
   const now = after(committed, ["c=1"], ["a=1"], []);
   expect([brief(now), brief(forgetCommitted(now, committed))]).toEqual([
@@ -39,7 +39,7 @@ test("what passes while a commit is on its way is not forgotten with it", () => 
   ]);
 });
 
-test("what the commit told is forgotten, also when a look was made meanwhile", () => {
+test("published drift leaves the queue, even if a pass ran during the push", () => {
   const committed = after(EMPTY_QUEUE, ["a=1"], []);
   const now = after(committed, ["b=1"], []);
   expect([brief(now), brief(forgetCommitted(now, committed))]).toEqual([

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
 import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
 
-test("what no edit can say is listed with the reason while a person may want to answer it", () => {
+test("drift that cannot be adopted is listed with the reason, unless it is gone", () => {
   const unadoptable = { reason: "kustomize", where: "shop/kustomization.yaml:1" } as const;
   const entries = [
     reportEntry("Deployment.apps/shop/web"),
@@ -23,6 +23,6 @@ test("what no edit can say is listed with the reason while a person may want to 
   ]);
 });
 
-test("without such drift there is no such section", () => {
+test("the section is omitted if all drift can be adopted", () => {
   expect(renderReportMarkdown(driftReport(), "")).not.toContain("Cannot be adopted automatically");
 });

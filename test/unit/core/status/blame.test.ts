@@ -58,7 +58,7 @@ const live = managed(
   ],
 );
 
-test("each field with its owners, ours first, and the right of each", () => {
+test("lists the owners of each field, Lockstep first, and why each owns it", () => {
   expect(lines(live, { data: { a: "1", b: "1" } })).toEqual([
     `data.a = "1": lockstep own: from Git`,
     `data.a = "1": peer foreign: foreign, with the same value as Git`,
@@ -71,7 +71,7 @@ test("each field with its owners, ours first, and the right of each", () => {
   ]);
 });
 
-test("a released path is given up, whoever holds it, and says by which rule or controller", () => {
+test("an unmanaged path names its rule or controller, for every owner", () => {
   const rule = {
     kind: "pattern",
     path: "/data/b",
@@ -88,7 +88,7 @@ test("a released path is given up, whoever holds it, and says by which rule or c
   ]);
 });
 
-test("a released place that nobody owns is told with what is there", () => {
+test("an unmanaged path without an owner is listed with its live value", () => {
   const rule = {
     kind: "pattern",
     path: "/data/*",
@@ -105,7 +105,7 @@ test("a released place that nobody owns is told with what is there", () => {
   ]);
 });
 
-test("what is written through a subresource is counted", () => {
+test("fields written through a subresource are counted", () => {
   const blame = describeBlame({
     id: ID,
     live,
@@ -118,7 +118,7 @@ test("what is written through a subresource is counted", () => {
   ]);
 });
 
-test("values of a Secret are masked, Git's too", () => {
+test("the live and desired values of a Secret are masked", () => {
   const secret = managed({ data: { pin: "aHVudGVyMg==" } }, [rawEntry("someone", fields("pin"))]);
   const told = lines(
     secret,
@@ -132,7 +132,7 @@ test("values of a Secret are masked, Git's too", () => {
   ]);
 });
 
-test("no ownership at all is said", () => {
+test("an object without managedFields is flagged", () => {
   const stripped = describeBlame({
     id: ID,
     live: { data: { a: "1" } },

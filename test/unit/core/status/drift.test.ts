@@ -24,28 +24,28 @@ function brief({ drift, inSync }: StackStatus): string {
   return `${told}: ${inSync ? "in sync" : "out of sync"}`;
 }
 
-describe("summarizePass, what was reverted is told once more", () => {
+describe("the history of reverted drift", () => {
   const written = resultsOf({ [ID]: { kind: "written" } as const });
   const { status: previous } = summarizePass(passRecord(planOf(reverting), { results: written }));
 
-  test("a later pass that finds nothing still shows it, and is in sync", () => {
+  test("a later pass without drift still lists it, and is in sync", () => {
     const { status, drift } = summarizePass(passRecord(planOf(objectPlan(ID)), { previous }));
     expect([brief(status), drift]).toEqual(["changed reverted: in sync", []]);
   });
 
-  test("found again, it is shown once", () => {
+  test("drift that recurs is listed once", () => {
     const again = passRecord(planOf(reverting), { previous, results: written });
     expect(summarizePass(again).status.drift).toHaveLength(1);
   });
 
-  test("what was only open is forgotten with the drift", () => {
+  test("drift that ends without a revert is not kept", () => {
     const open = objectPlan(ID, { drifts: [{ drift: driftOf(ID), action: "open" }] });
     const { status: before } = summarizePass(passRecord(planOf(open)));
     const { status } = summarizePass(passRecord(planOf(objectPlan(ID)), { previous: before }));
     expect(brief(status)).toBe("nothing: in sync");
   });
 
-  test("what is there comes first, then the newest; at most a hundred are kept", () => {
+  test("present drift comes first, then at most a hundred reverts, newest first", () => {
     const reverts = Array.from({ length: 150 }, (_, index) => ({
       drift: driftOf(ID, { path: `/data/k${index}` }),
       action: "reverted" as const,
@@ -66,7 +66,7 @@ describe("summarizePass, what was reverted is told once more", () => {
   });
 });
 
-describe("summarizePass, when a drift was first seen", () => {
+describe("the time at which a drift was first seen", () => {
   const early = "2026-01-01T00:00:00.000Z";
   const late = "2026-01-02T00:00:00.000Z";
   const deleted = { drift: driftOf(ID, { class: "missing", path: "", at: "" }) } as const;
@@ -82,7 +82,7 @@ describe("summarizePass, when a drift was first seen", () => {
     { title: "it stays open", before: found, now: found, seenAt: [early] },
     { title: "it is reverted later", before: found, now: taken, seenAt: [early] },
     {
-      title: "it was reverted and is only told",
+      title: "it was reverted and remains only in the history",
       before: taken,
       now: objectPlan(ID),
       seenAt: [early],
@@ -97,8 +97,11 @@ describe("summarizePass, when a drift was first seen", () => {
   });
 });
 
-test.each(["observe", "create-only"] as const)("what %s leaves says so", (mode) => {
-  const drifts = [{ drift: driftOf(ID), action: "observed", mode } as const];
-  const { drift } = summarizePass(passRecord(planOf(objectPlan(ID, { drifts })))).status;
-  expect(drift.map((each) => `${each.action} ${each.mode}`)).toEqual([`observed ${mode}`]);
-});
+test.each(["observe", "create-only"] as const)(
+  "drift that mode %s leaves unchanged names the mode",
+  (mode) => {
+    const drifts = [{ drift: driftOf(ID), action: "observed", mode } as const];
+    const { drift } = summarizePass(passRecord(planOf(objectPlan(ID, { drifts })))).status;
+    expect(drift.map((each) => `${each.action} ${each.mode}`)).toEqual([`observed ${mode}`]);
+  },
+);

@@ -7,7 +7,7 @@ import { appliedAt, lookOf } from "../../../support/plan/look-builder.ts";
 
 const other = manifest("ConfigMap/shop/other");
 
-test("only what is nobody's here is followed, each once, of however many blockers", () => {
+test("only unmanaged blockers are watched, each once", () => {
   const count = 100;
   const first = Array.from({ length: count }, (_, index) =>
     manifest(`ConfigMap/shop/first-${index}`, { after: "ConfigMap/shop/other@exists" }),

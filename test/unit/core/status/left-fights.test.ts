@@ -52,9 +52,9 @@ test.each<{
   readonly left: readonly (readonly [string, string])[];
   readonly isContested?: boolean;
 }>([
-  { what: "what is enforced is fought for", written: {}, left: [], isContested: true },
+  { what: "an enforced field stays contested", written: {}, left: [], isContested: true },
   {
-    what: "an ignored path is not taken back any more",
+    what: "an ignored path is no longer reverted",
     written: { rules: { ignore: [IGNORED] } },
     left: [["/data/x", "ignored by a rule (ignore /data/*)"]],
   },
@@ -65,32 +65,32 @@ test.each<{
     isContested: true,
   },
   {
-    what: "nothing of an object under observe is",
+    what: "an object in observe mode is not reverted",
     written: { rules: { mode: "observe" } },
     left: [["", "mode observe"]],
   },
   {
-    what: "nothing of one that is off is",
+    what: "an object with mode off is not reverted",
     written: { rules: { mode: "off" } },
     left: [["", "mode off"]],
   },
   {
-    what: "nothing of one that exists under create-only is",
+    what: "an existing create-only object is not reverted",
     written: { rules: { mode: "create-only" } },
     left: [["", "mode create-only"]],
   },
   {
-    what: "nothing of a skipped one is",
+    what: "a skipped object is not reverted",
     written: { live: [skipped] },
     left: [["", "no changes are applied (label lockstep.dev/skip-reconciliation, set by anna)"]],
   },
   {
-    what: "nothing of a suspended stack is",
+    what: "a suspended stack is not reverted",
     written: { isSuspended: true },
     left: [["", "the stack is suspended"]],
   },
   {
-    what: "of an orphan Git has dropped it",
+    what: "an orphan is not reverted",
     written: { git: [] },
     left: [["", "removed from Git"]],
   },
@@ -101,7 +101,7 @@ test.each<{
   expect(conditions.includes("Contested")).toBe(isContested);
 });
 
-test("the fights of an orphan are kept while it waits, while its delete is refused, and while it goes", () => {
+test("an orphan's fights are kept while it is held, its delete fails or it is terminating", () => {
   const { plan, look } = decide(fought({ git: [], live: [live] }));
   const key = keyFrom(ID);
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;

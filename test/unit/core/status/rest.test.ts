@@ -26,7 +26,10 @@ const DUE = { type: "RestartDue", since: "", message: "" } as const;
 const DEADLOCK = { type: "Deadlock", since: "", message: "" } as const;
 const SLOWED = { type: "RestartsSlowed", since: "", message: "" } as const;
 
-/** Object `name` in a phase, with `observe:` before it when it is only observed, held behind others: `a Ready`, `b DelayingChanges behind a NotReady`. */
+/**
+ * Parses `a Ready` or `b DelayingChanges behind a NotReady`. The prefix `observe:` sets the
+ * object's mode.
+ */
 function objectFrom(text: string): ObjectStatus {
   const [id = "", word = "", , ...behind] = text.split(" ");
   const name = id.replace("observe:", "");
@@ -49,13 +52,13 @@ describe("isAtRest", () => {
     { objects: ["a Ready", "b Done", "c Stalled", "d Skipped"], isResting: true },
     { objects: ["a Ready", "b ApplyingChanges"], isResting: false },
     { objects: ["a Pending"], isResting: false },
-    // Its pods restart once changes that come together are over: a sync that ended before that would never restart them.
+    // The restart is debounced, and a sync that ended earlier would never perform it.
     {
       objects: [],
       more: { objects: [objectStatus("a", { conditions: [DUE] })] },
       isResting: false,
     },
-    // A source that never stops changing.
+    // A Secret or ConfigMap that keeps changing.
     {
       objects: [],
       more: { objects: [objectStatus("a", { conditions: [DUE, SLOWED] })] },
@@ -158,7 +161,7 @@ describe("isAtRest", () => {
     expect(isAtRest(stackStatus({ objects: objects.map(objectFrom) }))).toBe(false);
   });
 
-  test("one whose CRD does not get established is not", () => {
+  test("an object whose CRD is stalled is not waited for", () => {
     const crd = "CustomResourceDefinition.apiextensions.k8s.io/boats";
     const objects = [`${crd} Stalled`, `b DelayingChanges behind ${crd} NotServed`];
     expect(isAtRest(stackStatus({ objects: objects.map(objectFrom) }))).toBe(true);

@@ -39,7 +39,7 @@ test.each([
     [{ drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }],
     ["drift", "fight", ""],
   ],
-  ["ignored drift is no news", [{ drift: [{ ...EDIT, action: "ignored" }] }], [""]],
+  ["ignored drift sends no notification", [{ drift: [{ ...EDIT, action: "ignored" }] }], [""]],
 ])("%s", (_, statuses, expected) => {
   const changes = new StateChanges();
   const events = statuses.map((each) =>

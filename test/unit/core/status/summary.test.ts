@@ -45,7 +45,7 @@ function brief({ objects, drift, refusals, inSync }: StackStatus): string {
   return `${parts.join(", ")}: ${inSync ? "in sync" : "out of sync"}`;
 }
 
-describe("summarizePass, what became of one object", () => {
+describe("the status of one object", () => {
   test.each<{
     readonly title: string;
     readonly plan: typeof held;
@@ -87,19 +87,19 @@ describe("summarizePass, what became of one object", () => {
       status: "revert Ready, changed reverted: in sync",
     },
     {
-      title: "a revert that lost a race is open",
+      title: "a revert that conflicted is open",
       plan: reverting,
       result: { kind: "conflict" },
       status: "revert Ready, changed open: out of sync",
     },
     {
-      title: "a revert that was refused failed",
+      title: "a rejected revert has failed",
       plan: reverting,
       result: refused,
       status: "revert Ready, changed failed, refusal invalid: out of sync",
     },
     {
-      title: "a preflight that was refused",
+      title: "a rejected dry run",
       plan: objectPlan(ID, { action: "hold", phase: "Stalled", refusal }),
       status: "hold Stalled, refusal invalid: out of sync",
     },
@@ -109,12 +109,12 @@ describe("summarizePass, what became of one object", () => {
       status: "keep Ready, changed observed: out of sync",
     },
     {
-      title: "drift that is ignored does not",
+      title: "ignored drift leaves the stack in sync",
       plan: objectPlan(ID, { drifts: [{ drift: driftOf(ID), action: "ignored" }] }),
       status: "keep Ready, changed ignored: in sync",
     },
     {
-      title: "an equal value of somebody else's does not",
+      title: "a co-owned equal value leaves the stack in sync",
       plan: objectPlan(ID, {
         drifts: [{ drift: driftOf(ID, { class: "coowned" }), action: "observed" }],
       }),
@@ -127,18 +127,18 @@ describe("summarizePass, what became of one object", () => {
 
   test.each<{ readonly title: string; readonly written: Partial<PassRecord> }>([
     {
-      title: "a problem of the tip",
+      title: "a validation error in the newest commit",
       written: { problems: [{ where: "a", what: "b", expected: "c" }] },
     },
     {
-      title: "a refusal of the whole",
+      title: "an error of the whole stack",
       written: { refusals: [{ id: "", code: "x", message: "y" }] },
     },
   ])("$title keeps a stack of kept objects out of sync", ({ written }) => {
     expect(summarizePass(passRecord(planOf(objectPlan(ID)), written)).status.inSync).toBe(false);
   });
 
-  test("a written change is applied at its commit, one that lost a race at the commit before", () => {
+  test("appliedRevision advances after a write, but not after a conflict", () => {
     const applied = (["written", "conflict"] as const).map((kind) => {
       const results = resultsOf({ [ID]: { kind } });
       const { status } = summarizePass(passRecord(planOf(changing), { results }));
@@ -147,7 +147,7 @@ describe("summarizePass, what became of one object", () => {
     expect(applied).toEqual([planOf().revision, OLD]);
   });
 
-  test("a revert that lost a race is told by the next look, not in the report of this one", () => {
+  test("a revert that conflicted is left for the next pass to report", () => {
     const told = (["written", "conflict", "skipped"] as const).map((kind) => {
       const results = resultsOf({ [ID]: { kind } });
       return summarizePass(passRecord(planOf(reverting), { results })).drift.length;
@@ -155,7 +155,7 @@ describe("summarizePass, what became of one object", () => {
     expect(told).toEqual([1, 0, 0]);
   });
 
-  test("one that loses race after race is told as open", () => {
+  test("a revert that conflicts repeatedly is reported as open", () => {
     const results = resultsOf({ [ID]: { kind: "conflict" } });
     const told = [2, 3].map((lostRaces) => {
       const plan = planOf({ ...reverting, learned: { ...NO_MEMORY, lostRaces } });
@@ -164,7 +164,7 @@ describe("summarizePass, what became of one object", () => {
     expect(told).toEqual([[], ["open"]]);
   });
 
-  test("an object that could not be judged is not in sync, and what was open on it stays open", () => {
+  test("an object that could not be checked is out of sync, and keeps its open drift", () => {
     const results = resultsOf({ [ID]: { kind: "conflict" } });
     const { status: previous } = summarizePass(passRecord(planOf(reverting), { results }));
     const unsettled = planOf(objectPlan(ID, { isUnsettled: true }));
@@ -175,7 +175,7 @@ describe("summarizePass, what became of one object", () => {
   });
 });
 
-describe("summarizePass, since when", () => {
+describe("the since time of blockers and conditions", () => {
   const early = "2026-01-01T00:00:00.000Z";
   const late = "2026-01-02T00:00:00.000Z";
 
@@ -189,27 +189,27 @@ describe("summarizePass, since when", () => {
   const unknown = { type: "HealthUnknown", message: "m" } as const;
 
   test.each([
-    { title: "the same blocker goes on", before: held, now: held, since: [early] },
+    { title: "is kept for the same blocker", before: held, now: held, since: [early] },
     {
-      title: "what it has may change meanwhile",
+      title: "is kept when the observed value changes",
       before: held,
       now: { ...held, blockers: [blockerOf("ConfigMap/shop/b", { have: "2 of 3" })] },
       since: [early],
     },
     {
-      title: "another reason begins anew",
+      title: "restarts for another reason",
       before: held,
       now: { ...held, blockers: [blockerOf("ConfigMap/shop/b", { reason: "NotReady" })] },
       since: [late],
     },
     {
-      title: "another target begins anew",
+      title: "restarts for another target",
       before: held,
       now: { ...held, blockers: [blockerOf("ConfigMap/shop/c")] },
       since: [late],
     },
     {
-      title: "a condition goes on, whatever its message says",
+      title: "is kept when a condition's message changes",
       before: objectPlan(ID, { conditions: [unknown] }),
       now: objectPlan(ID, { conditions: [{ ...unknown, message: "n" }] }),
       since: [early],
@@ -218,14 +218,14 @@ describe("summarizePass, since when", () => {
     expect(sinceOf(before, now)).toEqual(since);
   });
 
-  test("equal facts give an equal status: a second pass changes nothing in it", () => {
+  test("a second pass with the same facts gives an equal status", () => {
     const first = summarizePass(passRecord(planOf(held), { now: early })).status;
     const second = summarizePass(passRecord(planOf(held), { previous: first, now: late })).status;
     expect(second).toEqual(first);
   });
 });
 
-test("a value of a Secret is in no summary", () => {
+test("the summary contains no Secret values", () => {
   const id = "Secret/shop/a";
   const drift = driftOf(id, { desired: "aHVudGVy", live: "aHVudGVyMg==" });
   const plan = objectPlan(id, { drifts: [{ drift, action: "observed" }] });
@@ -246,7 +246,7 @@ test.each<{ readonly action: OrphanPlan["action"]; readonly inSync: boolean }>([
   expect(status.inSync).toBe(inSync);
 });
 
-test("what a suspended stack keeps back does not roll out", () => {
+test("a change in a suspended stack stays Pending", () => {
   const suspension = { reason: "freeze", until: "", since: "2026-01-01T00:00:00Z" };
   const { status } = summarizePass(passRecord(planOf(changing), { suspension }));
   expect(status.objects.map(({ phase }) => phase)).toEqual(["Pending"]);

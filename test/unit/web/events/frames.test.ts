@@ -22,11 +22,11 @@ test.each([
   ],
   ["the order", list(card("b", "2"), card("a", "1")), ["(kept b)(kept a)", "end"]],
   ["one less", list(card("b", "2")), ["(kept b)", "end"]],
-])("when %s changed, the rest is only named", (_, next, lines) => {
+])("when %s changed, unchanged elements are sent as references", (_, next, lines) => {
   expect(pageLines(shrinkFrame(list(card("a", "1"), card("b", "2")), next))).toEqual(lines);
 });
 
-test("an element that moved to another parent is sent as a whole there", () => {
+test("an element that moved to another parent is sent in full", () => {
   const before = element(
     "main",
     {},
@@ -42,7 +42,10 @@ test("an element that moved to another parent is sent as a whole there", () => {
   expect(pageLines(shrinkFrame(before, next))).toEqual(["1"]);
 });
 
-/** What the browser makes of it: what is kept is taken from before, by its parent. */
+/**
+ * Mimics the browser: resolves each reference among the children of the same parent in the previous
+ * frame.
+ */
 function patched(before: PageNode | undefined, next: PageNode): PageNode {
   const children = next.children.map((child) => {
     if (typeof child === "string") return child;
@@ -86,7 +89,7 @@ const frames = fc.uniqueArray(fc.constantFrom("x", "y", "z")).chain((ids) =>
     .map((lists) => element("main", {}, lists)),
 );
 
-test("law: before and what was sent make the whole frame", () => {
+test("any reduced frame, applied to the previous one, gives the full frame", () => {
   fc.assert(
     fc.property(frames, frames, (before, next) => {
       expect(patched(before, shrinkFrame(before, next))).toEqual(next);

@@ -2,11 +2,11 @@ import { Writable } from "node:stream";
 import { expect, test } from "vitest";
 import { type FrameEvents, openEventReader } from "../../../../src/web/events/hub.ts";
 
-/** A reader whose connection takes things only when the test says so. */
+/** A client whose stream drains only when the test calls `take`. */
 function slowReader(knownId = ""): {
   readonly reader: ReturnType<typeof openEventReader>;
   readonly taken: readonly string[];
-  /** Takes what was sent so far. */
+  /** Drains what was sent so far. */
   readonly take: () => Promise<void>;
   readonly body: Writable;
 } {
@@ -45,7 +45,7 @@ function frame(id: number, before: number): FrameEvents {
 
 const RETRY = "retry: 2000\n\n";
 
-test("who takes nothing is sent nothing more; then the newest frame, as a whole", async () => {
+test("a slow client is sent nothing until it drains, and then the newest frame in full", async () => {
   const { reader, taken, take } = slowReader("1");
   reader.tell(frame(2, 1));
   reader.tell(frame(3, 2));
@@ -55,7 +55,7 @@ test("who takes nothing is sent nothing more; then the newest frame, as a whole"
   expect(taken).toEqual([RETRY, "whole 9;"]);
 });
 
-test("who takes everything gets differences from what it has", async () => {
+test("a client that keeps up is sent differences", async () => {
   const taken: string[] = [];
   const body = new Writable({
     decodeStrings: false,
@@ -70,7 +70,7 @@ test("who takes everything gets differences from what it has", async () => {
   expect(taken).toEqual([RETRY, "shrunk 2;", "shrunk 3;", "whole 5;", "beat;"]);
 });
 
-test("who takes nothing for three beats is dropped", () => {
+test("a client that reads nothing for three heartbeats is dropped", () => {
   const { reader, body } = slowReader();
   for (const beat of [1, 2, 3]) reader.beat("beat;", beat);
   expect(body.destroyed).toBe(false);
@@ -80,7 +80,7 @@ test("who takes nothing for three beats is dropped", () => {
   reader.beat("beat;", 5);
 });
 
-test("a stream ends when its time is over, and nothing is written after", () => {
+test("a stream ends when it expires, and nothing is written afterwards", () => {
   const { reader, body } = slowReader();
   reader.beat("beat;", 1000);
   expect(body.writableEnded).toBe(true);

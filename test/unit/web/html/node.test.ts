@@ -21,12 +21,12 @@ test.each([
     '<p title="&quot;&#39;&lt;&amp;&gt;">&lt;b&gt;&amp;</p>',
   ],
   [
-    "turned and hidden text",
+    "bidirectional and invisible characters",
     element("p", {}, "a\u202Eb\u200Bc\u0000"),
     "<p>a\\u202eb\\u200bc\\u0000</p>",
   ],
   [
-    "a text without end",
+    "a very long text",
     element("p", {}, "x".repeat(301)),
     `<p>${"x".repeat(300)}… (301 characters)</p>`,
   ],
@@ -35,12 +35,12 @@ test.each([
     element("p", {}, timeElement("2026-03-01T11:58:00Z")),
     '<p><time datetime="2026-03-01T11:58:00.000Z" title="2026-03-01 11:58:00 UTC" data-age>2m</time></p>',
   ],
-  ["a time that is none", element("p", {}, timeElement("soon")), "<p>soon</p>"],
+  ["an invalid time", element("p", {}, timeElement("soon")), "<p>soon</p>"],
 ])("%s as HTML", (_, node, html) => {
   expect(renderHtml(node, NOW_MS)).toBe(html);
 });
 
-test("law: no text and no attribute gets out of its place", () => {
+test("no text or attribute value can inject markup", () => {
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), fc.string({ unit: "binary" }), (text, value) => {
       const html = renderHtml(element("p", { title: value }, text), NOW_MS);

@@ -14,7 +14,7 @@ import { pageLines, withClass } from "../../../support/web/page-text.ts";
 const WEB = "Deployment.apps/shop/web";
 const DB = "StatefulSet.apps/shop/db";
 
-/** The card's group, and what it says unasked. */
+/** The card's group, and its text while collapsed. */
 function brief(written: Partial<ObjectStatus>): readonly (string | undefined)[] {
   const object = objectStatus(WEB, written);
   const status = stackStatus({ objects: [object, objectStatus(DB)] });
@@ -178,7 +178,7 @@ test("an open card names the whole id, the commit, and the edges on both sides",
   expect(web?.attributes["data-targets"]).toBe(scene.cardOf(DB));
 });
 
-test("a hub names a dozen of its edges and counts the rest", () => {
+test("an object with many edges lists twelve and counts the rest", () => {
   const ids = Array.from({ length: 15 }, (_, index) => `ConfigMap/shop/c${index}`);
   const hub = objectStatus("Namespace/shop");
   const edges = ids.map((id) => pageEdge(id, hub.id, "exists", "structure:Namespace"));

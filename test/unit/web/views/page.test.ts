@@ -15,7 +15,7 @@ import { driftPage, fightPage, heldPage } from "../../../support/web/page-docume
 import { pageLines, withClass } from "../../../support/web/page-text.ts";
 import { stalledPage } from "../../../support/web/stalled-page.ts";
 
-/** What stands in the parts of that class. */
+/** The text of the elements with the class. */
 function lines(document: PageDocument, part: string): readonly string[] {
   return withClass(renderPage(document), part).flatMap(pageLines);
 }
@@ -36,7 +36,7 @@ test.each([
 });
 
 describe("the head of a stack", () => {
-  test("names the commit, the source, and when it was looked at", () => {
+  test("shows the commit, the source and the time of the last pass", () => {
     expect(lines(shop({}), "stack-head")).toEqual([
       "shop",
       "in sync at 1a2b3c4 (1 object)",
@@ -51,7 +51,7 @@ describe("the head of a stack", () => {
     ]);
   });
 
-  test("a newer commit that is not in force, and a mode that writes nothing, are said", () => {
+  test("shows a newer commit that is not active, and a mode that writes nothing", () => {
     const status = stackStatus({
       tip: "ffffffffffff",
       objects: [objectStatus("ConfigMap/shop/a")],
@@ -80,7 +80,7 @@ test("every stack without objects says what to do", () => {
   ]);
 });
 
-test("what is to mend comes first, in the words of the terminal", () => {
+test("errors come first, worded as in the terminal", () => {
   expect(lines(stalledPage(), "faults")).toEqual([
     "3 errors to fix",
     'Error Deployment.apps/elastic/web: deployments.apps "web" is forbidden: User "system:serviceaccount:lockstep-system:lockstep" cannot patch resource "deployments" in API group "apps" (forbidden); grant the account this permission',
@@ -90,7 +90,7 @@ test("what is to mend comes first, in the words of the terminal", () => {
 });
 
 describe("tiers", () => {
-  test("stand from first to last, each with its count", () => {
+  test("are in order, each with its count", () => {
     expect(lines(heldPage(), "tier-head")).toEqual([
       "Tier 0",
       "1 of 1 ready",
@@ -129,7 +129,7 @@ describe("tiers", () => {
     ]);
   });
 
-  test("a switch names the phases that it is for", () => {
+  test("a switch's tooltip lists its phases", () => {
     const titles = withClass(renderPage(heldPage()), "switch").map(
       ({ attributes }) => attributes["title"],
     );
@@ -141,7 +141,7 @@ describe("tiers", () => {
     ]);
   });
 
-  test("2,000 objects have cards, those first that are not ready", () => {
+  test("at most 2,000 objects get cards, and those that are not ready come first", () => {
     const objects = Array.from({ length: 2500 }, (_, index) =>
       objectStatus(`ConfigMap/shop/c${index}`, {
         phase: index < 2400 ? "Ready" : "ApplyingChanges",
@@ -156,7 +156,7 @@ describe("tiers", () => {
   });
 });
 
-test("drift says who, what, when, how sure that is, and what was done", () => {
+test("drift shows the manager, the change, the time, the attribution and the outcome", () => {
   expect(lines(driftPage(), "entries")).toEqual([
     "Deployment/elastic/web: kubectl-edit changed spec.replicas from 3 to 5",
     "not reverted yet 42s ago Update according to managedFields",
@@ -182,17 +182,17 @@ test.each([
   ["skipped", "quiet"],
   ["failed", "bad"],
   ["contested", "bad"],
-])("drift that is %s looks %s", (action, tone) => {
+])("drift that is %s has the tone %s", (action, tone) => {
   const page = renderPage(shop({ drift: [driftStatus("ConfigMap/shop/a", { action })] }));
   const [list] = withClass(page, "entries");
   expect(JSON.stringify(list?.children[0])).toContain(`"data-tone":"${tone}"`);
 });
 
-describe("what was reverted", () => {
+describe("reverted drift", () => {
   const now = driftStatus("ConfigMap/shop/now", { action: "open" });
   const before = Array.from({ length: 8 }, (_, index) => driftStatus(`ConfigMap/shop/c${index}`));
 
-  test("beyond the newest five is folded, and the page says how long it stays", () => {
+  test("is collapsed beyond the newest five, with a note on how long it is kept", () => {
     const page = renderPage(shop({ drift: [now, ...before] }));
     const lists = withClass(page, "entries").map((each) => each.children.length);
     expect(lists).toEqual([6, 3]);
@@ -205,7 +205,7 @@ describe("what was reverted", () => {
     );
   });
 
-  test("up to five is not folded; without any nothing is said of it", () => {
+  test("is not collapsed up to five entries, and has no note if there is none", () => {
     const few = renderPage(shop({ drift: [now, ...before.slice(0, 5)] }));
     expect(withClass(few, "older")).toEqual([]);
     expect(JSON.stringify(renderPage(shop({ drift: [now] })))).not.toContain(
@@ -213,13 +213,13 @@ describe("what was reverted", () => {
     );
   });
 
-  test("shows when a removal was seen: the cluster records no time of it", () => {
+  test("shows when a removal was seen, since the cluster records no time for it", () => {
     const removal = driftStatus("ConfigMap/shop/a", { class: "missing", at: "", seenAt: ago(60) });
     expect(lines(shop({ drift: [removal] }), "entry-facts")[0]).toContain("seen 1m ago");
   });
 });
 
-test("a fight names the opponents, and how reverts go on", () => {
+test("a fight shows the managers, and whether reverts continue", () => {
   expect(lines(fightPage(), "entries").slice(2)).toEqual([
     "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
     "Contested: further reverts are rate-limited last 12s ago first 8m ago",
@@ -240,7 +240,7 @@ test("a fight names the opponents, and how reverts go on", () => {
   ]);
 });
 
-test("the history says what each pass did, and how many had nothing to say", () => {
+test("the history shows what each pass did, and counts the idle passes", () => {
   const passes = [
     passRecord({ at: ago(5), quietPasses: 12 }),
     passRecord({

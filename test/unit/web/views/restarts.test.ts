@@ -5,13 +5,13 @@ import { ago, objectStatus, stackStatus } from "../../../support/documents/statu
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import { pageLines, withClass } from "../../../support/web/page-text.ts";
 
-/** What stands in the lists of a page of one stack. */
+/** The text of the lists on the page of one stack. */
 function lines(written: Partial<StackStatus>): readonly string[] {
   const status = stackStatus({ objects: [objectStatus("ConfigMap/shop/a")], ...written });
   return withClass(renderPage(pageOf(pageStack(status))), "entries").flatMap(pageLines);
 }
 
-test("a restart says why, when, and which workloads; the newest five, of many the first five", () => {
+test("the newest five restarts are shown, each with its cause, its time and up to five workloads", () => {
   const many = Array.from({ length: 7 }, (_, index) => `Deployment.apps/shop/w${index}`);
   const restarts = [
     {
