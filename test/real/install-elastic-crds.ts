@@ -9,10 +9,15 @@ const FIXTURE = join(import.meta.dirname, "../fixtures/elastic-crds.yaml");
 
 /** Installs the test CRDs of the Elastic kinds and waits until they are served. */
 export async function installElasticCrds(admin: KubeClient): Promise<void> {
-  const file: unknown = parse(await readFile(FIXTURE, "utf8"));
-  const crds = isJsonObject(file) ? listAt(file, "items").filter(isJsonObject) : [];
+  const crds = await readElasticCrds();
   await Promise.all(crds.map(async (crd) => admin.apply(crd, { as: "elastic-operator" })));
   await Promise.all(crds.map(async (crd) => untilServed(admin, crd)));
+}
+
+/** The CRDs that every control plane of the tests starts with. */
+export async function readElasticCrds(): Promise<readonly JsonObject[]> {
+  const file: unknown = parse(await readFile(FIXTURE, "utf8"));
+  return isJsonObject(file) ? listAt(file, "items").filter(isJsonObject) : [];
 }
 
 async function untilServed(admin: KubeClient, crd: JsonObject): Promise<void> {

@@ -1,7 +1,9 @@
 import tls from "node:tls";
+import { afterAll } from "vitest";
 import { KubeClient } from "../support/cluster/kube-client.ts";
-import { provideCluster } from "../support/cluster/real-cluster.ts";
+import { admin, provideCluster } from "../support/cluster/real-cluster.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
+import { deleteLeftoverCrds } from "./leftover-crds.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 
 // The tests open thousands of loopback connections. Some systems prefer P-384, which triples the cost of a handshake.
@@ -11,8 +13,10 @@ tls.DEFAULT_ECDH_CURVE = "X25519:P-256:P-384";
 // for its members, so on a single shared one the objects and CRDs of earlier tests would slow all later tests.
 await provideCluster(async () => {
   const { address } = await startControlPlane();
-  const admin = new KubeClient(address, "worker-setup/1");
-  await installElasticCrds(admin);
-  await admin.close();
+  const client = new KubeClient(address, "worker-setup/1");
+  await installElasticCrds(client);
+  await client.close();
   return address;
 });
+
+afterAll(async () => deleteLeftoverCrds(admin()));
