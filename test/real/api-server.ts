@@ -46,7 +46,9 @@ export class ApiServer {
       `--etcd-servers=${etcdUrl}`,
       "--bind-address=127.0.0.1",
       `--secure-port=${apiPort}`,
-      `--cert-dir=${join(folder, "certificates")}`,
+      // The server would generate a chain of two RSA certificates, which makes each TLS handshake much slower.
+      `--tls-cert-file=${join(folder, "ca.pem")}`,
+      `--tls-private-key-file=${join(folder, "key.pem")}`,
       "--service-account-issuer=https://kubernetes.default.svc",
       `--service-account-key-file=${join(folder, "service-account.pub")}`,
       `--service-account-signing-key-file=${join(folder, "service-account.key")}`,
@@ -59,6 +61,7 @@ export class ApiServer {
       "--audit-log-mode=blocking",
       "--audit-log-maxsize=100000",
       // A test's burst of requests must not be told to wait.
+      "--enable-priority-and-fairness=false",
       "--max-requests-inflight=2000",
       "--max-mutating-requests-inflight=1000",
       // Watches end at once when a test restarts the server.

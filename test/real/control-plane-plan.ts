@@ -2,6 +2,7 @@ import { generateKeyPairSync, randomBytes } from "node:crypto";
 import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { makeCertificate } from "../support/network/make-certificate.ts";
 import type { ClusterAddress, SpareUser } from "./cluster-address.ts";
 import { freePorts } from "./free-ports.ts";
 import { writeKubeconfig } from "./write-kubeconfig.ts";
@@ -48,9 +49,9 @@ export async function planControlPlane(): Promise<ControlPlanePlan> {
   return plan;
 }
 
-/** Only after kube-apiserver has made its certificate. */
+/** Writes the administrator's kubeconfig and returns the address of the API server. */
 export async function addressOf(plan: ControlPlanePlan): Promise<ClusterAddress> {
-  const ca = await readFile(join(plan.folder, "certificates", "apiserver.crt"), "utf8");
+  const ca = await readFile(join(plan.folder, "ca.pem"), "utf8");
   const admin = { url: `https://127.0.0.1:${plan.apiPort}`, ca, token: plan.tokens.admin };
   return {
     ...admin,
@@ -80,6 +81,7 @@ async function writeServerFiles(plan: ControlPlanePlan): Promise<void> {
     privateKeyEncoding: { type: "pkcs8", format: "pem" },
   });
   await Promise.all([
+    makeCertificate(plan.folder),
     writeFile(join(plan.folder, "service-account.pub"), publicKey),
     writeFile(join(plan.folder, "service-account.key"), privateKey),
     writeFile(join(plan.folder, "tokens.csv"), tokenFile(plan)),

@@ -87,7 +87,7 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
       "--leader-elect=false",
       "--secure-port=0",
       `--service-account-private-key-file=${join(plan.folder, "service-account.key")}`,
-      `--root-ca-file=${join(plan.folder, "certificates", "apiserver.crt")}`,
+      `--root-ca-file=${join(plan.folder, "ca.pem")}`,
       "--kube-api-qps=1000",
       "--kube-api-burst=2000",
       // The fake node sends no heartbeat.

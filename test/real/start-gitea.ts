@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { mkdtemp, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -52,6 +52,7 @@ export async function startGitea(
   }
   try {
     await writeFile(config, settings({ folder, port, pageSize }));
+    await writeHooks(join(folder, "hooks"), [program, ...at]);
     await promisify(execFile)(program, ["migrate", ...at]);
     const token = await createAdmin(program, at);
     await startServer();
@@ -67,6 +68,19 @@ export async function startGitea(
     const tail = await programs.logTail(PROGRAM).catch(() => "");
     await programs.stop();
     throw new Error(`Gitea did not start\n${tail}`, { cause: error });
+  }
+}
+
+/**
+ * Replaces the Git hooks that Gitea writes into each repository, because starting Gitea is most of the cost of a push.
+ * These start it without garbage collection. The `update` hook is left out: it only rejects pushes to `refs/pull`.
+ */
+async function writeHooks(folder: string, command: readonly string[]): Promise<void> {
+  await mkdir(folder);
+  const quoted = command.map((word) => `'${word}'`).join(" ");
+  for (const hook of ["pre-receive", "post-receive", "proc-receive"]) {
+    const script = `#!/bin/sh\nGOGC=off exec ${quoted} hook ${hook}\n`;
+    await writeFile(join(folder, hook), script, { mode: 0o700 });
   }
 }
 
@@ -115,6 +129,8 @@ SQLITE_JOURNAL_MODE = WAL
 [repository]
 ROOT = ${join(place.folder, "repositories")}
 DEFAULT_BRANCH = main
+[git.config]
+core.hooksPath = ${join(place.folder, "hooks")}
 [security]
 INSTALL_LOCK = true
 SECRET_KEY = ${randomBytes(32).toString("hex")}

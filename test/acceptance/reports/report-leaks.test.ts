@@ -238,7 +238,5 @@ async function objectsOf(clone: GiteaClone, refs: readonly string[]): Promise<st
     .split("\n")
     .flatMap((line) => line.split(" ")[0] ?? [])
     .filter((id) => id !== "");
-  const texts: string[] = [];
-  for (const id of ids) texts.push(await clone.git(["cat-file", "-p", id]));
-  return texts.join("\n");
+  return ids.length === 0 ? "" : clone.git(["show", "--format=raw", "--no-patch", ...ids]);
 }

@@ -173,7 +173,8 @@ function connectAsAdmin(): ClusterInspector {
     namespace: "default",
     holder: "installer",
     userAgent: "installer/test",
-    concurrency: 16,
+    // Each concurrent request costs a TLS handshake.
+    concurrency: 2,
     log: SILENT_LOG,
     clock: SYSTEM_CLOCK,
   }).inspector;
