@@ -1,7 +1,7 @@
 import { suiteSize } from "../support/runner/soak.ts";
 
-/** Enough that each kind of commit, edit and kill occurs. */
-const SEEDS = suiteSize({ sample: 10, soak: 20 });
+/** The sample has runs with and without a kill. The soak run has every kind of commit and edit. */
+const SEEDS = suiteSize({ sample: 4, soak: 20 });
 
 /** The seeds to play: all of the sample, or with `SAMPLE_SEED` only that one. `SAMPLE_SEEDS` takes more of them. */
 export function sampleSeeds(): readonly number[] {

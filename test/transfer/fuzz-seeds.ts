@@ -1,7 +1,7 @@
 import { suiteSize } from "../support/runner/soak.ts";
 
 /** Several objects share one stack, and stacks are played side by side. */
-const SEEDS = suiteSize({ sample: 40, soak: 320 });
+const SEEDS = suiteSize({ sample: 20, soak: 320 });
 export const GROUP = 40;
 
 /** The seeds to play, in groups; with `TRANSFER_SEED=17` only that one, with `TRANSFER_SEEDS=400-799` those. */

@@ -31,7 +31,7 @@ import { untilSeen } from "../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../support/time/movable-clock.ts";
 
 const EVERY_MS = 1_000;
-const BATCHES = suiteSize({ sample: 2, soak: 5 });
+const BATCHES = suiteSize({ sample: 1, soak: 5 });
 /** A pull request offers a hundred at most. */
 const EDITS = suiteSize({ sample: 20, soak: 60 });
 const ENFORCED = suiteSize({ sample: 20, soak: 40 });

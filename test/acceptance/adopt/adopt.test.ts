@@ -6,12 +6,14 @@ import { auditMark } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 import { passes, writesSince } from "../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
 
 const FILE = "shop/all.yaml";
-const ROUNDS = 6;
+/** Four rounds make every kind of edit. */
+const ROUNDS = suiteSize({ sample: 4, soak: 6 });
 
 /** Comments, anchors, both styles and several documents, as people write them. */
 const TEXT = `# The shop.

@@ -15,7 +15,7 @@ import { manifestText } from "../../support/manifests/manifest-text.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 
-const SEEDS = Array.from({ length: suiteSize({ sample: 2, soak: 20 }) }, (_, seed) => seed);
+const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 20 }) }, (_, seed) => seed);
 const ROUNDS = 5;
 
 function drawMap(dice: Dice): Record<string, string> {

@@ -10,11 +10,14 @@ import {
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { elasticObject } from "../../support/rollout/elastic-objects.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 import { blockersOf, passes, passUntil } from "../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
 
-const NAMES = Array.from({ length: 199 }, (_, index) => `settings-${index}`);
+/** The sample still exceeds the number of objects that the agent writes concurrently. */
+const COUNT = suiteSize({ sample: 40, soak: 200 });
+const NAMES = Array.from({ length: COUNT - 1 }, (_, index) => `settings-${index}`);
 
 /** Objects that fail for good, each in its own way: at version 1 they are fine, where there is a version 1. */
 const FAILING: readonly {
@@ -61,7 +64,7 @@ const FAILING: readonly {
   },
 ];
 
-describeReal("one object of 200 that fails for good", () => {
+describeReal(`one object of ${COUNT} that fails for good`, () => {
   test.each(FAILING.map((row) => [row.what, row] as const))(
     "B4: it %s: all the others are applied, and foreign edits on them taken back",
     async (_, { before, after, seen }) => {
@@ -86,7 +89,7 @@ describeReal("one object of 200 that fails for good", () => {
 
       // The one that fails goes back to what was last applied, where there is such a thing.
       const own = before?.["kind"] === "ConfigMap" ? ["bad"] : [];
-      await edit(stack, ["settings-7", "settings-77", "settings-177", ...own]);
+      await edit(stack, ["settings-7", "settings-17", "settings-37", ...own]);
       await passes(stack, 3);
       const later = await dataByName(namespace);
       expect(NAMES.filter((name) => later.get(name) !== VERSION_2)).toEqual([]);
@@ -94,7 +97,7 @@ describeReal("one object of 200 that fails for good", () => {
       expect(stateOf(stack, id)).toMatch(seen);
       expect(stack.stack.status.inSync).toBe(false);
       const reverted = stack.stack.status.drift.filter((each) => each.action === "reverted");
-      expect(reverted.length).toBe(23 + own.length);
+      expect(reverted.length).toBe(COUNT / 10 + 3 + own.length);
     },
   );
 });

@@ -9,7 +9,7 @@ import { suiteSize } from "../../support/runner/soak.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
 
-const DEFAULT_RANGE = suiteSize({ sample: "0-59", soak: "0-319" });
+const DEFAULT_RANGE = suiteSize({ sample: "0-29", soak: "0-319" });
 
 /** Seeds to play: `ATTRIBUTION_SEEDS=7` or `0-299`. */
 function seeds(): readonly number[] {

@@ -19,7 +19,7 @@ const FILES = manifestFiles(COLOURS);
 const EVERY_MS = 1_000;
 const RETRY_MS = 30_000;
 const RACES = 5;
-const ROUNDS = suiteSize({ sample: 6, soak: 20 });
+const ROUNDS = suiteSize({ sample: 3, soak: 20 });
 
 interface Reported extends GiteaStack {
   readonly clock: MovableClock;

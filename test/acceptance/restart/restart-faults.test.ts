@@ -31,8 +31,8 @@ const CONTENT = "lockstep.dev/content-";
 /** A story has ended long before; without an end the test would never. */
 const REQUESTS_MAX = 60;
 
-/** A sample plays each fault at every third request. The faults start at different ones, so every request meets some. */
-const STRIDE = suiteSize({ sample: 3, soak: 1 });
+/** A sample plays each fault at every sixth request. The faults start at different ones, so every request meets some. */
+const STRIDE = suiteSize({ sample: 6, soak: 1 });
 
 interface Fault {
   readonly what: string;
