@@ -51,10 +51,8 @@ describeReal("objects that cannot be changed, and that somebody else changed", (
     const mark = await auditMark();
     await stack.commit(manifestFiles(wanted));
     const [planned] = (await stack.preview()).objects;
-    const startMs = Date.now();
-    const { inSync, refusals } = await stack.sync();
-    // It ends by itself, not by its time-out of 30 s.
-    expect(Date.now() - startMs).toBeLessThan(20_000);
+    const { inSync, refusals, timedOut } = await stack.sync();
+    expect(timedOut).toBeUndefined();
     expect([planned?.action, inSync, refusals.map(({ code }) => code)]).toEqual([
       "hold",
       false,

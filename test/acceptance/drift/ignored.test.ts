@@ -21,9 +21,11 @@ import {
 import { mutatingWebhook } from "../../support/manifests/webhook-manifests.ts";
 import { entriesOf, ownersOf } from "../../support/ownership/managed-fields.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { resumeShortlyBefore } from "../../support/stack/deadline.ts";
 import { writesSince } from "../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
+import { movableClock } from "../../support/time/movable-clock.ts";
 
 function note(key: string): JsonObject {
   return { metadata: { annotations: { [key]: "1" } } };
@@ -88,8 +90,10 @@ describeReal("Ignored paths", () => {
   });
 
   test("W6: after its time an ignored path is enforced again, by a timer alone", async () => {
-    const until = new Date(Date.now() + 8_000).toISOString();
+    const clock = movableClock();
+    const until = new Date(clock.now() + 600_000).toISOString();
     const stack = await openTestStack({
+      clock,
       config: [`ignore: [{ path: "/spec/replicas", until: "${until}" }]`, 'schedule: "0 0 1 1 *"'],
     });
     await stack.commit(manifestFiles(web()));
@@ -101,9 +105,9 @@ describeReal("Ignored paths", () => {
     expect(ignored.drift.map(briefDrift)).toEqual([
       "changed /spec/replicas = 5 by somebody: ignored",
     ]);
-    expect(Date.now()).toBeLessThan(Date.parse(until));
+    await resumeShortlyBefore(stack, clock, until);
     await eventually("the path is Git's again", async () => (await replicasOf(target)) === 2);
-    expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(until));
+    expect(clock.now()).toBeGreaterThanOrEqual(Date.parse(until));
   });
 
   test("W6: inside of a list that is owned as a whole nothing can be ignored; it is said, and the list stays Git's", async () => {

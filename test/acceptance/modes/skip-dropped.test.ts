@@ -1,9 +1,7 @@
 import { expect, test } from "vitest";
-
 import { auditMark, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { annotate, label } from "../../support/kubectl/person-words.ts";
-
 import {
   deployment,
   idIn,
@@ -12,9 +10,11 @@ import {
 } from "../../support/manifests/kube-manifests.ts";
 import { drop, inSeconds, openSky, SKIP, skyIn, UNTIL } from "../../support/plan/skip-scene.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { resumeShortlyBefore } from "../../support/stack/deadline.ts";
 import { blockersOf, passes, writesSince } from "../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
+import { movableClock } from "../../support/time/movable-clock.ts";
 
 function pair(version: string): ReturnType<typeof manifestFiles> {
   const containers = [{ name: "web", image: `web:${version}` }];
@@ -53,15 +53,16 @@ describeReal("Skip, and what Git or others want of it", () => {
   });
 
   test("F14: a dropped object goes when skip-until is over, without any event", async () => {
-    const stack = await openSky({ config: ['schedule: "0 0 1 1 *"'] });
-    await annotate(skyIn(stack), `${UNTIL}=${inSeconds(4)}`);
+    const clock = movableClock();
+    const stack = await openSky({ clock, config: ['schedule: "0 0 1 1 *"'] });
+    const until = inSeconds(600);
+    await annotate(skyIn(stack), `${UNTIL}=${until}`);
     await label(skyIn(stack), `${SKIP}=true`);
     await drop(stack);
     stack.start();
     await stack.until("it is kept", ({ orphans }) => orphans[0]?.action === "keep");
-    await eventually("it is gone", async () => (await admin().find(skyIn(stack))) === undefined, {
-      timeoutMs: 10_000,
-    });
+    await resumeShortlyBefore(stack, clock, until);
+    await eventually("it is gone", async () => (await admin().find(skyIn(stack))) === undefined);
     expect(await admin().find(skyIn(stack))).toBeUndefined();
   });
 

@@ -3,7 +3,6 @@ import { renderStatus } from "../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { labelOf } from "../../../src/core/object/live-object.ts";
-
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { readLedger } from "../../support/git/read-ledger.ts";
@@ -23,10 +22,12 @@ import {
   UNTIL,
 } from "../../support/plan/skip-scene.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { resumeShortlyBefore } from "../../support/stack/deadline.ts";
 import { passes, passUntil, writesSince } from "../../support/stack/follow-stack.ts";
 import { interpose } from "../../support/stack/interpose.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
+import { movableClock } from "../../support/time/movable-clock.ts";
 
 describeReal("Skip", () => {
   test("F14: a skipped object is never written, and is reported with its drift and who has it skipped", async () => {
@@ -102,24 +103,23 @@ describeReal("Skip", () => {
     const colour = await eventually(
       "it is reverted",
       async () => (await colourOf(stack)) === "blue" && "blue",
-      { timeoutMs: 5_000 },
     );
     expect(colour).toBe("blue");
   });
 
   test("F14: skip-until ends it by the clock, without any event, and the label stays", async () => {
-    const stack = await openSky({ config: ['schedule: "0 0 1 1 *"'] });
+    const clock = movableClock();
+    const stack = await openSky({ clock, config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
     await stack.until("it looks", ({ inSync }) => inSync);
-    const until = inSeconds(4);
+    const until = inSeconds(600);
     await annotate(skyIn(stack), `${UNTIL}=${until}`);
     await skipAndPaint(stack);
     await stack.until("it is skipped", () => skyStatus(stack)?.phase === "Skipped");
     expect(await colourOf(stack)).toBe("red");
-    await eventually("it is reverted", async () => (await colourOf(stack)) === "blue", {
-      timeoutMs: 8_000,
-    });
-    expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(until));
+    await resumeShortlyBefore(stack, clock, until);
+    await eventually("it is reverted", async () => (await colourOf(stack)) === "blue");
+    expect(clock.now()).toBeGreaterThanOrEqual(Date.parse(until));
     const live = await admin().get(skyIn(stack));
     expect(labelOf(live, SKIP)).toBe("true");
     await stack.until("it says so", () => notesOf(stack, "SkipIgnored").length > 0);

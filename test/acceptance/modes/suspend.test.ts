@@ -10,8 +10,10 @@ import {
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { patchAsX } from "../../support/ownership/protected-fields.ts";
+import { resumeShortlyBefore } from "../../support/stack/deadline.ts";
 import { passes, passUntil, writesSince } from "../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../support/stack/test-stack.ts";
+import { movableClock } from "../../support/time/movable-clock.ts";
 
 const SKY = settings("sky", { colour: "blue" });
 const GREY = settings("sky", { colour: "grey" });
@@ -69,16 +71,15 @@ describeReal("A suspended stack", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     await stack.sync();
-    await suspendStack(stack.stack, {
-      reason: "",
-      until: new Date(Date.now() + 4_000).toISOString(),
-    });
+    const clock = movableClock();
+    const until = new Date(clock.now() + 600_000).toISOString();
+    await suspendStack(stack.stack, { reason: "", until });
     await stack.commit(manifestFiles(GREY));
-    const later = await openTestStack({ like: stack });
+    const later = await openTestStack({ like: stack, clock });
     await passes(later, 2);
     expect(later.stack.status.suspended).toBeDefined();
     expect(await colourOf(later)).toBe("blue");
-    later.start();
+    await resumeShortlyBefore(later, clock, until);
     await later.until("it goes on", ({ inSync }) => inSync);
     expect(await colourOf(later)).toBe("grey");
   });

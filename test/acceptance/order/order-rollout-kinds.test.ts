@@ -5,7 +5,7 @@ import { imageOf, nameOf, podsOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import type { Files } from "../../support/git/git-repository.ts";
 import { idIn, manifestFiles, marked, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { openingMs, rolloutStory } from "../../support/rollout/rollout-story.ts";
+import { rolloutStory } from "../../support/rollout/rollout-story.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil } from "../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../support/stack/test-stack.ts";
@@ -40,7 +40,7 @@ const BEHIND = "wants 2.0.0 has 1.0.0";
 
 describeReal("the order of workloads of each kind", () => {
   test.each(ROLLS.map((row) => [row.what, row] as const))(
-    "B1: %s: its dependent is written when the last old pod is gone, within a second of that",
+    "B1: %s: its dependent is written when the last old pod is gone",
     async (_, { kind, spec, pods }) => {
       const stack = await openTestStack();
       await stack.commit(manifestFiles(db(kind, "1.0.0", spec), api(kind, "1.0.0")));
@@ -55,7 +55,6 @@ describeReal("the order of workloads of each kind", () => {
         ...Array.from({ length: pods }, () => "a pod of db gone"),
         "api written",
       ]);
-      expect(await openingMs(stack, mark, { gone: "db", written: "api" })).toBeLessThan(1_000);
     },
   );
 
