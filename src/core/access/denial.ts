@@ -4,13 +4,13 @@ import { POLICY_DENIAL } from "../base/stored-phrases.ts";
 const RBAC_DENIAL =
   /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
 
-/** Verbs that are needed together, so that one correction is enough. */
+/** Verbs that Lockstep needs together. Suggesting the whole set lets the user fix the role once. */
 const VERB_SETS = [
   ["get", "list", "watch"],
   ["create", "patch"],
 ];
 
-/** Whether the reason for an unreadable object is a missing permission, which no waiting ends. */
+/** Whether an object is unreadable because of a missing permission, which retrying cannot fix. */
 export function isDenial(reason: string): boolean {
   return RBAC_DENIAL.test(reason) || reason.includes(POLICY_DENIAL);
 }

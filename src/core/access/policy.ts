@@ -13,7 +13,7 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
 
 /** What the configuration lets one stack read and write. RBAC applies in addition. Each `deny` method returns the reason. */
 export class AccessPolicy {
-  /** Empty: all namespaces. */
+  /** Empty means all namespaces. */
   readonly namespaces: readonly string[];
   readonly #config: AgentConfig;
   readonly #stack: StackConfig;

@@ -2,30 +2,33 @@ import type { Drift } from "../drift/drift.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import type { ReadingBudget } from "./reading-budget.ts";
 
-/** Of a drift what an edit of Git needs to know. Values are the real ones, never redacted ones. */
+/** The parts of a drift that adoption needs. The values are never redacted. */
 export type AdoptableDrift = Pick<
   Drift,
   "id" | "class" | "path" | "desired" | "live" | "isSensitive"
 >;
 
-/** What is to be taken from the cluster into Git. */
+/** A request to copy live values into the files in Git. */
 export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
-  /** Of the commit that the files are of. */
+  /** The manifests of the commit that `files` comes from. */
   readonly manifests: readonly Manifest[];
-  /** The texts of the commit's regular files by their path from the repository's root; at least those that the manifests of the drifts name. */
+  /**
+   * The commit's regular files by repository path. It must include the files of all drifted
+   * manifests.
+   */
   readonly files: ReadonlyMap<string, string>;
   readonly drifts: readonly D[];
-  /** Also RBAC and admission webhooks: they decide who may do what. Never Secrets. */
+  /** Also adopt changes to RBAC and admission webhooks. Secrets are never adopted. */
   readonly includesRights?: boolean;
-  /** What may be read for all files together, each of them its own limit aside; without it only that limit counts. */
+  /** A parse budget shared by all files, in addition to the limit for each file. */
   readonly budget?: ReadingBudget;
 }
 
-/** Why a live value is not written into Git. Stable codes. */
+/** The reasons why a live value is not written to Git. These codes are stable. */
 export const UNADOPTED_REASONS = [
-  /** A Secret's values do not belong into Git. */
+  /** The values of a Secret must not be written to Git. */
   "secret",
-  /** RBAC or an admission webhook, and nobody asked for these. */
+  /** The object is RBAC or an admission webhook, and the request did not opt in to those. */
   "rights",
   /** No edit of the overlay renders the live value. */
   "kustomize",
@@ -33,35 +36,38 @@ export const UNADOPTED_REASONS = [
   "rendered",
   /** The file is encrypted, or the object holds secret values. */
   "encrypted",
-  /** The whole object is gone: its manifest is a person's to delete. */
+  /** The whole object was deleted. Removing its manifest is left to the user. */
   "missing-object",
-  /** An ownership fault: Git and the cluster have the same value. */
+  /** Only field ownership differs. Git and the cluster have the same value. */
   "ownership",
-  /** A label or annotation that the agent itself writes, or that tells it what to do, or what only the server may write. */
+  /**
+   * The field is a label or annotation that Lockstep writes or obeys, or one that only the server
+   * may write.
+   */
   "control-key",
-  /** No manifest of the commit is of this object. */
+  /** The commit has no manifest for this object. */
   "no-manifest",
-  /** The text of the manifest's file is not at hand: a link, or it lies elsewhere. */
+  /** The manifest's file is not available, because it is a symlink or outside the repository. */
   "no-file",
-  /** Git has the live value by now. */
+  /** Git already has the live value. */
   "already",
-  /** Git says something else by now than what the drift was judged against. */
+  /** The value in Git has changed since the drift was detected. */
   "git-moved",
   /** Git does not set the path: there is nothing to remove. */
   "not-in-file",
-  /** Other places of the file read the same anchor, and this one alone cannot be changed. */
+  /** The value is shared through a YAML anchor and cannot be changed at this path alone. */
   "shared-anchor",
-  /** The key comes from a merge (`<<`) and cannot be taken out of it for this place alone. */
+  /** The key comes from a YAML merge (`<<`) and cannot be removed at this path alone. */
   "merged",
-  /** A tag (`!!str`) says what the value has to be. */
+  /** An explicit tag such as `!!str` fixes the value's type. */
   "tagged",
-  /** The path names several places, or none that can be told. */
+  /** The path does not identify exactly one field. */
   "unclear-path",
-  /** The value, its file, or what would have to be read to try it beside all others of that file. */
+  /** The value or its file is too large, or the file's parse budget is used up. */
   "too-large",
-  /** The text cannot be changed in such a way that it says exactly this and nothing else. */
+  /** No text edit produces exactly this change and nothing else. */
   "no-safe-edit",
-  /** A template generates the field anew on each render. */
+  /** A template generates a new value for the field on each render. */
   "generated",
   /** No single value of the chart accounts for the field. */
   "no-value",
@@ -85,33 +91,36 @@ export const UNADOPTED_REASONS = [
 
 export type UnadoptedReason = (typeof UNADOPTED_REASONS)[number];
 
-/** A drift that Git says after the edit, and where. */
+/** A drift whose live value is in Git after the edit, with its location. */
 export interface AdoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
   readonly drift: D;
   readonly file: string;
-  /** In the edited text, from 1: of the value, or of the nearest parent that is left. */
+  /** The 1-based line of the value in the edited text, or of its nearest remaining parent. */
   readonly line: number;
 }
 
 export interface UnadoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
   readonly drift: D;
   readonly reason: UnadoptedReason;
-  /** Of its manifest; left out when there is none. */
+  /** The location of the manifest, if there is one. */
   readonly file?: string;
   readonly line?: number;
 }
 
-/** The edit of a commit's files that makes Git equal to live values. Each drift is in one of the two lists, in the order of the request. */
+/**
+ * The file edits that make Git match the live values. Each drift is in exactly one of the two
+ * lists, in request order.
+ */
 export interface Adoption<D extends AdoptableDrift = AdoptableDrift> {
-  /** The new texts of the files that change, by path. */
+  /** The new text of each changed file, by path. */
   readonly files: ReadonlyMap<string, string>;
   readonly edited: readonly AdoptedDrift<D>[];
   readonly refused: readonly UnadoptedDrift<D>[];
 }
 
-/** Why a drift is never in an adopt edit, and where its manifest is. */
+/** Why a drift cannot be adopted, and where its manifest is. */
 export interface Unadoptable {
   readonly reason: UnadoptedReason;
-  /** `shop/web.yaml:12` */
+  /** Such as `shop/web.yaml:12`. */
   readonly where: string;
 }

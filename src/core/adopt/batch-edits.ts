@@ -17,11 +17,12 @@ import { piecesOf, type TextChange, withChanges } from "./text/text-change.ts";
 import { type Splice, spliced } from "./text/text-lines.ts";
 
 /**
- * Fulfils wishes that have nothing to do with each other by one edit that is read back once: a hundred edits of a large text read
- * one by one would stop the agent for a minute. Where that fails halves are tried; a single one, and what stands where anchors
- * are, is left to who asks.
+ * Applies independent edits together and parses the result once. Verifying a hundred edits of a
+ * large file one by one would block the agent for a minute.
  *
- * @param told.fulfilled - Gets those that are.
+ * If the batch fails, each half is tried. Single edits and edits near anchors are left to the
+ * caller.
+ * @param progress.fulfilled Receives the edits that were applied.
  */
 export function editTogether(
   state: ReadText,
@@ -47,7 +48,10 @@ interface SplicedWish {
   readonly splices: readonly Splice[];
 }
 
-/** `undefined` when it cannot be made by one edit, or others read the same text. */
+/**
+ * Returns `undefined` if the edit needs several rounds of splices, or touches text that an anchor
+ * shares.
+ */
 function changeOf(open: OpenText, wish: PlacedWish): SplicedWish | undefined {
   const document = open.documents[wish.document];
   if (document === undefined) return undefined;
@@ -58,7 +62,7 @@ function changeOf(open: OpenText, wish: PlacedWish): SplicedWish | undefined {
   return splices === undefined ? undefined : { wish, changes, splices };
 }
 
-/** Whether an anchor, an alias or a merge is on the way to a place, or below it. */
+/** Whether there is an anchor, alias or merge key above or below the changed node. */
 function isNearAnchor(open: OpenText, { root }: OpenDocument, { steps }: TextChange): boolean {
   const way = [...steps.keys(), steps.length].map((depth) =>
     traceNode(root, steps.slice(0, depth)),
@@ -75,7 +79,7 @@ function isAnchored(node: unknown): boolean {
   return (isMap(node) || isSeq(node) || isScalar(node)) && node.anchor !== undefined;
 }
 
-/** Without those that touch the text of one before. */
+/** Drops each edit whose text overlaps that of an earlier one. */
 function apart(changes: readonly SplicedWish[]): readonly SplicedWish[] {
   let free = 0;
   return changes
@@ -118,7 +122,10 @@ function tryTogether(
   return isGood ? { path, open: made, manifests: read } : undefined;
 }
 
-/** As the agent will read it: the same objects, and of each that was meant the live values. */
+/**
+ * Whether the edited file has the same objects, only the targeted ones changed, and those have the
+ * live values.
+ */
 function isSaid(
   old: ReadText["manifests"],
   read: ReadText["manifests"],

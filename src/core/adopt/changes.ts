@@ -11,31 +11,37 @@ import type { UnadoptedReason } from "./adoption.ts";
 import { type FollowedPath, followPath, withoutControlKeys } from "./paths.ts";
 import type { TextChange } from "./text/text-change.ts";
 
-/** What Git is to say at a place of a manifest. */
+/** A request to give one field of a manifest its live value. */
 export interface Wish {
   readonly path: FieldPath;
-  /** `undefined`: nothing. */
+  /** `undefined` removes the field. */
   readonly live: Json | undefined;
-  /** What Git said when the difference was found; `undefined` when that is not known, or it said nothing. */
+  /** The value in Git when the drift was detected. `undefined` if it is unknown or was not set. */
   readonly desired: Json | undefined;
-  /** Git said nothing there. */
+  /** Git did not set the field when the drift was detected. */
   readonly isAddition: boolean;
 }
 
-/** A wish for one object of a file. */
+/** A field edit for one object in a file. */
 export interface PlacedWish extends Wish {
-  /** Which document of the file, from 0. */
+  /** The 0-based index of the YAML document in the file. */
   readonly document: number;
-  /** Where in the document the manifest begins: not at its root in a `List`. */
+  /** The path of the manifest within the document. It is not empty for an item of a `List`. */
   readonly at: readonly Step[];
 }
 
-/** What Git said is compared once: other wishes change the text meanwhile. */
+/**
+ * Drops the check against the old value in Git. That check runs only once, because other edits then
+ * change the text.
+ */
 export function freed<Each extends Wish>(wish: Each): Each {
   return { ...wish, desired: undefined, isAddition: false };
 }
 
-/** The change of a document that fulfils a wish, or why there is none. @param at - Where the manifest begins. */
+/**
+ * The document change that performs an edit, or the reason why there is none.
+ * @param at The path of the manifest within the document.
+ */
 export function findChange(
   document: Json,
   at: readonly Step[],
@@ -50,7 +56,7 @@ export function findChange(
     : changeBelow(found, steps, wish);
 }
 
-/** A key without a value has room for anything. */
+/** A null can become either a map or a list. */
 function isRoomFor(container: Json, element: PathElement): boolean {
   if (container === null) return true;
   return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
@@ -73,7 +79,10 @@ function changeThere(
     : { kind: "reorder", steps, order };
 }
 
-/** Which item of a list is meant is lost once another one goes. */
+/**
+ * Whether a list item is addressed by position, which becomes unreliable once another item is
+ * removed.
+ */
 function isByIndex(path: FieldPath, steps: readonly Step[]): boolean {
   const kind = path.at(-1)?.kind;
   return typeof steps.at(-1) === "number" && (kind === "index" || kind === "field");
@@ -105,7 +114,7 @@ function changeBelow(
     : { kind: "set", steps: [...steps, element.name], value: member };
 }
 
-/** The maps and lists that a path goes through, around a value at its end. */
+/** Wraps a value in the maps and lists that its path goes through. */
 export function nest(path: FieldPath, live: Json): Json | undefined {
   const [element, ...rest] = path;
   if (element === undefined) return live;
@@ -125,12 +134,12 @@ export function nest(path: FieldPath, live: Json): Json | undefined {
   }
 }
 
-/** Items of a list that are compared with each other. */
+/** The longest list that is checked for reordering. The check is quadratic. */
 const ITEMS_MAX = 200;
 
 /**
- * The order of Git's items that a live list has, by their indexes in Git, when the two differ in nothing else: of each item the
- * cluster may have more members (defaults). `undefined` when they differ otherwise.
+ * If the live list is a reordering of the list in Git, returns the Git index of each live item.
+ * Live items may have extra fields, such as defaults. Returns `undefined` for any other difference.
  */
 function findOrder(git: Json, live: Json): readonly number[] | undefined {
   if (!isJsonList(git) || !isJsonList(live)) return undefined;
@@ -148,7 +157,7 @@ function findOrder(git: Json, live: Json): readonly number[] | undefined {
   return isOther && !order.includes(-1) ? order : undefined;
 }
 
-/** All that the first says the second says too. */
+/** Whether `whole` has every value that `part` has. */
 function isWithin(part: Json, whole: Json): boolean {
   if (isJsonObject(part) && isJsonObject(whole)) {
     return Object.entries(part).every(
@@ -164,7 +173,7 @@ function isWithin(part: Json, whole: Json): boolean {
   return isJsonEqual(part, whole);
 }
 
-/** The wish for a value, whatever Git said before. */
+/** An edit that sets a value regardless of what Git had before. */
 export function wishFor(path: FieldPath, live: Json | undefined): Wish {
   return { path, live, desired: undefined, isAddition: false };
 }

@@ -9,32 +9,35 @@ import { followPath } from "./paths.ts";
 import { haveSameIds, openAgain, type ReadingBudget, readManifests } from "./reading-budget.ts";
 import { countBreaks, type OpenText, splitDocuments, type TextPart } from "./text/document.ts";
 
-/** A file that says what the agent reads. It need not be the commit's to the letter. */
+/** A file with its parsed manifests. The text may differ from the commit's in formatting. */
 export interface ReadFile {
   readonly text: string;
   readonly manifests: readonly WrittenManifest[];
 }
 
-/** A wish with the place of its manifest in the file. */
+/** A field edit with the location of its manifest in the file. */
 interface FileWish {
   readonly wish: Wish;
   readonly place: ManifestPlace;
 }
 
-/** What became of a wish, and the line in the edited text where it is, or would be. */
+/** The outcome of an edit, and the line that it affects in the new text. */
 interface FileOutcome {
   readonly outcome: EditedFile["outcomes"][number];
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
 }
 
-/** A file's new text, and what became of the wishes in their order. */
+/** A file's new text, and the outcomes in the order of the edits. */
 export interface EditedParts {
   readonly text: string;
   readonly outcomes: readonly FileOutcome[];
 }
 
-/** Edits each document by itself, so that a large file of many is read as a whole only twice: before, and to check it in the end. */
+/**
+ * Edits each document separately, so that a large file is parsed whole only twice: before the
+ * edits, and to verify them.
+ */
 export function editParts(path: string, file: ReadFile, { wishes, budget }: FileEdit): EditedParts {
   const parts = editEach(path, file, { wishes, budget });
   const text = parts.map((part) => part.text).join("");
@@ -50,7 +53,6 @@ export function editParts(path: string, file: ReadFile, { wishes, budget }: File
     : { text: file.text, outcomes: outcomes.map(undone) };
 }
 
-/** What is asked for one file. */
 interface FileEdit {
   readonly wishes: readonly FileWish[];
   readonly budget: ReadingBudget;
@@ -84,7 +86,7 @@ function editEach(
   });
 }
 
-/** Lines are those of the part. */
+/** Line numbers in the result are relative to the part. */
 function editPart(
   path: string,
   part: TextPart & { readonly manifests: ReadFile["manifests"] | undefined },
@@ -115,12 +117,12 @@ function editPart(
 
 const UNSAFE: FileOutcome = { outcome: "no-safe-edit", line: 1 };
 
-/** What was not to be edited stays so. */
+/** Marks an applied edit as unsafe. Other outcomes are kept. */
 function undone(told: FileOutcome): FileOutcome {
   return told.outcome === "edited" ? UNSAFE : told;
 }
 
-/** Whether a file has the same objects, and says of each but the touched ones what it said. */
+/** Whether the file still has the same objects, and all but the edited ones are unchanged. */
 function isSame(
   old: readonly WrittenManifest[],
   read: readonly WrittenManifest[] | undefined,
@@ -135,7 +137,10 @@ function isSame(
   );
 }
 
-/** Finds the manifest that begins at a place, `undefined` when none does: the text is another one. */
+/**
+ * Finds the manifest that starts at a line and column. Returns `undefined` if the text has none
+ * there.
+ */
 function locateManifest(
   open: OpenText,
   place: Pick<ManifestPlace, "line" | "column">,
@@ -166,7 +171,7 @@ function holds(range: readonly number[] | null | undefined, offset: number): boo
   return start <= offset && offset < end;
 }
 
-/** The offset in a text of what a wish is about, or of the nearest parent that is written there. */
+/** The offset of the edited field in the text, or of its nearest parent that is written there. */
 function placeOfWish({ documents }: OpenText, { document, at, path }: PlacedWish): number {
   const found = documents[document];
   if (found === undefined) return 0;

@@ -8,25 +8,25 @@ import { type FieldPath, parsePath } from "../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
 import { changesControlKeys, followPath, namesControlKey, says } from "./paths.ts";
 
-/** Characters of a live value as JSON. */
+/** The largest live value that is adopted, in characters of JSON. */
 const VALUE_MAX = 64 * 1024;
-/** Kinds of these groups decide who may do what. */
+/** API groups whose kinds grant or restrict permissions. */
 const RIGHTS: ReadonlySet<string> = new Set([
   "rbac.authorization.k8s.io",
   "admissionregistration.k8s.io",
 ]);
 
-/** What a drift is told by before any file is read. */
+/** What is known about a drift before any file is read. */
 interface UnadoptableInput {
-  /** `undefined`: Git has no such object. */
+  /** `undefined` if Git has no such object. */
   readonly manifest: Manifest | undefined;
-  /** Also RBAC and admission webhooks may be adopted. */
+  /** Allows adopting RBAC and admission webhooks. */
   readonly includesRights: boolean;
 }
 
 /**
- * Why no edit of Git's files can say the live value of a drift, as far as that can be told without them; `undefined`: they
- * decide.
+ * Why a drift cannot be adopted, as far as that is known without reading files. `undefined` means
+ * that it depends on the files.
  */
 export function findUnadoptable(
   drift: AdoptableDrift,
@@ -46,7 +46,7 @@ export function isBuilt({ place, rendering }: Manifest): boolean {
   return KUSTOMIZATION_FILE.test(place.file) || rendering?.isBuilt === true;
 }
 
-/** Whether a field is, holds or lies in one that is substituted or generated. */
+/** Whether a field is, contains or is inside a substituted or generated field. */
 export function findComputed(
   { body, rendering }: Manifest,
   pointer: string,
@@ -74,7 +74,10 @@ interface SortedDrifts<D extends AdoptableDrift> {
   readonly refused: UnadoptedDrift<D>[];
 }
 
-/** Sorts drifts by how they can be adopted. `findPrivate` says why a drift's values must stay out of Git. */
+/**
+ * Groups drifts by how they can be adopted. `findPrivate` returns the reason why a drift's values
+ * must stay out of Git.
+ */
 export function sortDrifts<D extends AdoptableDrift>(
   drifts: readonly D[],
   manifests: readonly Manifest[],
@@ -102,7 +105,7 @@ export function sortDrifts<D extends AdoptableDrift>(
   return sorted;
 }
 
-/** What is never adopted, wherever it is written. */
+/** Reasons that depend on the drift alone, not on its manifest. */
 function reasonAgainst(
   drift: AdoptableDrift,
   includesRights: boolean,
@@ -124,21 +127,24 @@ function reasonOfPath(
   return namesControlKey(path) || changesControlKeys(live, desired) ? "control-key" : undefined;
 }
 
-/** JSON reads a number beyond 2^53 as the nearest one that it has: nobody knows what the cluster says. */
+/** JSON parsing rounds numbers beyond 2^53, so the exact live value is unknown. */
 function mayLackDigits(value: Json): boolean {
   if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
   if (isJsonList(value)) return value.some(mayLackDigits);
   return isJsonObject(value) && Object.values(value).some(mayLackDigits);
 }
 
-/** Differences that are none of values. */
+/** Drift classes that have no field value to adopt. */
 const BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
   ["missing", "missing-object"],
   ["coowned", "ownership"],
   ["legacy", "ownership"],
 ]);
 
-/** Whether a manifest says the live value of a drift by now: somebody adopted it, and the cluster was not written since. */
+/**
+ * Whether the manifest already has a drift's live value, because it was adopted and not yet
+ * applied.
+ */
 export function isSaidByGit(
   { path, live }: Pick<AdoptableDrift, "path" | "live">,
   { body }: Manifest,

@@ -16,15 +16,15 @@ import { changesTogether, editText } from "./text/edits.ts";
 import { piecesOf, type TextChange, withChange } from "./text/text-change.ts";
 import { spliced } from "./text/text-lines.ts";
 
-/** What became of the wishes, in their order, and the text with all of them that could be fulfilled. */
+/** The text with all possible edits applied, and the outcome of each edit in order. */
 export interface EditedFile {
   readonly open: OpenText;
   readonly outcomes: readonly ("edited" | UnadoptedReason)[];
 }
 
 /**
- * Fulfils as many wishes as can be, one after the other. Each change is read back: all documents and manifests say what they said,
- * but at the place of the wish, and at those of other wishes of the same text.
+ * Applies as many edits as possible. Each result is parsed again and must differ only at the edited
+ * field, or at fields of other edits that share its anchor.
  */
 export function editFile(
   first: ReadText,
@@ -33,7 +33,7 @@ export function editFile(
 ): EditedFile {
   const outcomes = wishes.map((wish) => reasonBefore(first.open, wish));
   let state = editMost(first, { wishes, outcomes, budget });
-  // What one change leaves, another one may make possible: the last other reader of an anchor goes.
+  // One edit can unblock another, for example by replacing the last other alias of an anchor.
   for (let hasChanged = true; hasChanged; ) {
     hasChanged = false;
     for (const [index, wish] of wishes.entries()) {
@@ -56,7 +56,10 @@ export function editFile(
   return { open: state.open, outcomes: outcomes.map((outcome) => outcome ?? "no-safe-edit") };
 }
 
-/** Most wishes have nothing to do with each other. Where anchors are, one may fulfil another. */
+/**
+ * Applies the independent edits in one batch. Edits near anchors are left, because one may also
+ * perform another.
+ */
 function editMost(
   state: ReadText,
   asked: {
@@ -75,7 +78,7 @@ function editMost(
 
 type Outcome = EditedFile["outcomes"][number];
 
-/** Reasons that another change of the same file may take away. */
+/** Failures that another edit of the same file may resolve. */
 const PASSING: ReadonlySet<Outcome | undefined> = new Set<Outcome | undefined>([
   undefined,
   "shared-anchor",
@@ -87,7 +90,7 @@ function isOpen(outcome: Outcome | undefined): boolean {
   return PASSING.has(outcome);
 }
 
-/** What is against a wish before anything is changed. */
+/** Why an edit cannot be applied to the original text. */
 function reasonBefore(open: OpenText, wish: PlacedWish): Outcome | undefined {
   const value = open.documents[wish.document]?.value;
   const change = value === undefined ? "no-manifest" : findChange(value, wish.at, wish);
@@ -140,10 +143,13 @@ interface Way {
   readonly changes: readonly TextChange[];
 }
 
-/** The smallest pieces first, then the whole value, then that with each text on one line: blanks that follow would be part of it. */
+/**
+ * The strategies to try in order: the smallest changes, replacing the whole value, and then
+ * replacing it without block scalars, which would absorb any blank lines that follow.
+ */
 function waysOf(open: OpenText, document: Json, change: TextChange): readonly Way[] {
   if (change.kind === "reorder") {
-    // Items that cannot change places as they are written get other values.
+    // If the items cannot be moved as text, their values are replaced instead.
     const { steps } = change;
     const value = valueAt(withChange(document, change), ...steps) ?? null;
     return [{ open, changes: [change] }, ...waysOf(open, document, { kind: "set", steps, value })];
@@ -176,7 +182,10 @@ function check(
   return fault ?? { path: state.path, open: made, manifests };
 }
 
-/** The expected documents with those other wishes fulfilled that the text fulfils, too: they read the same anchor. */
+/**
+ * Updates the expected documents with other edits that the new text also performs, because they
+ * share an anchor.
+ */
 function withOthers(
   first: readonly Json[],
   made: OpenText,
@@ -191,7 +200,10 @@ function withOthers(
   }, first);
 }
 
-/** The manifests, as the agent will read them: no other one is touched, and this one keeps the live value. */
+/**
+ * Checks the parsed manifests: the file has the same objects, and the edited one has the live
+ * value.
+ */
 function findManifestFault(
   old: readonly WrittenManifest[],
   read: readonly WrittenManifest[],
@@ -199,24 +211,26 @@ function findManifestFault(
 ): UnadoptedReason | undefined {
   if (!haveSameIds(old, read)) return "no-safe-edit";
   const changed = read.filter(({ body }, index) => !isJsonEqual(body, old[index]?.body));
-  // What is stripped from a manifest would not reach the cluster.
+  // The parser strips some fields from manifests, so editing them would not reach the cluster.
   if (changed.length === 0) return "control-key";
   const isSaid = told === undefined || changed.some(({ body }) => says(body, told.path, told.live));
   return isSaid ? undefined : "control-key";
 }
 
-/** Characters that are read for several changes that cannot be made at once. */
+/** The most characters to parse for changes that must be applied one at a time. */
 const ONE_BY_ONE_MAX = 1024 * 1024;
 
-/** Changes of one document of a text. */
+/** Changes to one document of a text. */
 interface Making {
-  /** Of the document. */
+  /** The index of the document. */
   readonly index: number;
   readonly changes: readonly TextChange[];
   readonly budget: ReadingBudget;
 }
 
-/** The text with changes made one after the other, at once where that can be: each reading of a large text takes its time. */
+/**
+ * Applies the changes all at once if possible, because parsing a large text after each one is slow.
+ */
 function makeChanges(first: OpenText, making: Making): OpenText | UnadoptedReason {
   const { length } = making.changes;
   const isFew = length === 1 || length * first.text.length <= ONE_BY_ONE_MAX;
@@ -245,7 +259,7 @@ function makeOneByOne(
     const edited = editText(open, document, change);
     if (typeof edited === "string") return edited;
     const read = openAgain(edited.text, budget);
-    // An alias that has lost its anchor cannot be read.
+    // An alias whose anchor was removed no longer parses.
     if (read === undefined) return hasAnchor(open) ? "shared-anchor" : "no-safe-edit";
     open = read;
   }

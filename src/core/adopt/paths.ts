@@ -10,17 +10,20 @@ import {
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 
-/** How far a path leads into a value. */
+/** The result of following a path into a value as far as it exists. */
 export interface FollowedPath {
-  /** Plain: names and indexes in this very value. */
+  /** The keys and indexes that were followed. */
   readonly steps: readonly Step[];
-  /** Where they lead. */
+  /** The value at `steps`. */
   readonly value: Json;
-  /** What of the path is not there. */
+  /** The rest of the path, which does not exist in the value. */
   readonly left: FieldPath;
 }
 
-/** Follows a path through a manifest, in which items may stand at other positions than in the cluster. */
+/**
+ * Follows a path through a manifest, whose list items may be at other positions than in the
+ * cluster.
+ */
 export function followPath(value: Json, path: FieldPath): FollowedPath {
   const steps: Step[] = [];
   let here = value;
@@ -39,7 +42,7 @@ function stepOf(container: Json, element: PathElement): Step | undefined {
   return Object.hasOwn(container, element.name) ? element.name : undefined;
 }
 
-/** A number in a path is an index where a list is. */
+/** In a list, a numeric field name is an index. */
 function indexOf(list: readonly Json[], element: PathElement): number | undefined {
   const isNumber = element.kind === "field" && /^\d{1,9}$/.test(element.name);
   const read = isNumber ? ({ kind: "index", index: Number(element.name) } as const) : element;
@@ -60,24 +63,27 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
 ]);
 const OWN_PREFIXES: readonly string[] = Object.values(CONTROL_PREFIXES);
 
-/** Whether a label or annotation is the agent's own, or counts on the live object only. */
+/** Whether Lockstep writes this label or annotation, or reads it only from the live object. */
 function isControlKey(name: string): boolean {
   return OWN_KEYS.has(name) || OWN_PREFIXES.some((prefix) => name.startsWith(prefix));
 }
 
-/** Names by which people tell the agent in Git what to do: live they say nothing, and a merge would give them a meaning. */
+/**
+ * Keys that configure Lockstep from Git. On a live object they have no effect, but adopting them
+ * would activate them.
+ */
 const CONTROL_NAME = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
 
 function isNeverAdopted(name: string): boolean {
   return name === LAST_APPLIED || CONTROL_NAME.test(name);
 }
 
-/** Whether a path goes through a label or annotation with a meaning for the agent. */
+/** Whether a path goes through a label or annotation that controls Lockstep. */
 export function namesControlKey(path: FieldPath): boolean {
   return path.some((element) => element.kind === "field" && isNeverAdopted(element.name));
 }
 
-/** Whether a live value would bring such labels or annotations into Git, take them out of it, or change them. */
+/** Whether adopting a live value would add, remove or change such a label or annotation in Git. */
 export function changesControlKeys(live: Json | undefined, desired: Json | undefined): boolean {
   const [after, before] = [live, desired].map((value) => controlMembers(value ?? null));
   return !isJsonEqual(after, before) || (after ?? []).some(([name]) => isControlKey(name));
@@ -91,7 +97,9 @@ function controlMembers(value: Json): readonly (readonly [name: string, value: J
   );
 }
 
-/** A value as Git holds it: without the labels and annotations that the agent adds. */
+/**
+ * Removes the labels and annotations that Lockstep adds, so that a value can be compared with Git.
+ */
 export function withoutControlKeys(value: Json): Json {
   if (!isJsonObject(value)) return value;
   return Object.fromEntries(
@@ -101,7 +109,9 @@ export function withoutControlKeys(value: Json): Json {
   );
 }
 
-/** Whether a body has the live value at a path, or nothing where the cluster has nothing. */
+/**
+ * Whether a body has the live value at a path. If `live` is `undefined`, the path must be absent.
+ */
 export function says(body: Json, path: FieldPath, live: Json | undefined): boolean {
   const { left, value } = followPath(body, path);
   return left.length === 0 ? isJsonEqual(value, live) : live === undefined;

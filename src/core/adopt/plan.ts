@@ -16,12 +16,12 @@ import { editParts, type ReadFile } from "./document-edits.ts";
 import { findUnadoptable, isBuilt } from "./eligibility.ts";
 import { READING_MAX, type ReadingBudget } from "./reading-budget.ts";
 
-/** Characters of a file that is edited. */
+/** The largest file that is edited, in characters. */
 const TEXT_MAX = 1024 * 1024;
 
 /**
- * Plans the smallest edit of a commit's files that makes Git equal to the live values of drifts. Pure; what it returns was read
- * back: each edited text says the live values at their places, and everything else as before.
+ * Plans the smallest file edits that make Git match the live values of drifts. Each edited text is
+ * parsed again, to verify that it has the live values and that nothing else changed.
  */
 export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
@@ -84,7 +84,7 @@ function askFor<D extends AdoptableDrift>(
   const reason = findUnadoptable(drift, { manifest, includesRights });
   if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
   if (reason !== undefined) return refuse({ drift, manifest }, reason);
-  // Their edits have to be proved by a render, which `adoptBuilt` does.
+  // Edits of built manifests need a trial render, which `adoptBuilt` does.
   if (isBuilt(manifest)) return refuse({ drift, manifest }, "kustomize");
   const path = parsePath(drift.path);
   if (path === undefined) return refuse({ drift, manifest }, "unclear-path");
@@ -133,7 +133,7 @@ function editAsked<D extends AdoptableDrift>(
   return { text, answers };
 }
 
-/** `undefined` when the file has no such object. */
+/** Returns `undefined` unless the file has exactly one matching object. */
 function placeOf(
   id: ObjectId,
   byName: ReadonlyMap<ObjectKey, readonly WrittenManifest[]>,
@@ -146,7 +146,7 @@ function nameOf(id: ObjectId): ObjectKey {
   return objectKey({ ...id, namespace: "" });
 }
 
-/** A manifest may leave its namespace out. */
+/** A manifest may omit its namespace. */
 function isMeant(written: ObjectId, id: ObjectId): boolean {
   const namespace = written.namespace === "" ? id.namespace : written.namespace;
   return objectKey({ ...written, namespace }) === objectKey(id);

@@ -4,28 +4,34 @@ import { parseFile } from "../manifest/parsing/file.ts";
 import { objectKey } from "../object/object-id.ts";
 import { type OpenText, openText } from "./text/document.ts";
 
-/** What is left to be read for one file, in characters: reading back is what takes the time of an edit. */
+/**
+ * The characters that may still be parsed. Parsing to verify edits takes most of an adoption's
+ * time.
+ */
 export interface ReadingBudget {
   left: number;
 }
 
-/** Characters that are read and read again for one file: some seconds at most. */
+/** The characters that may be parsed for one file, which takes a few seconds at most. */
 export const READING_MAX = 8 * 1024 * 1024;
 
-/** A text with what the agent reads in it. */
+/** A text with its YAML documents and manifests. */
 export interface ReadText {
   readonly path: string;
   readonly open: OpenText;
   readonly manifests: readonly WrittenManifest[];
 }
 
-/** `openText`, for its price. */
+/** Calls `openText` and charges the budget. */
 export function openAgain(text: string, budget: ReadingBudget): OpenText | undefined {
   budget.left -= text.length;
   return openText(text);
 }
 
-/** The manifests of a text, `undefined` when it has problems; for the price of a reading. */
+/**
+ * Parses the manifests of a text and charges the budget. Returns `undefined` if the text is
+ * invalid.
+ */
 export function readManifests(
   path: string,
   text: string,
@@ -36,7 +42,7 @@ export function readManifests(
   return parsed.ok ? parsed.value.manifests : undefined;
 }
 
-/** Whether two readings of a file have the same objects in the same order. */
+/** Whether two versions of a file have the same objects in the same order. */
 export function haveSameIds(
   old: readonly WrittenManifest[],
   read: readonly WrittenManifest[],

@@ -1,4 +1,4 @@
-/** The labels and annotations with a meaning of ours, and those of ApplySet (KEP-3659). */
+/** Lockstep's labels and annotations, and the membership label of ApplySet (KEP-3659). */
 export const CONTROL_KEYS = {
   after: "lockstep.dev/after",
   version: "lockstep.dev/version",
@@ -13,9 +13,12 @@ export const CONTROL_KEYS = {
   watchedBy: "lockstep.dev/watched-by",
   /** Label on every applied object: the stack's name. */
   stack: "lockstep.dev/stack",
-  /** Annotation on every applied object: the commit at which its intent was last applied. */
+  /** Annotation on every applied object: the commit from which it was last applied. */
   revision: "lockstep.dev/revision",
-  /** Annotation on an applied object that its commit alone does not determine: the digest of its manifest. */
+  /**
+   * Annotation on an object whose manifest depends on more than the commit: the digest of that
+   * manifest.
+   */
   rendered: "lockstep.dev/rendered",
   /** Annotation on a Secret or ConfigMap: a JSON list of the field managers that filled it before Git gave it data. */
   filledBy: "lockstep.dev/filled-by",
@@ -23,13 +26,19 @@ export const CONTROL_KEYS = {
   partOf: "applyset.kubernetes.io/part-of",
 } as const;
 
-/** How names begin that we write on a workload about the Secrets and ConfigMaps that it uses; what follows names one of them. */
+/**
+ * Prefixes of the keys that record a workload's Secrets and ConfigMaps. The suffix identifies one
+ * of them.
+ */
 export const CONTROL_PREFIXES = {
-  /** Annotation on the workload: an annotation of the template would itself roll it. */
+  /**
+   * Annotation with the baseline digest. It is on the workload, because one on the pod template
+   * would restart the pods.
+   */
   seen: "lockstep.dev/seen-",
-  /** Annotation on its pod template: another text makes other pods. */
+  /** Annotation on the pod template. Changing it restarts the pods. */
   content: "lockstep.dev/content-",
-  /** Label on the workload. */
+  /** Label on the workload, with the uid of the Secret or ConfigMap as its suffix. */
   source: "source.lockstep.dev/",
 } as const;
 

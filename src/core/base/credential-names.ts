@@ -11,7 +11,7 @@ const LAST_WORD = /\b(?:keys?|(?:db|pg|smtp)?pass|pw|auth|cookie|connection ?str
 const QUALIFIED_KEY =
   /\b(?:api|access|secret|private|license|master|auth|app|ssh|signing|encryption) ?keys?\b/;
 
-/** Suffixes that say only how a value is encoded. */
+/** Suffixes that only describe a value's encoding. */
 const ENCODING = /(?: (?:\d+|data|value|base|b|hex|pem|json|txt))+$/;
 
 /** A name that ends in one of these holds a reference or a setting, such as `secretName` or `TOKEN_TTL`. */
@@ -32,7 +32,10 @@ const REFERENCE_ANNOTATION = /(?:^|\.)lockstep\.dev\/|ingress\.kubernetes\.io\/.
 
 const NAME_LENGTH_MAX = 320;
 
-/** Every name of a credential contains one of these. Most names and texts do not, which saves splitting them. */
+/**
+ * Every credential name contains one of these. Checking this first avoids splitting most names into
+ * words.
+ */
 export const CREDENTIAL_HINT = /pass|pw|secret|token|cred|key|dsn|auth|cookie|connection/i;
 
 /** The lower-case words of a name in any spelling, joined by spaces. The domain of a label or annotation is left out. */
@@ -42,7 +45,7 @@ function wordsOf(name: string): string {
   return words.join(" ").toLowerCase().replace(ENCODING, "");
 }
 
-/** Whether a name says that its value is a reference or a setting. */
+/** Whether a name indicates a reference or a setting rather than a credential. */
 export function isSettingName(name: string): boolean {
   const words = wordsOf(name);
   return (
@@ -52,7 +55,7 @@ export function isSettingName(name: string): boolean {
   );
 }
 
-/** Whether the name of a field, variable, header or flag says that its value is a credential. */
+/** Whether the name of a field, variable, header or flag indicates a credential. */
 export function isCredentialName(name: string): boolean {
   if (!CREDENTIAL_HINT.test(name)) return false;
   const words = wordsOf(name);
@@ -60,7 +63,7 @@ export function isCredentialName(name: string): boolean {
   return hasWord && !isSettingName(name);
 }
 
-/** Nothing, a switch, a reference to a variable, or a mask. */
+/** An empty value, a boolean, a variable reference or a mask. */
 const HARMLESS =
   /^(?:|true|false|yes|no|on|off|null|none|\$\([A-Z_][A-Z\d_]*\)|\$\{[A-Z_][A-Z\d_]*\}|\$[A-Z_]+|\((?:secret|credentials|hidden)\))$/;
 
@@ -76,9 +79,8 @@ const NO_VALUE = /^(?:\((?:secret|credentials)\)|\{(?:["\s]|$))/;
 const VALUE = /\\"(?:(?!\\").)*(?:\\")?|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|\S+/y;
 
 /**
- * Withholds the value after each match of `lead` whose first defined group is the name of a credential.
- *
- * @param lead Global.
+ * Masks the value after each match of `lead` whose first defined group is a credential name.
+ * @param lead Must have the `g` flag.
  */
 export function maskAfter(text: string, lead: RegExp): string {
   if (!CREDENTIAL_HINT.test(text)) return text;

@@ -1,2 +1,5 @@
-/** A cryptographic digest of a text as lower-case hex (SHA-256). Handed in: the core has no crypto of its own. */
+/**
+ * Returns the SHA-256 of a text in lower-case hex. It is injected, because `core` cannot import
+ * Node's crypto.
+ */
 export type Digest = (text: string) => string;

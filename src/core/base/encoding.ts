@@ -5,15 +5,14 @@ declare const TextEncoder: new () => { encode(text: string): Uint8Array };
 
 const UTF8 = new TextEncoder();
 
-/** How many bytes a text takes in UTF-8: what files, API servers and repositories count. */
+/** The size of a text in UTF-8 bytes, which is what size limits count. */
 export function utf8Size(text: string): number {
   return UTF8.encode(text).length;
 }
 
 /**
- * The first items, as long as their texts together have no more bytes.
- *
- * @param textOf How an item is written; as JSON without spaces and with a comma unless another way is given.
+ * The longest prefix of `items` that fits in `bytesMax` when serialized.
+ * @param textOf Serializes an item. The default is compact JSON followed by a comma.
  */
 export function takeFitting<Item>(
   items: readonly Item[],
@@ -32,19 +31,19 @@ function commaText(item: unknown): string {
   return `${JSON.stringify(item)},`;
 }
 
-/** The base64 of a text's UTF-8 bytes. Half surrogate pairs become U+FFFD. */
+/** The base64 of a text's UTF-8 bytes. Lone surrogates become U+FFFD. */
 export function base64Of(text: string): string {
   return btoa(Array.from(UTF8.encode(text), (byte) => String.fromCharCode(byte)).join(""));
 }
 
-/** One character for each byte; `undefined` for invalid base64. */
+/** Decodes base64 to one character per byte. Returns `undefined` for invalid base64. */
 export function decodeBytes(encoded: string): string | undefined {
   return encoded.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(encoded)
     ? atob(encoded)
     : undefined;
 }
 
-/** Text that cannot be a string of bytes is encoded as UTF-8. */
+/** The inverse of `decodeBytes`. A string with characters above U+00FF is encoded as UTF-8. */
 export function encodeBytes(bytes: string): string {
   return /[\u0100-\uffff]/.test(bytes) ? base64Of(bytes) : btoa(bytes);
 }

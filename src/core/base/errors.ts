@@ -1,25 +1,25 @@
-/** When trying again can help: after a wait, after someone changes something, or not at all. */
+/** When a retry can succeed: after a wait, after the user changes something, or never. */
 type Retry = "after-wait" | "after-change" | "never";
 
 /**
- * The world refused: network, API server, repository. Expected, reported, and
- * never a defect (see `invariant`) nor the user's text (see `Problem`).
+ * An expected failure of an external system, such as the API server or a Git remote. Bugs use
+ * `invariant`, and invalid user input is returned as a value.
  */
 export abstract class AgentError extends Error {
-  /** Stable: for logs, metrics and tests. Messages may change, codes may not. */
+  /** A stable code for logs, metrics and tests. Messages may change, but codes may not. */
   abstract readonly code: string;
   abstract readonly retry: Retry;
 }
 
-/** What the API server refused, and when trying again can help. */
+/** The codes of API server errors, each with its retry policy. */
 const CLUSTER_RETRY = {
-  /** 409 on uid or resourceVersion: somebody wrote meanwhile. */
+  /** 409 on uid or resourceVersion: another client wrote the object first. */
   conflict: "after-wait",
   /** 429, or 503 with Retry-After. */
   throttled: "after-wait",
-  /** No answer: connection, time-out, TLS, 5xx without a name for it. */
+  /** A connection or TLS failure, a timeout, or an unclassified 5xx. */
   unreachable: "after-wait",
-  /** No such kind is served (yet). */
+  /** The kind is not served, or not yet. */
   "unknown-kind": "after-wait",
   "missing-namespace": "after-wait",
   /** The namespace or the object is being deleted. */
@@ -27,11 +27,11 @@ const CLUSTER_RETRY = {
   /** An admission webhook did not answer. */
   "webhook-failed": "after-wait",
   unauthorized: "after-change",
-  /** No kubeconfig, context or server: which cluster is meant is not known. */
+  /** The kubeconfig, context or server is missing. */
   "no-cluster": "after-change",
   /** A command needs a stack that was never synced to this cluster. */
   "no-such-stack": "after-change",
-  /** Another tool's object where ours should be. */
+  /** An object that Lockstep needs for itself belongs to another tool. */
   "not-ours": "after-change",
   forbidden: "after-change",
   /** Unknown field, wrong type, duplicate key, failed validation, denied by admission. */
@@ -39,18 +39,21 @@ const CLUSTER_RETRY = {
   /** A field that cannot be changed once it is set. */
   immutable: "after-change",
   "too-large": "after-change",
-  /** Quota: 403 with "exceeded quota". */
+  /** 403 with "exceeded quota". */
   quota: "after-wait",
 } as const satisfies Record<string, Retry>;
 
 export type ClusterErrorCode = keyof typeof CLUSTER_RETRY;
 
-/** The API server said no. `message` is one sentence that begins with the object's id when there is one. */
+/**
+ * An error from the API server. `message` is one sentence, and starts with the object's id if there
+ * is one.
+ */
 export class ClusterError extends AgentError {
   override readonly name = "ClusterError";
   readonly code: ClusterErrorCode;
   readonly retry: Retry;
-  /** How long the server asked us to wait (Retry-After), in milliseconds. */
+  /** The server's Retry-After, in milliseconds. */
   readonly retryAfterMs: number | undefined;
 
   constructor(
@@ -65,14 +68,14 @@ export class ClusterError extends AgentError {
   }
 }
 
-/** What the repository (as source or as ledger) refused, and when trying again can help. */
+/** The codes of Git errors, for sources and report branches, each with its retry policy. */
 const SOURCE_RETRY = {
   unreachable: "after-wait",
   "timed-out": "after-wait",
   "not-found": "after-change",
   "no-such-branch": "after-change",
   "no-such-tag": "after-change",
-  /** The SSH server's host key is unknown, changed or revoked. Nothing is known about the repository meanwhile. */
+  /** The SSH server's host key is unknown, changed or revoked. */
   "host-key-rejected": "after-wait",
   /** `source.verify` is set, and the commit has no valid signature by a trusted key. */
   "unverified-commit": "after-change",
@@ -82,15 +85,15 @@ const SOURCE_RETRY = {
   "program-missing": "after-wait",
   unauthorized: "after-change",
   forbidden: "after-change",
-  /** The answer or a file is over a limit. */
+  /** A response or a file exceeds a size limit. */
   "too-large": "after-change",
-  /** Something that we do not read: SHA-256 repository. */
+  /** The repository uses an unsupported feature, such as SHA-256 object names. */
   unsupported: "after-change",
-  /** A commit that the remote no longer gives out. */
+  /** The remote no longer has the commit. */
   "lost-commit": "after-change",
   /** The tip may be older than the commit that the cluster records: a mirror lags, or the branch was force-pushed. */
   "behind-cluster": "after-wait",
-  /** Somebody else pushed first, more often than we try. */
+  /** Every push attempt lost to a concurrent push. */
   "lost-race": "after-wait",
   /** A hook or a protection rule refused the push. */
   "push-refused": "after-change",
@@ -102,7 +105,7 @@ const SOURCE_RETRY = {
 
 export type SourceErrorCode = keyof typeof SOURCE_RETRY;
 
-/** The repository said no. `message` is one sentence without credentials. */
+/** An error from a Git repository. `message` is one sentence without credentials. */
 export class SourceError extends AgentError {
   override readonly name = "SourceError";
   readonly code: SourceErrorCode;
@@ -115,35 +118,37 @@ export class SourceError extends AgentError {
   }
 }
 
-/** What the forge refused, and when trying again can help. */
+/** The codes of forge API errors, each with its retry policy. */
 const FORGE_RETRY = {
-  /** No connection, a certificate that is not trusted, a 5xx. */
+  /** A connection failure, an untrusted certificate or a 5xx. */
   unreachable: "after-wait",
   "timed-out": "after-wait",
-  /** The forge asks for patience until `retryAtMs`. */
+  /** Requests are rate limited until `retryAtMs`. */
   "rate-limited": "after-wait",
-  /** An answer that is none of the forge's API: too long, no JSON, fields missing, a redirect to elsewhere. */
+  /** The response is too large, is not JSON, lacks fields, or redirects to another host. */
   "bad-answer": "after-wait",
-  /** No token, or not one that the forge knows. */
+  /** The token is missing or invalid. */
   unauthorized: "after-change",
-  /** The token may not do this. */
+  /** The token lacks a permission. */
   forbidden: "after-change",
   /** No such repository, branch, commit or pull request, or the token may not see it. */
   "not-found": "after-change",
-  /** The forge understood and said no. */
+  /** The forge rejected a valid request. */
   refused: "after-change",
-  /** A text over one of the port's limits; nothing was sent. */
+  /** A text exceeds a size limit, so the request was not sent. */
   "too-large": "after-change",
 } as const satisfies Record<string, Retry>;
 
 export type ForgeErrorCode = keyof typeof FORGE_RETRY;
 
-/** The forge said no. `message` is one sentence with the person's next step, without credentials. */
+/**
+ * An error from a forge. `message` is one sentence with the user's next step, without credentials.
+ */
 export class ForgeError extends AgentError {
   override readonly name = "ForgeError";
   readonly code: ForgeErrorCode;
   readonly retry: Retry;
-  /** Epoch milliseconds before which the forge does not want to be asked again. */
+  /** The earliest time for a retry, in epoch milliseconds. */
   readonly retryAtMs: number | undefined;
   readonly httpStatus: number | undefined;
 
@@ -164,10 +169,10 @@ export class ForgeError extends AgentError {
   }
 }
 
-/** Why an address cannot be listened on. */
+/** The codes of errors when opening a listening socket, each with its retry policy. */
 const LISTEN_RETRY = {
   "port-in-use": "after-change",
-  /** A port under 1024 without the right to it. */
+  /** The process may not bind a port below 1024. */
   "port-forbidden": "after-change",
   /** The machine has no such address, or the name does not resolve. */
   "no-such-address": "after-change",
@@ -175,7 +180,7 @@ const LISTEN_RETRY = {
 
 export type ListenErrorCode = keyof typeof LISTEN_RETRY;
 
-/** The system did not let us listen. `message` names the address and the key of the config that sets it. */
+/** A failure to listen on an address. `message` names the address and its configuration key. */
 export class ListenError extends AgentError {
   override readonly name = "ListenError";
   readonly code: ListenErrorCode;

@@ -1,4 +1,4 @@
-/** Items by key, keys in the order in which they first occur. (`Map.groupBy` is not in Node 20.) */
+/** Groups items by key, in order of first occurrence. Node 20 lacks `Map.groupBy`. */
 export function groupBy<Item, Key>(
   items: readonly Item[],
   keyOf: (item: Item) => Key,

@@ -1,4 +1,4 @@
-/** A defect in this program, never the user's fault. Nothing recovers from it. */
+/** A bug in Lockstep. It is not meant to be recovered from. */
 class InvariantError extends Error {
   override readonly name = "InvariantError";
 }

@@ -3,11 +3,11 @@ import { truncate } from "./text.ts";
 
 const MASK = "(credentials)";
 
-/** Shapes in which credentials stand in texts, each with what is left of them. Linear in the text's length. */
+/** Patterns of credentials, each with its replacement. All match in linear time. */
 const SHAPES: readonly { readonly shape: RegExp; readonly left: string }[] = [
   // The user information of a URL: everything up to the last `@` of the authority (RFC 3986, section 3.2).
   { shape: /\b([a-z][a-z0-9+.-]{0,30}:\/\/)[^\s/?#"'<>]*@/gi, left: `$1${MASK}@` },
-  // The same in a data source name of Go's MySQL driver.
+  // The user information in a data source name of Go's MySQL driver.
   { shape: /(?<![^\s"'=])[\w.-]{1,100}:[^\s"']{1,200}@(?=(?:tcp|unix)\()/g, left: `${MASK}@` },
   {
     shape:
@@ -37,10 +37,16 @@ const ASSIGNMENT = /(?<![\w./-])(?!key\b)([\w./-]{1,320})(?:=|\\?": ?(?=\\?"))/g
 const PAIR =
   /\bname[\\"]{0,2}[:=] ?[\\"]{0,2}([\w.-]{1,320})[\\"]{0,2},? ?[\\"]{0,2}value[\\"]{0,2}[:=] ?/gi;
 
-/** Each of the shapes has one of these in it. Most texts are short words and paths without any. */
+/**
+ * Every pattern contains one of these characters. Most texts are short words without any, and skip
+ * the patterns.
+ */
 const MAY_HOLD = /[\s:=_.-]/;
 
-/** A text in which what looks like credentials is masked: in URLs, headers and assignments, known tokens, private keys. */
+/**
+ * Masks anything that looks like a credential: in URLs, headers and assignments, known token
+ * formats, and private keys.
+ */
 export function maskCredentials(text: string): string {
   if (!MAY_HOLD.test(text)) return text;
   const masked = SHAPES.reduce((rest, { shape, left }) => rest.replaceAll(shape, left), text);
@@ -49,7 +55,7 @@ export function maskCredentials(text: string): string {
 
 const SHORT_TEXT_MAX = 40;
 
-/** What other people wrote as a value, fit for a sentence: without credentials, cut where it is long. */
+/** Masks and shortens an untrusted value for use in a message. */
 export function shortText(text: string): string {
   const masked = maskCredentials(text);
   return truncate(masked, SHORT_TEXT_MAX);
@@ -57,7 +63,7 @@ export function shortText(text: string): string {
 
 const TEXT_MAX = 1024;
 
-/** What may be shown of a name that other people gave: without credentials, and not longer than a name may be. */
+/** Masks an untrusted name and limits its length. */
 export function showText(text: string): string {
   const masked = maskCredentials(text);
   return truncate(masked, TEXT_MAX);

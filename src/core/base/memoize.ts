@@ -107,7 +107,7 @@ export function memoizeScan<Item extends object, Result>(
   });
 }
 
-/** The positions at which two lists hold different items, or only one has an item. */
+/** The indexes at which two lists differ by identity, including those that only one list has. */
 export function findReplaced(a: readonly object[], b: readonly object[]): readonly number[] {
   const positions: number[] = [];
   if (a === b) return positions;

@@ -1,9 +1,12 @@
-/** How an object, a kind or a stack may be treated. */
 export const MODES = ["enforce", "observe", "create-only", "off"] as const;
 
 /**
- * `enforce`: kept as Git says. `observe`: what would be done is reported, nothing is written. `create-only`: made when it is
- * missing, never changed. `off`: neither looked at for drift nor written.
+ * How Lockstep treats an object, a kind or a stack.
+ *
+ * - `enforce`: keeps it in sync with Git.
+ * - `observe`: reports what it would do, and writes nothing.
+ * - `create-only`: creates it if it is missing, and never updates it.
+ * - `off`: neither writes it nor checks it for drift.
  */
 export type Mode = (typeof MODES)[number];
 

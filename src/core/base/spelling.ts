@@ -1,4 +1,4 @@
-/** The known key that a person most likely meant by an unknown one: at most a third of it is written otherwise. */
+/** The known key closest to a misspelled one, if at most a third of it differs. */
 export function suggestKey(written: string, known: readonly string[]): string | undefined {
   if (written.length > 40) return undefined;
   const ranked = known
@@ -10,7 +10,10 @@ export function suggestKey(written: string, known: readonly string[]): string | 
     : undefined;
 }
 
-/** Insertions, deletions, replacements and swaps of neighbours (optimal string alignment). */
+/**
+ * Counts insertions, deletions, substitutions and adjacent swaps (optimal string alignment
+ * distance).
+ */
 function editDistance(a: string, b: string): number {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, column) => column)];
   for (let row = 1; row <= a.length; row += 1) {
@@ -35,7 +38,7 @@ function cell(rows: readonly (readonly number[])[], row: number, column: number)
   return rows[row]?.[column] ?? 0;
 }
 
-/** The end of an error message that offers a suggestion, or nothing without one. */
+/** The "did you mean" suffix of an error message. It is empty without a suggestion. */
 export function suggestionText(suggestion: string | undefined): string {
   return suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
 }

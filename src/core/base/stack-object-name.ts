@@ -1,4 +1,4 @@
-/** The name of what a stack has in the agent's namespace: the ConfigMap that is its parent, and its Lease. */
+/** The name of a stack's state ConfigMap and Lease. */
 export function stackObjectName(stack: string): string {
   return `lockstep-${stack}`;
 }

@@ -5,7 +5,7 @@
 export function compareText(a: string, b: string): number {
   let at = 0;
   while (at < a.length && at < b.length && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
-  // Behind an equal first half of a surrogate pair the second halves order as the code points do.
+  // If the strings differ in a low surrogate, its order is still that of the code points.
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }
 
@@ -24,7 +24,9 @@ const MINUTE_S = 60;
 const HOUR_S = 3600;
 const DAY_S = 86_400;
 
-/** A length of time as people say it: `45s`, `3m`, `2h5m`, `3d`. A negative one is `0s`: clocks differ. */
+/**
+ * Formats a duration as `45s`, `3m`, `2h5m` or `3d`. A negative one, caused by clock skew, is `0s`.
+ */
 export function durationText(durationMs: number): string {
   const seconds = Math.max(0, Math.floor(durationMs / 1000));
   if (seconds < MINUTE_S) return `${seconds}s`;
@@ -34,19 +36,19 @@ export function durationText(durationMs: number): string {
   return `${Math.floor(seconds / HOUR_S)}h${minutes === 0 ? "" : `${minutes}m`}`;
 }
 
-/** The name of a commit, and of nothing that stands in its place, as `working-tree`. */
+/** Matches a commit hash, but not a placeholder such as `working-tree`. */
 const COMMIT_NAME = /^[0-9a-f]+$/;
 
-/** A commit as people read it. */
+/** Abbreviates a commit hash. */
 export function shortCommit(commit: string): string {
   if (commit === "") return "no commit";
   return COMMIT_NAME.test(commit) ? commit.slice(0, 7) : commit;
 }
 
-/** At most so many characters of a text of the user are repeated in a message. */
+/** The most characters of user input that a message quotes. */
 const SHOWN_MAX = 100;
 
-/** A text of the user for a message: in quotes, control characters escaped, cut when long. */
+/** Quotes user input for a message, escaping control characters and shortening long text. */
 export function quoted(text: string): string {
   const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
   return JSON.stringify(shown).replace(/[\p{Cc}\p{Cf}]/gu, escapeOf);
@@ -56,7 +58,7 @@ function escapeOf(character: string): string {
   return `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, "0")}`;
 }
 
-/** A path into a manifest as people write it: `spec.containers[0].env`, `metadata.labels["a.b/c"]`. */
+/** Formats a path in dotted form: `spec.containers[0].env` or `metadata.labels["a.b/c"]`. */
 export function pathText(steps: readonly (string | number)[]): string {
   return steps.map(stepText).join("").replace(/^\./, "");
 }
@@ -67,8 +69,8 @@ function stepText(step: string | number): string {
 }
 
 /**
- * Other people's text with every character that hides or moves text (controls, bidirectional overrides, zero-width and
- * tag characters, line separators) written out as `\n`, `\u202e`, `\u{e0041}`.
+ * Escapes the characters in untrusted text that can hide or reorder it: controls, bidirectional
+ * overrides, zero-width and tag characters, and line separators.
  * @see https://www.unicode.org/reports/tr36/#Bidirectional_Text_Spoofing
  */
 export function visibleText(text: string): string {

@@ -2,8 +2,8 @@ const FORM =
   /^(\d{4}-\d\d-(\d\d))T((?:[01]\d|2[0-3]):[0-5]\d):([0-5]\d|60)(?:\.(\d{1,9}))?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/i;
 
 /**
- * The epoch milliseconds of an RFC 3339 time, `undefined` for any other text: also for a date alone, or without an offset.
- *
+ * Parses an RFC 3339 time to epoch milliseconds. Returns `undefined` for anything else, including a
+ * bare date or a time without an offset.
  * @see https://www.rfc-editor.org/rfc/rfc3339#section-5.6
  */
 export function parseTime(text: string): number | undefined {

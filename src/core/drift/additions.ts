@@ -36,11 +36,12 @@ import {
 } from "./context.ts";
 
 /**
- * Finds what foreign managers alone own and Git does not set. Each is reported at the highest place that was added as a
- * whole (a list item, a sub-object), and carries the paths that must become ours so that the next apply takes it away.
+ * Finds fields that only foreign managers own and that Git does not set. Each addition is reported
+ * at the highest path that was added whole, such as a list item. It lists the paths to transfer to
+ * Lockstep, so that the next apply removes it.
  *
- * While the last applied intent is unknown and no pending one stands in for it, an addition cannot be told from a
- * taken-over field: then it is `changed`, with nothing to move.
+ * If neither the last applied nor the pending desired object is known, an addition looks the same
+ * as an overwritten field. It is then reported as `changed`, with nothing to transfer.
  */
 export function findAdded(scene: DriftScene): readonly FoundDrift[] {
   const added = addedByEntry(scene);
@@ -57,8 +58,9 @@ function addedByEntry(scene: DriftScene): readonly Move[] {
 }
 
 /**
- * An entry whose paths can be additions. What came through `scale` is not: where Git sets no replicas, scaling is
- * somebody else's. What an earlier name of ours applied is migrated as a whole.
+ * Whether an entry's paths can be additions. Writes through `scale` are not, because replicas that
+ * Git omits are left to others. An Apply entry under an earlier name of Lockstep is migrated whole
+ * instead.
  */
 function mayAdd(scene: DriftScene, entry: ManagerEntry): boolean {
   const standing = standingOf(entry, scene.input.rules);
@@ -66,7 +68,10 @@ function mayAdd(scene: DriftScene, entry: ManagerEntry): boolean {
   return isForeign && entry.subresource === "" && !isEarlierApply(scene, entry);
 }
 
-/** All that ours, subresources, and others by a rule own: a path in it is not foreign alone. */
+/**
+ * The paths owned by Lockstep, through subresources, or by allowed managers. None of them is an
+ * addition.
+ */
 function keptByOthers(scene: DriftScene): FieldSet {
   const sets = scene.entries
     .filter((other) => !isEarlierApply(scene, other))
@@ -85,11 +90,14 @@ function isEarlierApply(scene: DriftScene, entry: ManagerEntry): boolean {
 interface Ground {
   readonly scene: DriftScene;
   readonly entry: ManagerEntry;
-  /** What is owned by those who may (`keptByOthers`). */
+  /** The result of `ownedByAllowed`. */
   readonly kept: FieldSet;
 }
 
-/** The members that are additions; a container only together with all that the same entry owns in it. */
+/**
+ * The paths of a set that are additions. A container counts only if everything that the entry owns
+ * in it does.
+ */
 function addedBelow(ground: Ground, set: FieldSet, prefix: FieldPath): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const [text, node] of set.nodes) {
@@ -100,8 +108,8 @@ function addedBelow(ground: Ground, set: FieldSet, prefix: FieldPath): FieldSet 
 }
 
 /**
- * A list item that was added goes with all that is in it, whoever owns that and whatever protects it elsewhere: the
- * server removes an item as a whole when nobody else owns the item itself.
+ * An added list item includes all its fields, even protected ones and those of other owners. The
+ * server removes an item whole once no manager owns the item itself.
  */
 function addedNode(ground: Ground, node: FieldNode, path: FieldPath): FieldNode {
   const isAdded = node.isMember && isAddition(ground, node, path);
@@ -111,14 +119,14 @@ function addedNode(ground: Ground, node: FieldNode, path: FieldPath): FieldNode 
   return { element: node.element, isMember, children: withoutKeys(children, node.element) };
 }
 
-/** An item that stays keeps the fields that name it. */
+/** A list item that remains must keep its merge keys. */
 function withoutKeys(set: FieldSet, element: PathElement): FieldSet {
   if (element.kind !== "key") return set;
   const names = new Set([...element.keys.keys()].map((name) => `f:${name}`));
   return { nodes: new Map([...set.nodes].filter(([text]) => !names.has(text))) };
 }
 
-/** `part` was made of `whole` by leaving out members: equal when nothing was left out. */
+/** Set equality, given that `part` is a subset of `whole`. */
 function isSameSet(part: FieldSet, whole: FieldSet): boolean {
   return (
     part.nodes.size === whole.nodes.size &&
@@ -137,14 +145,20 @@ function isAddition(ground: Ground, node: FieldNode, path: FieldPath): boolean {
   return live.kind === "found" && !isDefault(scene, path, node, live.value);
 }
 
-/** Owned by somebody who may, as a field or in parts below it. What is owned in part here lies in nothing atomic. */
+/**
+ * Whether an allowed manager owns the path or fields below it. A path with separately owned
+ * children cannot be atomic.
+ */
 function isKeptByOthers(kept: FieldSet, path: FieldPath, node: FieldNode): boolean {
   const other = nodeAt(kept, path);
   const isKeptInParts = (isLeaf(node) || node.element.kind === "field") && other !== undefined;
   return (other?.isMember ?? false) || isKeptInParts;
 }
 
-/** A clean object has it, too. Of a container that a clean object has, only the contents can be an addition. */
+/**
+ * Whether a dry-run create produces the value too. For a container that it produces, only the
+ * contents can be additions.
+ */
 function isDefault(scene: DriftScene, path: FieldPath, node: FieldNode, value: Json): boolean {
   const { clean } = scene.input;
   if (clean === undefined) return false;
@@ -179,7 +193,10 @@ function describe(scene: DriftScene, path: FieldPath, added: readonly Move[]): F
   };
 }
 
-/** What lies at or below the path, with the containers above it that were added for it; empty when nothing does. */
+/**
+ * The paths at or below `path`, with any added containers above it. It is empty if there is nothing
+ * at `path`.
+ */
 function partAt(paths: FieldSet, path: FieldPath): FieldSet {
   if (nodeAt(paths, path) === undefined) return EMPTY_SET;
   return filterSet(paths, (each) => {
@@ -189,8 +206,9 @@ function partAt(paths: FieldSet, path: FieldPath): FieldSet {
 }
 
 /**
- * The bucket of the oldest managers may hold fields of allowed ones: only a path that the user lists is taken from it.
- * Of another apiVersion than that of our entry only those paths are taken that mean the same there.
+ * The part of an addition that can be transferred to Lockstep. `ancient-changes` may hold fields of
+ * allowed managers, so only paths in `ownership.revert` are taken from it. From an entry with
+ * another apiVersion, only paths that mean the same in both versions are taken.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
 function movable(scene: DriftScene, part: Move, path: string): readonly Move[] {
@@ -204,8 +222,9 @@ function movable(scene: DriftScene, part: Move, path: string): readonly Move[] {
 }
 
 /**
- * The places at which a set of additions is reported: the highest that were added as a whole. Never a list whose items
- * can be named, nor a map that people think of key by key: a second addition must not change what the first is called.
+ * Chooses the paths at which additions are reported: the highest ones that were added whole. Keyed
+ * lists and maps such as `labels` are reported by item, so that a second addition does not change
+ * the path of the first.
  */
 function chooseWholePaths(
   scene: DriftScene,
@@ -218,7 +237,7 @@ function chooseWholePaths(
   });
 }
 
-/** Maps whose keys are independent of each other, and `metadata`, which is never a thing of its own. */
+/** Maps whose keys are independent of each other, and `metadata`, which is never reported whole. */
 const KEY_BY_KEY = ["metadata", "labels", "annotations", "data", "binaryData"];
 
 function isWhole(scene: DriftScene, node: FieldNode, path: FieldPath): boolean {
@@ -229,7 +248,10 @@ function isWhole(scene: DriftScene, node: FieldNode, path: FieldPath): boolean {
   return node.isMember || (live.kind === "found" && isCovered(live.value, node));
 }
 
-/** Something in it is not an addition: somebody else's, Git's, or a default. */
+/**
+ * Whether a container also holds something that is not an addition: a field of another manager, one
+ * from Git, or a default.
+ */
 function isSharedGround(scene: DriftScene, node: FieldNode, path: FieldPath): boolean {
   const all = nodeAt(scene.owned, path)?.children ?? EMPTY_SET;
   const isOnlyAdded = isEmptySet(differenceSets(all, node.children));
@@ -248,7 +270,7 @@ function isKeyByKey(node: FieldNode): boolean {
   );
 }
 
-/** Every value below was added: nothing in it is a default that nobody owns. */
+/** Whether every value below the node was added, so that it holds no unowned default. */
 function isCovered(value: Json, node: FieldNode): boolean {
   if (isLeaf(node)) return true;
   if (!isJsonObject(value)) return false;
@@ -260,9 +282,11 @@ function isCovered(value: Json, node: FieldNode): boolean {
 }
 
 /**
- * Where no clean object of the intent can be had: whether an addition is one for certain, and no default. The entry of
- * kubectl's client-side apply also owns the defaults of its create, and `before-first-apply` all that was there, so of these
- * only what kubectl says that a person gave to it, and labels and annotations, which have no defaults.
+ * Whether an addition is certainly not a default, for use when no dry-run create is available.
+ *
+ * `kubectl-client-side-apply` and `before-first-apply` also own defaults. Their fields count only
+ * if the last-applied annotation has them. For kubectl, labels and annotations count too, because
+ * those have no defaults.
  */
 export function isCertainlyAdded({ drift, place }: FoundDrift, live: JsonObject): boolean {
   const given = readLastApplied(live);

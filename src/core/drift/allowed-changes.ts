@@ -24,7 +24,7 @@ import type { AtomicEdit } from "./atomic-edits.ts";
 /** Why a manager may hold a value that differs from Git's. */
 export interface Allowance {
   readonly why: string;
-  /** `serialization`: the two values mean the same, so there is nothing to report. */
+  /** `serialization` means that the two values are equivalent, so there is nothing to report. */
   readonly by: "rule" | "integration" | "controller" | "serialization";
 }
 
@@ -58,7 +58,7 @@ export function allowChange(
   return inside.find((each) => each !== SERIALIZED) ?? inside[0];
 }
 
-/** The earlier writers of an atomic value whose additions are still in it, and are not allowed. */
+/** The earlier writers of an atomic value whose disallowed additions are still in it. */
 export function findHiddenWriters(
   change: Mismatch,
   edits: readonly AtomicEdit[],
@@ -96,7 +96,7 @@ function allowMismatch(
   if (rule !== undefined && rule.paths.length > 0) return allowedBy(rule);
   if (isBuiltInKind(object.live) || !mayInfer(entry, place.path, rules)) return undefined;
   if (isSetByGit) return isReserialized(entry, mismatch, object) ? SERIALIZED : undefined;
-  // Another item changes the list that Git sets.
+  // An added item changes a list that Git sets, so it is not allowed.
   if (path.at(-1)?.kind !== "field") return undefined;
   const why = inferAllowance(entry, path, context);
   if (why === undefined) return undefined;
@@ -113,7 +113,10 @@ function isZero(value: Json): boolean {
   return value === 0 || value === false || isEmpty(value);
 }
 
-/** Elsewhere `1.10` and `1.1` may be two versions. */
+/**
+ * Only these fields are compared as quantities. Elsewhere, `1.10` and `1.1` may be different
+ * versions.
+ */
 const QUANTITY_FIELD = /\/(?:(?:requests|limits)\/[^/]+|cpu|memory|storage|size|sizeLimit)$/;
 
 /** @see https://pkg.go.dev/time#ParseDuration */

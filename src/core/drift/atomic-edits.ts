@@ -9,13 +9,13 @@ import { resolvePath } from "../ownership/fields/resolution.ts";
 
 /** What one manager wrote inside an atomic value. `managedFields` forgets this as soon as another manager changes the value. */
 export interface AtomicEdit {
-  /** The atomic value, as text of `formatPath`. */
+  /** The path of the atomic value, from `formatPath`. */
   readonly path: string;
   readonly writer: Pick<ManagerEntry, "manager" | "operation" | "time">;
   readonly members: readonly FieldPath[];
 }
 
-/** The newest that are kept for one object. */
+/** The most edits kept for one object. The oldest are dropped. */
 const EDITS_MAX = 64;
 
 interface Write {
@@ -25,7 +25,10 @@ interface Write {
   readonly entries: readonly ManagerEntry[];
 }
 
-/** Adds one write to the known edits. A member is remembered until it is gone, or Lockstep writes the value. */
+/**
+ * Adds one write to the known edits. A member is kept until it is removed, or Lockstep writes the
+ * value.
+ */
 export function noteAtomicEdits(known: readonly AtomicEdit[], write: Write): readonly AtomicEdit[] {
   return write.differences
     .reduce((edits, difference) => noteDifference(edits, difference, write), known)
@@ -44,7 +47,7 @@ function noteDifference(
 ): readonly AtomicEdit[] {
   if (typeof before !== "object" || typeof after !== "object") return edits;
   const path = formatPath(place);
-  // Whoever changes an atomic value becomes its only owner.
+  // The manager that changes an atomic value becomes its only owner.
   const owner = entries.find(({ fields }) => hasPath(fields, place));
   if (owner === undefined) return edits.filter((each) => each.path !== path);
   const { manager, operation, time } = owner;

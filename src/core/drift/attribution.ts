@@ -9,10 +9,10 @@ import type { Drift } from "./drift.ts";
 type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | "sharedWith">;
 
 /**
- * Names the owners of a drifted path: the one that wrote it, as far as the entries tell, then the others. Nobody, or an entry into which the server merged
- * those of several managers among them: `unknown`, for then the writer may be none of the others.
- *
- * @param beside Who wrote part of what is shown at the path, too, and is not to blame for it.
+ * Attributes a drifted path to its most likely writer, and lists the other owners. The attribution
+ * is `unknown` if there is no owner, or if one is an entry that the server merged from several
+ * managers.
+ * @param contributors Managers that wrote part of the value but did not cause the drift.
  */
 export function attribute(
   owners: readonly ManagerEntry[],
@@ -32,10 +32,9 @@ export function attribute(
 }
 
 /**
- * Names who wrote a value. An update owns a value alone when it changed or added it, and keeps it until somebody else does; an
- * apply may have joined somebody who let go since, and leaves no trace of that. So without an update among the owners it is
- * `unknown`, with the name of who holds it now.
- *
+ * Attributes a value to its writer. An Update entry owns only values that it wrote. An Apply entry
+ * may just have shared a value with a writer that has since dropped it, which leaves no trace. So
+ * without an Update owner, the attribution is `unknown` and names the current owner.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function attributeValue(
@@ -47,7 +46,7 @@ export function attributeValue(
   return isTold ? said : { ...said, attribution: "unknown" };
 }
 
-/** Of what nobody owns: who took a field away leaves no entry for it. */
+/** The attribution of an unowned path. Removing a field leaves no trace in `managedFields`. */
 export const UNATTRIBUTED: Attribution = {
   manager: "",
   operation: "",
@@ -56,24 +55,27 @@ export const UNATTRIBUTED: Attribution = {
   sharedWith: [],
 };
 
-/** A merged entry first, then an update, which wrote the value that the applies beside it found there, then the newest. */
+/**
+ * Orders owners by how likely they wrote the value: merged entries, then Update before Apply, then
+ * the newest.
+ */
 function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
   const merged = Number(isAttributable(a)) - Number(isAttributable(b));
   const applied = Number(a.operation === "Apply") - Number(b.operation === "Apply");
-  // RFC 3339 with whole seconds in UTC sorts as text; none is the oldest, as the server sorts.
+  // RFC 3339 in UTC sorts as text. As on the server, an entry without a time is the oldest.
   return merged || applied || compareUtf16(b.time ?? "", a.time ?? "");
 }
 
 /**
- * From whom a revert moved an addition to our entry, while the apply that takes it away did not come to pass: our entry owns it
- * since, and the list no longer says who wrote it.
+ * The original writer of an addition whose revert stopped halfway. Ownership was transferred to
+ * Lockstep but the apply failed, so `managedFields` no longer names the writer.
  */
 export type Transferred = Attribution & Pick<Drift, "path">;
 
-/** Of one object. */
+/** The limit for one object. */
 const TRANSFERRED_MAX = 100;
 
-/** What is to be remembered when of a revert of these drifts only the transfer was written. */
+/** The attributions to keep when a revert transferred ownership but did not apply. */
 export function noteTransferred(drifts: readonly Drift[]): readonly Transferred[] {
   return drifts
     .filter((drift) => drift.class === "added" && drift.manager !== "")
@@ -88,7 +90,10 @@ export function noteTransferred(drifts: readonly Drift[]): readonly Transferred[
     }));
 }
 
-/** Names whose addition it was. As long as it is ours alone nobody has written it since: it would be theirs. */
+/**
+ * Restores the attribution of a transferred addition. While Lockstep is its only owner, no other
+ * manager has written it since.
+ */
 export function attributeTransferred(
   { drift, moves, claims }: FoundDrift,
   transferred: readonly Transferred[],

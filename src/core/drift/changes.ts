@@ -14,11 +14,14 @@ import type { Drift } from "./drift.ts";
 /** Where the cluster differs from what Git sets. */
 export interface ChangedValues {
   readonly found: readonly FoundDrift[];
-  /** Written by managers that a rule allows: told, and left. By the values as they are written, whoever judges the others. */
+  /**
+   * Changes by allowed managers, which are reported but not reverted. They always come from
+   * comparing raw values, never from a dry run.
+   */
   readonly allowed: readonly AllowedChange[];
 }
 
-/** A value that a rule lets somebody hold although Git sets another one. */
+/** A value that differs from Git because a rule allows its manager to change it. */
 export interface AllowedChange {
   readonly drift: Drift;
   readonly place: FieldPath;
@@ -26,9 +29,9 @@ export interface AllowedChange {
 }
 
 /**
- * Finds values that Git sets and the cluster does not have: by the server's own judgement (a dry-run apply) when there
- * is one, else by ownership and raw values, where only what our entry lost counts, so that a value which the server
- * writes in another form is not taken for a change.
+ * Finds values that Git sets and the cluster does not have. It uses a dry-run apply if there is
+ * one. Otherwise it compares raw values, but only at paths that Lockstep no longer owns, so that
+ * server normalization is not mistaken for drift.
  */
 export function findChanged(scene: DriftScene): ChangedValues {
   const shape = shapeOf(scene.entries.map((entry) => entry.fields));
@@ -67,7 +70,7 @@ interface Change extends Mismatch {
   readonly class: "changed" | "removed" | "added";
 }
 
-/** `undefined` without the server's judgement. */
+/** Returns `undefined` if there is no dry-run result. */
 function judgedChanges(scene: DriftScene, shape: MergeShape): readonly Change[] | undefined {
   const { applied, intent } = scene.input;
   if (intent === "unknown" || applied === undefined) return undefined;
@@ -76,7 +79,7 @@ function judgedChanges(scene: DriftScene, shape: MergeShape): readonly Change[] 
     .map((difference) => asChange(difference, intent));
 }
 
-/** What the server keeps on every write, or is not ours to judge. */
+/** Metadata that the server maintains, which is never compared. */
 const OUTSIDE_METADATA: readonly string[] = [
   "managedFields",
   "resourceVersion",
@@ -98,7 +101,7 @@ interface Judge {
   readonly shape: MergeShape;
 }
 
-/** Another order counts only among items that Git sets: what else is in the list may stand anywhere. */
+/** Only the relative order of the items that Git sets matters. */
 function isRealOrder(difference: Difference, { intent, shape }: Judge): boolean {
   if (difference.kind !== "order") return true;
   const below = shapeBelow(shape, difference.path);
@@ -121,13 +124,19 @@ function asChange(difference: Difference, intent: JsonObject): Change {
   return { path, class: classOf(before, after), live: before, desired };
 }
 
-/** What an apply would take away although nobody else's entry shows it as an addition is an addition that is ours by now. */
+/**
+ * A field that an apply would remove is an addition. It has already been transferred to Lockstep,
+ * so no foreign entry shows it.
+ */
 function classOf(live: Json | undefined, applied: Json | undefined): Change["class"] {
   if (live === undefined) return "removed";
   return applied === undefined ? "added" : "changed";
 }
 
-/** Without the server's judgement: values of the intent that the live object lacks, or that a foreign entry holds. */
+/**
+ * Without a dry run: the desired values that the live object lacks, or that a foreign manager has
+ * overwritten.
+ */
 function lostValues(scene: DriftScene, { intent, shape }: Judge): readonly Change[] {
   return diffJson(judgedPart(scene.input.live), intent, shape)
     .filter(({ kind, after }) => kind === "value" && after !== undefined)
@@ -137,7 +146,10 @@ function lostValues(scene: DriftScene, { intent, shape }: Judge): readonly Chang
     .map((difference) => asChange(difference, intent));
 }
 
-/** A removal by somebody else takes the path out of every entry; a path that is still ours was only written otherwise. */
+/**
+ * Removing a field removes it from every entry. A missing field that Lockstep still owns was only
+ * normalized.
+ */
 function isLost(scene: DriftScene, path: FieldPath): boolean {
   return scene.own !== undefined && !isOurs(scene, path);
 }
@@ -146,13 +158,16 @@ function isTaken(scene: DriftScene, path: FieldPath): boolean {
   return changersOf(scene, path).length > 0;
 }
 
-/** The server leaves such values out. */
+/** Whether a value is null, `[]` or `{}`, which the server omits. */
 export function isEmptyValue(value: Json | undefined): boolean {
   if (isJsonList(value)) return value.length === 0;
   return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
 }
 
-/** The last applied intent is unknown: what the pending one sets too and somebody else holds instead of us. */
+/**
+ * When the last applied object is unknown, finds the paths that the pending one sets and that only
+ * other managers own.
+ */
 function takenOver(scene: DriftScene): readonly Change[] {
   const { git } = scene;
   if (git === undefined) return [];
@@ -178,7 +193,10 @@ function findAllowing(scene: DriftScene, change: Change): Allowance | undefined 
   return all.includes(undefined) ? undefined : all[0];
 }
 
-/** The owners of a changed value, unless it holds a foreign addition that they only passed on. */
+/**
+ * The managers to blame for a changed value. These are its owners, unless they only rewrote an
+ * atomic value with another manager's addition in it.
+ */
 function writersOf(scene: DriftScene, change: Change): readonly ManagerEntry[] {
   const { id, live, rules, atomicEdits = [] } = scene.input;
   const owners = changersOf(scene, change.path);
@@ -204,7 +222,10 @@ function describe(scene: DriftScene, change: Change): Drift {
   };
 }
 
-/** Who may have changed the value. While a path is ours, nobody: a webhook rewrote it, and a co-owner is not to blame. */
+/**
+ * The managers that may have changed a value. There are none while Lockstep owns the path: then a
+ * webhook changed it, not a co-owner.
+ */
 function changersOf(scene: DriftScene, path: FieldPath): readonly ManagerEntry[] {
   return isOurs(scene, path) ? [] : ownersOf(scene, path);
 }

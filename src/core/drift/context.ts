@@ -15,63 +15,74 @@ import { findRelease, type ReleasedPath } from "../released/released-path.ts";
 import type { AtomicEdit } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
 
-/** One look at one live object, and what it is judged by. */
+/** A live object and everything needed to detect its drift. */
 export interface DriftInput {
   readonly id: ObjectId;
   readonly live: JsonObject;
-  /** The last applied intent; `unknown` when its commit cannot be had. */
+  /** The last applied desired object, or `unknown` if its commit is unavailable. */
   readonly intent: JsonObject | "unknown";
   /**
-   * The intent that Git wants now. Used only while `intent` is unknown: what it does not set was most likely not set
-   * before either. Without it nothing can be called an addition.
+   * The desired object of the active revision, used only if the last applied one is unknown. A
+   * field that it omits was probably omitted before too. Without it, nothing is classed as an
+   * addition.
    */
   readonly pending?: JsonObject | undefined;
   readonly rules: OwnershipRules;
   readonly neverTouched: NeverTouchedOptions;
-  /** Neither reported as drift nor moved. */
+  /** Unmanaged paths, which are neither reported as drift nor transferred. */
   readonly released: readonly ReleasedPath[];
-  /** What Git wants now, with released paths: what is ignored is compared with it. */
+  /**
+   * The current desired object including its unmanaged paths. Ignored paths are compared with it.
+   */
   readonly created?: JsonObject;
-  /** A dry-run create of the intent under a probe name: what is equal there is a default. */
+  /**
+   * The result of a dry-run create under a probe name. A live value that it also has is a default.
+   */
   readonly clean?: JsonObject | undefined;
-  /** How `live` reads at the API versions of its entries; without it nothing is moved between versions. */
+  /**
+   * `live` at each API version that its entries use. Without it, no path is transferred between
+   * versions.
+   */
   readonly readings?: VersionReadings;
-  /** A dry-run apply of the intent onto `live`: the server's own judgement of what an apply changes. */
+  /** The result of a dry-run apply onto `live`, which shows exactly what an apply would change. */
   readonly applied?: JsonObject | undefined;
-  /** Who wrote what inside atomic values, as far as the watch saw it. */
+  /** The writers of members inside atomic values, as seen by the watch. */
   readonly atomicEdits?: readonly AtomicEdit[];
 }
 
-/** A drift with what reverts it. */
+/** A drift with the ownership changes needed to revert it. */
 export interface FoundDrift {
   readonly drift: Drift;
-  /** The place of `drift.path`; of a fault of ownership it is that of the whole object. */
+  /** `drift.path` in parsed form. It is empty for ownership drift. */
   readonly place: FieldPath;
   /**
-   * `ownership`: no value differs (`coowned`, `legacy`). `lost`: our own entry is gone, so nothing that others add or keep
-   * can be told from what is ours until we apply again.
+   * `ownership`: only the owners differ (`coowned`, `legacy`). `lost`: Lockstep's entry is gone, so
+   * its fields cannot be distinguished from others' until the next apply.
    */
   readonly concerns: "value" | "ownership" | "lost";
   /**
-   * Whether a write of ours can take it back. Not an addition that cannot be moved out of its owner's entry: a write for it
-   * would change nothing, and be planned again at each look.
+   * False for an addition that cannot be transferred from its owner. Reverting it would change
+   * nothing, and be planned again in every pass.
    */
   readonly isRevertible: boolean;
-  /** For `planTransfer`, before the apply. Empty when the plain apply is enough, or when nothing may be done. */
+  /**
+   * The transfers for `planTransfer` to make before the apply. It is empty if a plain apply is
+   * enough, or no revert is possible.
+   */
   readonly moves: readonly Move[];
-  /** Paths that nobody owns, for `planTransfer`: lost ownership only. */
+  /** Unowned paths for `planTransfer` to claim after Lockstep's entry was lost. */
   readonly claims: FieldSet;
 }
 
-/** What every part of the search needs. */
+/** The input with its parsed `managedFields`, shared by all drift detectors. */
 export interface DriftScene {
   readonly input: DriftInput;
   readonly entries: readonly ManagerEntry[];
-  /** What any manager owns. */
+  /** The paths that any manager owns. */
   readonly owned: FieldSet;
-  /** Our Apply entry; `undefined` when it is lost or never was. */
+  /** Lockstep's Apply entry, if the object has one. */
   readonly own: ManagerEntry | undefined;
-  /** What Git sets, as far as it is known. */
+  /** The last applied desired object, or the pending one if that is unknown. */
   readonly git: JsonObject | undefined;
 }
 
@@ -86,7 +97,7 @@ export function openScene(input: DriftInput): DriftScene {
   };
 }
 
-/** Whether the path is left alone wherever Git does not set it, whoever owns it. */
+/** Whether an addition at this path is kept, whichever manager owns it. */
 export function isLeftAlone(scene: DriftScene, path: string): boolean {
   return isReleased(scene, path) || isNeverTouched(scene.input.id, path, scene.input.neverTouched);
 }
@@ -95,7 +106,7 @@ export function isReleased(scene: DriftScene, path: string): boolean {
   return findRelease(scene.input.released, path) !== undefined;
 }
 
-/** The entries, not ours, that own the path. */
+/** The entries of other managers that own the path. */
 export function ownersOf(scene: DriftScene, path: FieldPath): readonly ManagerEntry[] {
   return scene.entries.filter((entry) => {
     const standing = standingOf(entry, scene.input.rules);
@@ -105,7 +116,7 @@ export function ownersOf(scene: DriftScene, path: FieldPath): readonly ManagerEn
   });
 }
 
-/** Whether the entry may own the path, as an addition or together with us. */
+/** Whether the entry may own the path, as an addition or together with Lockstep. */
 export function isAllowedOwner(scene: DriftScene, entry: ManagerEntry, path: FieldPath): boolean {
   const { id, live, rules } = scene.input;
   const { git = {} } = scene;

@@ -13,26 +13,26 @@ export type DriftAction =
   | "failed"
   | "open";
 
-/** Modes that look for drift and let it be. */
+/** Modes that detect drift but do not revert it. */
 export type LeavingMode = "observe" | "create-only";
 
 /**
- * One difference between the cluster and the last applied intent. Values are the REAL ones:
- * only `core/report` turns them into redacted text, and only redacted text leaves the agent.
+ * One difference between the cluster and the last applied state. Its values are not redacted, so
+ * redact a drift before it leaves the agent.
  */
 export interface Drift {
   readonly id: ObjectId;
   readonly class: DriftClass;
   /**
-   * A JSON pointer (RFC 6901) in which an item of a keyed list is `[name=web]` and of a set list `[="value"]`, so that
-   * it names the same place after other items moved. Empty for `missing`.
+   * A JSON pointer (RFC 6901) that addresses keyed list items as `[name=web]` and set items as
+   * `[="value"]`, so that it stays valid when items move. It is empty for `missing`.
    */
   readonly path: string;
-  /** What Git says; `undefined` when Git does not set the path. */
+  /** The value in Git, or `undefined` if Git does not set the path. */
   readonly desired: Json | undefined;
-  /** What the cluster has; `undefined` when it has nothing there. */
+  /** The value in the cluster, or `undefined` if the path is absent. */
   readonly live: Json | undefined;
-  /** The field manager that owns the path; empty when nobody does (`unknown`). */
+  /** The field manager that owns the path. It is empty if the path has no owner. */
   readonly manager: string;
   readonly operation: "Apply" | "Update" | "";
   /** RFC 3339; empty when unknown. */
@@ -40,7 +40,7 @@ export interface Drift {
   readonly attribution: "recorded" | "shared" | "unknown";
   /** Other managers that own the same path (`shared`). */
   readonly sharedWith: readonly string[];
-  /** Of what is let be: the rule that says so. */
+  /** The rule that allows or ignores the difference, if any. */
   readonly rule?: string;
   /** The object holds decrypted values or variables from Secrets. */
   readonly isSensitive?: boolean;

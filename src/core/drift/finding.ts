@@ -7,21 +7,24 @@ import type { Drift } from "./drift.ts";
 import { findIgnoredDrift } from "./ignored.ts";
 import { findOwnershipFaults, findUnowned, isOwnLost } from "./ownership-faults.ts";
 
-/** All that one look at one live object says. */
+/** The result of checking one live object for drift. */
 export interface DriftFinding {
   /** Sorted by path, class and manager. */
   readonly found: readonly FoundDrift[];
-  /** No drift, and nothing that a write for something else takes back. */
+  /** Allowed changes. They are not drift, and applies for other reasons preserve them. */
   readonly allowed: readonly AllowedChange[];
-  /** What differs at paths that a rule ignores: told, and left. */
+  /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];
-  /** Some additions may be defaults: a dry-run create (`clean`) decides. Until then nothing of them is to be moved. */
+  /**
+   * Some additions may be defaults. They must not be transferred until a dry-run create (`clean`)
+   * has decided that.
+   */
   readonly needsProbe: boolean;
 }
 
 /**
- * Finds the drift of one live object against its last applied intent, without any request. Pure: equal input
- * gives an equal finding. An object that is gone (`missing`) is the caller's to see.
+ * Compares a live object with its last applied state. It is pure and sends no requests. The caller
+ * detects deleted objects (`missing`).
  */
 export function findDrift(input: DriftInput): DriftFinding {
   const scene = openScene(input);

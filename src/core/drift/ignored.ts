@@ -12,19 +12,19 @@ import { isEmptyValue } from "./changes.ts";
 import { type DriftScene, ownersOf } from "./context.ts";
 import type { Drift } from "./drift.ts";
 
-/** Differences told of one object: a rule may be as wide as a whole spec. */
+/** The most differences reported for one object. A rule can cover a whole spec. */
 const DIFFERENCES_MAX = 100;
 
 /**
- * What differs from Git at paths that a rule ignores. By the values as they are written, without asking the server: `1000m` and
- * `1` differ here.
+ * Finds differences from Git at ignored paths. It compares raw values without a dry run, so `1000m`
+ * and `1` differ.
  */
 export function findIgnoredDrift(scene: DriftScene): readonly Drift[] {
   if (!scene.input.released.some(({ by }) => by === "ignore")) return [];
   return [...findSet(scene), ...findBeside(scene)].slice(0, DIFFERENCES_MAX);
 }
 
-/** Where Git sets the path, and the cluster has something else or nothing. */
+/** Ignored paths that Git sets, where the cluster has another value or none. */
 function findSet(scene: DriftScene): readonly Drift[] {
   const { created, live, released } = scene.input;
   if (created === undefined) return [];
@@ -47,7 +47,10 @@ function lacking(scene: DriftScene, path: FieldPath, desired: Json): readonly Dr
   return [describe(scene, path, { class: "removed", desired, live: undefined })];
 }
 
-/** Only what Git sets is compared: the rest of a released place is defaults and others' additions. */
+/**
+ * Compares only the fields that Git sets. Other fields under an ignored path are defaults or
+ * additions.
+ */
 function differing(
   scene: DriftScene,
   at: { readonly path: FieldPath; readonly live: Json; readonly desired: Json },
@@ -64,7 +67,7 @@ function differing(
     );
 }
 
-/** Where Git does not set it, and somebody else does. */
+/** Ignored paths that another manager sets and Git does not. */
 function findBeside(scene: DriftScene): readonly Drift[] {
   const { created = {}, live, released } = scene.input;
   const places = new Map(

@@ -10,15 +10,17 @@ import { formatPath } from "../ownership/fields/path.ts";
 import { resolvePath, valueIn } from "../ownership/fields/resolution.ts";
 
 /**
- * Canonical text of the values at all paths of our entry; the caller digests it. Another digest later is a suspicion that
- * somebody changed, removed or reordered what is ours. A container with owned contents counts by existence only, so what
- * others add to it does not matter; list items count in the order in which they stand.
+ * The canonical text of the values that Lockstep's entry owns, for the caller to hash. A different
+ * hash later suggests that they were changed, removed or reordered.
+ *
+ * For a container with owned children only its existence counts, so additions by others have no
+ * effect. The order of list items counts.
  */
 export function ownedText(live: JsonObject, ownEntry: ManagerEntry): string {
   return canonicalText(linesOf(live, ownEntry.fields, ""));
 }
 
-/** @param here What stands at the prefix (text of `formatPath`): looked up once for all that is below it. */
+/** @param here The value at `prefix`, passed down so that it is resolved only once. */
 function linesOf(here: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
   return nodesAsTheyStand(here, set).flatMap((node) => {
     const path = prefix + formatPath([node.element]);
@@ -28,13 +30,13 @@ function linesOf(here: Json | undefined, set: FieldSet, prefix: string): readonl
   });
 }
 
-/** Empty for a path that is gone. */
+/** Returns an empty list for a missing path. */
 function stateOf(found: Json | undefined, node: FieldNode): readonly Json[] {
   if (found === undefined) return [];
   return isLeaf(node) ? ["value", found] : ["present"];
 }
 
-/** Fields in canonical order; items of a list in the order of the live list, those that are gone last. */
+/** Orders fields canonically, and list items as in the live list with missing items last. */
 function nodesAsTheyStand(here: Json | undefined, set: FieldSet): readonly FieldNode[] {
   const nodes = sortedNodes(set);
   if (!isJsonList(here)) return nodes;

@@ -32,7 +32,10 @@ import {
 } from "./context.ts";
 import type { Drift, DriftClass } from "./drift.ts";
 
-/** Finds entries that own what is ours as well, and would keep it when Git drops it: `coowned` and `legacy`. */
+/**
+ * Finds `coowned` and `legacy` drift: entries that also own Lockstep's fields, and would keep them
+ * after Git removes them.
+ */
 export function findOwnershipFaults(scene: DriftScene): readonly FoundDrift[] {
   return [
     ...(isOwnLost(scene) ? [ownLost(scene)] : []),
@@ -40,7 +43,10 @@ export function findOwnershipFaults(scene: DriftScene): readonly FoundDrift[] {
   ];
 }
 
-/** Our label without our entry: the list was reset, or somebody forged it. Or we let it go, and it is to be ours again. */
+/**
+ * Whether an object has Lockstep's label but not its entry, because `managedFields` was reset or
+ * the label was copied. It is also true for a released object that is being taken back.
+ */
 export function isOwnLost(scene: DriftScene): boolean {
   const { live } = scene.input;
   const isMarked =
@@ -50,8 +56,8 @@ export function isOwnLost(scene: DriftScene): boolean {
 }
 
 /**
- * After our entry was lost: what nobody owns, neither Git nor a clean object has, and nothing protects. Claimed, so that
- * the next apply takes it away.
+ * After Lockstep's entry was lost, finds unowned fields that are not in Git, not defaults and not
+ * exempt. They are claimed, so that the next apply removes them.
  */
 export function findUnowned(scene: DriftScene): readonly FoundDrift[] {
   const { live, clean } = scene.input;
@@ -70,7 +76,7 @@ export function findUnowned(scene: DriftScene): readonly FoundDrift[] {
     }));
 }
 
-/** Metadata beside labels and annotations is the server's. */
+/** Metadata other than labels and annotations belongs to the server. */
 function isTracked(path: FieldPath): boolean {
   const text = formatPath(path);
   return !text.startsWith("/metadata/") || /^\/metadata\/(?:labels|annotations)(?:\/|$)/.test(text);
@@ -102,8 +108,9 @@ function faultOf(scene: DriftScene, entry: ManagerEntry): readonly FoundDrift[] 
 }
 
 /**
- * What is to be taken over from a legacy entry: all that an earlier name of ours applied; of the others only what Git
- * sets, for they also own defaults and allocated values, which an apply must not take away.
+ * The paths to take over from a legacy entry. From an Apply under an earlier name of Lockstep, that
+ * is all of them. From other entries it is only what Git sets, because they also own defaults and
+ * allocated values that an apply must not remove.
  */
 function inherited(scene: DriftScene, entry: ManagerEntry): FieldSet {
   const isEarlierName = scene.input.rules.renamedFrom.includes(entry.manager);
@@ -113,7 +120,7 @@ function inherited(scene: DriftScene, entry: ManagerEntry): FieldSet {
   return git === undefined ? EMPTY_SET : filterSet(kept, (path) => setsPath(git, path));
 }
 
-/** One drift for all that an entry shares with us, at the place that holds it all. */
+/** Reports all paths that an entry shares with Lockstep as one drift, at their common prefix. */
 function asFault(
   scene: DriftScene,
   found: { readonly class: DriftClass; readonly entry: ManagerEntry; readonly paths: FieldSet },
@@ -165,7 +172,10 @@ function fault(
   };
 }
 
-/** What Git drops and the cluster keeps, because managers that a rule allows own it as well (`findCoOwners`). */
+/**
+ * Reports fields that Git removed but that remain, because allowed managers also own them. See
+ * `findCoOwners`.
+ */
 export function describeStays(
   id: ObjectId,
   live: JsonObject,
@@ -183,7 +193,7 @@ export function describeStays(
   );
 }
 
-/** The members that lie in no other member: a list item, not each of its fields. */
+/** The paths of a set that have no ancestor in it, such as a list item without its fields. */
 function topPaths(set: FieldSet): readonly FieldPath[] {
   return pathsOf(set).filter(
     (path) => !path.slice(1).some((_, index) => hasPath(set, path.slice(0, index + 1))),

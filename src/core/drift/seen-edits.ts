@@ -25,35 +25,38 @@ import type { Drift } from "./drift.ts";
 
 export type SeenEdit = ValueEdit | AtomicEdit;
 
-/** What one write took away from an object, or somebody's apply put there, while we watched it. */
+/** A removal, or a value set by another manager's apply, as seen by the watch. */
 interface ValueEdit {
-  /** Text of `formatPath`: the highest place that differs. */
+  /** The highest path that differs, from `formatPath`. */
   readonly path: string;
-  /** What stood there before; `undefined`: nothing. */
+  /** `undefined` if the path was absent. */
   readonly before: Json | undefined;
-  /** What stands there since; `undefined`: nothing. */
+  /** `undefined` if the path was removed. */
   readonly after: Json | undefined;
-  /** Whose write it was, where that write shows it. */
+  /** The manager that made the write, if `managedFields` shows it. */
   readonly writer: AtomicEdit["writer"] | undefined;
 }
 
-/** What was seen of an object up to one version of it: of a later one it says nothing, for another write may lie between. */
+/**
+ * The edits seen up to one resourceVersion. They do not apply to later versions, because a write
+ * may have been missed.
+ */
 export interface SeenHistory {
   readonly resourceVersion: string;
   readonly edits: readonly SeenEdit[];
 }
 
-/** The newest that are kept of one object. */
+/** The most edits kept for one object. The oldest are dropped. */
 const EDITS_MAX = 16;
-/** Characters of a value that is kept; who wrote or removed a larger one is not known. */
+/** The largest value kept, in characters. Edits of larger values stay unattributed. */
 const VALUE_CHARACTERS_MAX = 4096;
 
 /**
- * Notes what one write took away, and what somebody's apply put there: the entry of an apply does not tell who wrote first, that of an
- * update does. The two versions must follow each other without a gap: a watch sends every version, a list
- * does not. What was noted before of the places that this write touched is over.
+ * Records what one write removed, and what another manager's apply set. `managedFields` shows the
+ * writer of neither afterwards. Earlier edits of the same paths are dropped.
  *
- * @returns `known` itself when the write concerns nothing that is kept.
+ * The two versions must be consecutive, so they must come from a watch and not from a list.
+ * @returns `known` itself if no compared field changed.
  */
 export function noteEdits(
   known: readonly SeenEdit[],
@@ -101,14 +104,14 @@ function isSmall(value: Json = null): boolean {
   return canonicalText(value).length <= VALUE_CHARACTERS_MAX;
 }
 
-/** Not of Lockstep, whose entry owns the label that marks the members of a stack. */
+/** Lockstep's own applies are recognized by the `part-of` label that they own. */
 function isForeignApply(writer: ManagerEntry | undefined): boolean {
   return writer?.operation === "Apply" && !hasPath(writer.fields, PART_OF);
 }
 
 const PART_OF = fieldPath(["metadata", "labels", CONTROL_KEYS.partOf]);
 
-/** Without what the entry owns: that would be kept in memory, too. */
+/** Omits the entry's field set, to save memory. */
 function nameOf(writer: ManagerEntry | undefined): SeenEdit["writer"] {
   if (writer === undefined) return undefined;
   const { manager, operation, time } = writer;
@@ -116,10 +119,11 @@ function nameOf(writer: ManagerEntry | undefined): SeenEdit["writer"] {
 }
 
 /**
- * Whose write lies between two versions: the one entry that is new, has another time or owns more than before. In a write only
- * the writer's own entry gains anything; all others can but lose. A write that only takes away gives its writer nothing, and
- * when the server merges entries at the same time, two gain: then it is not known.
+ * Finds the manager that made a write: the one entry that is new, has a new time, or gained fields.
+ * Other entries can only lose fields.
  *
+ * The writer is unknown if the write only removed fields, or if the server merged entries at the
+ * same time, so that two gained.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 function findWriter(
@@ -139,7 +143,7 @@ function hasGained(before: ManagerEntry | undefined, after: ManagerEntry): boole
   return !isEmptySet(differenceSets(after.fields, before.fields));
 }
 
-/** What may be Git's. */
+/** The parts of an object that Git can set. */
 function comparedPart(object: JsonObject): JsonObject {
   const { status: _, metadata, ...rest } = object;
   if (!isJsonObject(metadata)) return rest;
@@ -147,16 +151,17 @@ function comparedPart(object: JsonObject): JsonObject {
   return { ...rest, metadata: { labels, annotations } };
 }
 
-/** One is the other, or lies in it. */
+/** Whether two paths are equal, or one contains the other. */
 function isRelated(a: string, b: string): boolean {
   return isPlaceOrBelow(a, b) || isPlaceOrBelow(b, a);
 }
 
 /**
- * Names who made a drift that ownership alone does not tell, where the one write that did was seen. Not our own writes.
+ * Attributes a drift that `managedFields` cannot, if the watch saw the write that caused it.
+ * Lockstep's own applies are never blamed.
  *
- * Of a removal: right before the write all that Git wants stood there, and right after it nothing; who takes a field away leaves no
- * entry. Of a value that only applies hold: the write put this very value there; who applied it first may have let go of it since.
+ * For a removal, that write must have removed the whole desired value. For a value that only Apply
+ * entries own, it must have set exactly the live value.
  */
 export function attributeSeen(
   drift: Drift,
@@ -181,7 +186,7 @@ function isOf(drift: Drift, { before = null, after }: ValueEdit): boolean {
   return after !== undefined && isJsonEqual(drift.live, after);
 }
 
-/** Every value that is wanted stood there; the server adds defaults beside them. */
+/** Whether `actual` has every desired value. It may also have defaults that the server added. */
 function isHeldBy(wanted: Json | undefined, held: Json): boolean {
   if (isJsonObject(wanted)) {
     return Object.keys(wanted).every((key) => {

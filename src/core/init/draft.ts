@@ -4,7 +4,7 @@ import { dnsLabelOf } from "../object/resource-names.ts";
 
 /** A stack for a new configuration file. */
 export interface StackDraft {
-  /** As the file has them. */
+  /** In the form that the configuration file uses. */
   readonly settings: JsonObject;
   /** Written as comments above the stack. */
   readonly notes: readonly string[];

@@ -10,7 +10,7 @@ export interface Installation extends PodConfig {
   readonly name: string;
   readonly namespace: string;
   readonly image: string;
-  /** By namespace. The empty namespace has the ClusterRole's. */
+  /** The RBAC rules by namespace. The empty namespace holds the rules of the ClusterRole. */
   readonly rules: ReadonlyMap<string, readonly JsonObject[]>;
 }
 
@@ -23,7 +23,7 @@ export function credentialsName({ name }: Installation): string {
   return `${name}-credentials`;
 }
 
-/** In the order in which they can be applied. */
+/** The manifests of an installation, in apply order. */
 export function installManifests(install: Installation): readonly JsonObject[] {
   const { name, namespace, config } = install;
   const metadata = { name, namespace, labels: labelsOf(install) };

@@ -21,7 +21,7 @@ export interface PodConfig {
 export const CREDENTIALS_FOLDER = "/var/run/secrets/lockstep";
 export const POD_PORTS = { page: 8080, probes: 8081, hooks: 8082 } as const;
 
-/** Sections whose keys are the user's own. */
+/** Sections with user-defined keys. */
 const FREE_FORM: ReadonlySet<string> = new Set(["values", "vars"]);
 
 /** Rewrites the text of a valid configuration for the pod: its connection, addresses and paths. */

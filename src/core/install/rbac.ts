@@ -4,11 +4,11 @@ import type { JsonObject } from "../object/json.ts";
 
 /** One verb on one resource: what an access review asks about. */
 export interface Permission {
-  /** Empty: the whole cluster. */
+  /** Empty means cluster-wide. */
   readonly namespace: string;
   readonly group: string;
   readonly resource: string;
-  /** Empty: every object. */
+  /** Empty means every object. */
   readonly name: string;
   readonly verb: string;
   /** Syncing works without it, with less information. */
@@ -33,7 +33,10 @@ export function minimalPermissions(permissions: readonly Permission[]): readonly
   );
 }
 
-/** The policy rules that grant exactly these permissions, by namespace. The empty namespace has the ClusterRole's. */
+/**
+ * The policy rules that grant exactly these permissions, by namespace. The empty namespace holds
+ * the rules of the ClusterRole.
+ */
 export function rulesByNamespace(
   permissions: readonly Permission[],
 ): ReadonlyMap<string, readonly JsonObject[]> {

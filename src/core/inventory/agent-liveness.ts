@@ -5,23 +5,23 @@ import { type JsonObject, numberAt, objectAt, textAt } from "../object/json.ts";
 import type { Sighting } from "../object/sighting.ts";
 import { ownEntryOf } from "./membership.ts";
 
-/** What tells whether a stored status is that of now. */
+/** The inputs for deciding whether a stored status is current. */
 export interface WatchSigns {
   /** The stack's Lease (coordination.k8s.io/v1). */
   readonly lease: Sighting;
-  /** The stack's parent, which holds the status. */
+  /** The stack's state ConfigMap, which holds the status. */
   readonly parent: JsonObject | undefined;
-  /** Our field manager. */
+  /** Lockstep's field manager. */
   readonly manager: string;
   readonly nowMs: number;
 }
 
-/** Beyond the duration of a Lease, in milliseconds: clocks of machines differ, and a request takes time. */
+/** Added to the Lease duration to allow for clock skew and request latency. */
 const SLACK_MS = 30_000;
 
 /**
- * Until when an agent is known to have looked after a stack. One that finds nothing to do writes nothing: that it is there is told by
- * its Lease alone, which it renews every few seconds.
+ * Whether an agent is watching a stack, and as of when. An idle agent does not write the state
+ * ConfigMap, so only its Lease renewals show that it is alive.
  */
 export function assessWatch({ lease, parent, manager, nowMs }: WatchSigns): WatchStatus {
   const writtenAt = lastWriteOf(parent, manager);
@@ -54,7 +54,7 @@ export function isStatusInherited({ lease, parent, manager, nowMs }: WatchSigns)
   );
 }
 
-/** Empty: nobody, or one who has shown no sign of life for longer than the Lease lasts. */
+/** The holder of a Lease. It is empty if the Lease has no holder or has expired. */
 function holderNow(spec: JsonObject | undefined, renewedAt: string, nowMs: number): string {
   const durationMs = (numberAt(spec, "leaseDurationSeconds") ?? 0) * 1_000;
   const endsMs = (parseTime(renewedAt) ?? 0) + durationMs + SLACK_MS;

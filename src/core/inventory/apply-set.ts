@@ -1,7 +1,7 @@
 import type { ObjectId } from "../object/object-id.ts";
 import { kindKey } from "../object/object-id.ts";
 
-/** The keys of ApplySet (KEP-3659) on its parent object. */
+/** The ApplySet (KEP-3659) keys on the set's parent object, which is the state ConfigMap. */
 export const APPLY_SET_KEYS = {
   id: "applyset.kubernetes.io/id",
   tooling: "applyset.kubernetes.io/tooling",
@@ -9,27 +9,29 @@ export const APPLY_SET_KEYS = {
   namespaces: "applyset.kubernetes.io/additional-namespaces",
 } as const;
 
-/** In place of a kind: all of a group, of which nobody knows the kinds. */
+/** Stands for every kind of a group whose kinds could not be discovered. */
 export const ANY_KIND = "*";
 
 /**
- * The id of the ApplySet whose parent is that object.
- *
- * @param sha256 digest of a text as bytes in base64url without padding
+ * The id of the ApplySet with this parent object.
+ * @param sha256 Returns the digest in unpadded base64url.
  * @see https://github.com/kubernetes/enhancements/tree/master/keps/sig-cli/3659-kubectl-apply-prune
  */
 export function applySetId(parent: ObjectId, sha256: (text: string) => string): string {
   return `applyset-${sha256(`${parent.name}.${parent.namespace}.${parent.kind}.${parent.group}`)}-v1`;
 }
 
-/** Which kinds and namespaces may hold members: kinds as `Deployment.apps`, both sorted. */
+/**
+ * The kinds, such as `Deployment.apps`, and the namespaces that may contain members. Both are
+ * sorted.
+ */
 export interface ApplySetScope {
   readonly kinds: readonly string[];
-  /** Without the parent's own namespace. */
+  /** Excludes the namespace of the state ConfigMap. */
   readonly namespaces: readonly string[];
 }
 
-/** The scope that just holds these objects. */
+/** The smallest scope that contains these objects. */
 export function scopeOf(ids: readonly ObjectId[], parentNamespace: string): ApplySetScope {
   return {
     kinds: sortedSet(ids.map(kindKey)),
@@ -39,7 +41,7 @@ export function scopeOf(ids: readonly ObjectId[], parentNamespace: string): Appl
   };
 }
 
-/** Both scopes together: what is written before members are created. */
+/** The union of two scopes, which is stored before new members are created. */
 export function uniteScopes(a: ApplySetScope, b: ApplySetScope): ApplySetScope {
   return {
     kinds: sortedSet([...a.kinds, ...b.kinds]),

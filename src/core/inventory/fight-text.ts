@@ -4,11 +4,14 @@ import { compareText } from "../base/text.ts";
 import type { Fight, ObjectFights } from "../drift/fights/fight.ts";
 import { parseJsonText } from "../object/json.ts";
 
-/** What the parent keeps of fights; the newest objects and paths come first. */
+/** The size limit for stored fights. The most recent objects and paths are kept. */
 const TEXT_BYTES_MAX = 60_000;
 const OBJECTS_MAX = 200;
 const PATHS_MAX = 20;
-/** Of one object, but for the object's own bucket: other people choose the names of managers and paths. */
+/**
+ * The size limit for the paths of one object. Other clients control the length of manager names and
+ * paths.
+ */
 const PATHS_BYTES_MAX = 12_000;
 
 const time = z.number().min(0).max(8.64e15);
@@ -37,7 +40,10 @@ const written = z.array(
 type WrittenObject = z.output<typeof written>[number];
 type WrittenFight = z.output<typeof fight>;
 
-/** The fights of a stack as its parent keeps them, by object key; empty when there are none. Equal fights give equal text. */
+/**
+ * Serializes fights by object key for the state ConfigMap. The text is deterministic, and empty if
+ * there are none.
+ */
 export function renderFights(fights: ReadonlyMap<string, ObjectFights>): string {
   const newest = [...fights]
     .flatMap(([id, each]) => writeObject(id, each))
@@ -48,7 +54,7 @@ export function renderFights(fights: ReadonlyMap<string, ObjectFights>): string 
   return JSON.stringify(kept.toSorted((a, b) => compareText(a.id, b.id)));
 }
 
-/** Reads what an earlier run wrote. Other people can write it: what has another form counts as none. */
+/** Parses stored fights. Users can edit the ConfigMap, so invalid text counts as no fights. */
 export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
   const parsed = written.safeParse(parseJsonText(text)?.value);
   if (!parsed.success) return new Map();
@@ -74,7 +80,7 @@ function writeObject(id: string, { whole, paths }: ObjectFights): readonly Writt
   return [{ id, whole: writeFight(whole), paths: takeFitting(newest, PATHS_BYTES_MAX) }];
 }
 
-/** When it was last seen changes at each look: the last revert says enough. */
+/** `seenMs` changes in every pass, so it is not stored. `lastMs` replaces it after a restart. */
 function writeFight(known: Fight): WrittenFight {
   const { seenMs: _, slowed, managers, recentMs, ...rest } = known;
   return {

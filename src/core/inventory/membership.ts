@@ -13,8 +13,11 @@ import { type FieldPath, fieldPath } from "../ownership/fields/path.ts";
 export const MEMBER_PATH = metadataPath("labels", CONTROL_KEYS.partOf);
 
 /**
- * Whether a live object is a member of the stack: it carries the part-of label AND our own Apply entry owns the label's
- * path. Both the stack and our manager may have had earlier names. Endpoints mirror their Service's labels and people copy objects: those are nobody's orphans.
+ * Whether a live object belongs to the stack: it has the `part-of` label, and Lockstep's Apply
+ * entry owns that label. Earlier names of the stack and the manager count too.
+ *
+ * The label alone is not enough. Endpoints mirror their Service's labels and users copy objects,
+ * and neither may be pruned.
  */
 export function isMember(
   live: JsonObject,

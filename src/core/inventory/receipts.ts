@@ -4,15 +4,20 @@ import { encodeBytes } from "../base/encoding.ts";
 import { compareText } from "../base/text.ts";
 import type { ObjectKey } from "../object/object-id.ts";
 
-/** Base64 characters, so 60 bits. */
+/** In base64 characters, which gives 60 bits. */
 const RECEIPT_LENGTH = 10;
-/** 500 kB. Further objects get a dry run after a restart. */
+/** This is 500 kB. Objects beyond the limit get a dry run after a restart. */
 const RECEIPTS_MAX = 50_000;
 
-/** What the API server confirmed about a live object: with these owned values, it carries this desired state. */
+/**
+ * Records that a dry run found a live object with these owned values to match this desired state.
+ */
 export interface Verification {
   readonly uid: string;
-  /** `keyed`: it holds secret values. `none`: the owned values do not cover the desired state. */
+  /**
+   * `keyed`: the object holds secret values. `none`: the owned values do not cover the desired
+   * state, so it gets no receipt.
+   */
   readonly receipt?: "keyed" | "none" | undefined;
   readonly verified: { readonly intentHash: string; readonly ownedDigest: string } | undefined;
 }
@@ -26,7 +31,7 @@ export type ReceiptCheck = (verification: Verification) => boolean;
 export class Receipts {
   readonly #digest: Digest;
   readonly #context: string;
-  /** Those whose receipts change with the secret. */
+  /** The verifications whose receipts must be recomputed when the secret changes. */
   readonly #keyed = new Map<ObjectKey, Verification>();
   #receipts = new Map<ObjectKey, string>();
   #isSorted = true;
@@ -43,7 +48,8 @@ export class Receipts {
 
   /** The text to store. */
   get text(): string {
-    // Sorted by object, so that every process stores the same text and a changed receipt keeps its place.
+    // Sort by object, so that every process stores the same text and a changed receipt keeps its
+    // position.
     if (!this.#isSorted) {
       this.#receipts = new Map([...this.#receipts].toSorted(([a], [b]) => compareText(a, b)));
     }
@@ -52,7 +58,7 @@ export class Receipts {
     return this.#text;
   }
 
-  /** Damaged text matches nothing. */
+  /** Loads stored receipts. Corrupt text is harmless, because it matches nothing. */
   restore(text: string): void {
     this.#stored = new Set(text.match(new RegExp(`.{${RECEIPT_LENGTH}}`, "g")));
     this.#text = text;
@@ -60,9 +66,10 @@ export class Receipts {
   }
 
   /**
-   * Returns a pure check against the restored receipts; the same function until its answers change.
-   *
-   * @param secret Keys the receipts of secret data, so that nobody can test guesses. Without it, such objects get none.
+   * Returns a pure check against the restored receipts. The same function is returned until its
+   * results can change.
+   * @param secret Keys the receipts of secret data, so that they cannot be used to test guesses.
+   * Without it, such objects get no receipt.
    */
   open(secret: string | undefined): ReceiptCheck {
     if (secret !== this.#secret) {
@@ -90,7 +97,7 @@ export class Receipts {
   #receiptOf(verification: Verification, secret: string | undefined): string | undefined {
     const { uid, verified } = verification;
     const salt = { plain: "", keyed: secret, none: undefined }[verification.receipt ?? "plain"];
-    // If we own no field, the digest would stay the same through any edit.
+    // If Lockstep owns no field, the digest would stay the same through any edit.
     if (salt === undefined || verified === undefined || verified.ownedDigest === "") {
       return undefined;
     }

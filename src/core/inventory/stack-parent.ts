@@ -9,26 +9,28 @@ import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.t
 import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./status-text.ts";
 
-/** What the stack's parent object remembers. */
+/** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StackParent {
   readonly scope: ApplySetScope;
   /** The last good revision; empty before the first. */
   readonly revision: string;
   /** The stack's status document as JSON text; empty before the first. */
   readonly status: string;
-  /** The revision for which a person confirmed that much is deleted; empty: none. */
+  /**
+   * The revision for which a user confirmed a prune above the limit. It is empty if there is none.
+   */
   readonly confirmedPrune: string;
-  /** A person holds the stack still. */
+  /** Set while the stack is suspended. */
   readonly suspension: Suspension | undefined;
-  /** How Jobs of the stack ended, by object key. */
+  /** The outcomes of finished Jobs, by object key. */
   readonly endedJobs: ReadonlyMap<string, JobEnd>;
-  /** Who fights for what (`renderFights`); empty: nobody did. */
+  /** The revert history, from `renderFights`. It is empty if there is none. */
   readonly fights: string;
-  /** What is offered in a pull request (`renderOffers`); empty: nothing. */
+  /** The changes proposed in the pull request, serialized. It is empty if there are none. */
   readonly offers: string;
-  /** What the ledger has not been told yet (`renderQueue`); empty: nothing. */
+  /** The entries not yet pushed to the report branch, serialized. It is empty if there are none. */
   readonly queue: string;
-  /** How often sources restarted workloads, in the same form. */
+  /** The history of restarts for changed Secrets and ConfigMaps, in the same format as `fights`. */
   readonly restarts: string;
   /** The latest run of each hook (`renderHookState`); empty if the stack has no hooks. */
   readonly hooks: string;
@@ -36,7 +38,7 @@ export interface StackParent {
   readonly receipts: string;
 }
 
-/** The stack's parent object as read from the server. */
+/** The state ConfigMap as read from the server, with its parsed content. */
 export interface SeenParent {
   readonly live: JsonObject | undefined;
   readonly content: StackParent;
@@ -57,22 +59,22 @@ export const EMPTY_PARENT: StackParent = {
   receipts: "",
 };
 
-/** Label that names the stack on its parent, for `kubectl get configmap -l`. */
+/** The label on the state ConfigMap that names its stack, for `kubectl get configmap -l`. */
 const STACK_LABEL = "lockstep.dev/parent-of";
 
-/** The parent of a stack is a ConfigMap in the agent's namespace. */
+/** The state ConfigMap is in the agent's namespace. */
 export function parentId(stack: string, agentNamespace: string): ObjectId {
   const name = stackObjectName(stack);
   return { group: "", kind: "ConfigMap", namespace: agentNamespace, name };
 }
 
-/** The Lease of a stack has the name and namespace of its parent. */
+/** A stack's Lease has the same name and namespace as its state ConfigMap. */
 export function leaseRef(parent: ObjectId): ObjectRef {
   const group = "coordination.k8s.io";
   return { id: { ...parent, group, kind: "Lease" }, apiVersion: `${group}/v1` };
 }
 
-/** The parent as an apply configuration. */
+/** Renders the state ConfigMap for a server-side apply. */
 export function renderParent(
   parent: StackParent,
   of: {
@@ -123,7 +125,7 @@ function withReceipts(text: string, data: JsonObject): JsonObject {
   return receipts === "" ? data : { ...data, receipts };
 }
 
-/** Reads what an earlier pass wrote; what is missing or malformed is empty. */
+/** Parses the state ConfigMap. Missing or malformed keys are read as empty. */
 export function readParent(live: JsonObject): StackParent {
   function text(key: string): string {
     return textAt(live, "data", key) ?? "";
@@ -147,13 +149,16 @@ export function readParent(live: JsonObject): StackParent {
   };
 }
 
-/** Whether the object is the parent of another tool's set, or of another set: then it is not ours to write. */
+/**
+ * Whether the ConfigMap is the parent of another ApplySet or belongs to another tool. Lockstep must
+ * not write it then.
+ */
 export function isForeignParent(live: JsonObject, applySetId: string): boolean {
   const id = labelOf(live, APPLY_SET_KEYS.id) ?? applySetId;
   return (toolOf(live) ?? "lockstep") !== "lockstep" || id !== applySetId;
 }
 
-/** Whether it certainly is the parent of one of these sets, written by us. */
+/** Whether Lockstep wrote this ConfigMap as the parent of one of these ApplySets. */
 export function isParentOf(live: JsonObject, applySetIds: ReadonlySet<string>): boolean {
   const id = labelOf(live, APPLY_SET_KEYS.id);
   return toolOf(live) === "lockstep" && id !== undefined && applySetIds.has(id);
@@ -168,7 +173,7 @@ function splitList(text: string | undefined): readonly string[] {
   return (text ?? "").split(",").filter((each) => each !== "");
 }
 
-/** Jobs that are remembered; a Job beyond them may run again when its TTL takes it. */
+/** The most Job outcomes stored. A Job beyond the limit may run again after its TTL deletes it. */
 const ENDS_MAX = 1_000;
 
 /** One line for each Job: `Job.batch/shop/migrate complete 0123456789abcdef`. */
@@ -180,7 +185,7 @@ function renderEnds(ends: ReadonlyMap<string, JobEnd>): string {
     .join("\n");
 }
 
-/** Other people can write it: a line that is none of ours is left out. */
+/** Users can edit the ConfigMap, so invalid lines are skipped. */
 function readEnds(text: string): ReadonlyMap<string, JobEnd> {
   const ends = text.split("\n").flatMap((line): [string, JobEnd][] => {
     const [, key = "", outcome, intentHash = ""] = LINE.exec(line) ?? [];
@@ -192,7 +197,7 @@ function readEnds(text: string): ReadonlyMap<string, JobEnd> {
 
 const LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
 
-/** The trailer of a commit message by which a person confirms that much is deleted: `Lockstep-Confirm-Prune: shop`. */
+/** The commit trailer that confirms a prune above the limit: `Lockstep-Confirm-Prune: shop`. */
 export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
 
 /** Lines that a forge appends to a merged message: trailers, GitLab's references, and the rule above the co-authors of a squash. */
@@ -227,10 +232,10 @@ function isPruneTrailer(line: string, stack: string): boolean {
   return colon > 0 && key.toLowerCase() === PRUNE_TRAILER.toLowerCase() && value === stack;
 }
 
-/** A stack that a person holds still: it is looked at, and nothing of it is written. */
+/** While a stack is suspended, Lockstep observes its objects but does not write them. */
 export interface Suspension {
   readonly reason: string;
-  /** RFC 3339; empty: until somebody resumes it. */
+  /** RFC 3339. It is empty if the suspension lasts until the stack is resumed. */
   readonly until: string;
   /** RFC 3339: when it was suspended. */
   readonly since: string;
@@ -247,14 +252,14 @@ export function activeSuspension(
 
 const REASON_MAX = 1_000;
 
-/** The keys of a suspension in the data of the stack's parent. */
+/** The ConfigMap keys that store a suspension. */
 function renderSuspension(suspension: Suspension | undefined): JsonObject {
   if (suspension === undefined) return {};
   const { since, until, reason } = suspension;
   return { suspendedSince: since, suspendedUntil: until, suspendedReason: reason };
 }
 
-/** What another process, or a person, wrote there. */
+/** The keys may have been written by another process, or by hand. */
 function readSuspension(text: (key: string) => string): Suspension | undefined {
   const since = text("suspendedSince");
   if (since === "") return undefined;

@@ -5,17 +5,20 @@ import { withoutReady } from "../documents/status-predicates.ts";
 import { parseJson } from "../object/json.ts";
 
 /**
- * A ConfigMap holds 1 MiB in all; the status leaves room for the rest of it.
+ * A ConfigMap holds 1 MiB, so this leaves room for the other keys.
  * @see https://kubernetes.io/docs/concepts/configuration/configmap/#motivation
  */
 const STATUS_BYTES_MAX = 600_000;
 
-/** The field names and fixed values of one object. A status that cannot fit is not serialized. */
+/**
+ * The smallest size of one object's status. It is used to skip serializing a status that cannot
+ * fit.
+ */
 const OBJECT_BYTES_MIN = 140;
 
 /**
- * The status as the parent object keeps it. One that is too long leaves out objects that are settled, and then whole lists:
- * what is missing costs nothing but the memory of when it began.
+ * Serializes the status for the state ConfigMap. If it is too large, ready objects are dropped
+ * first, then whole lists. The next pass recomputes them, and only their start times are lost.
  */
 export function renderStatusText(status: StackStatus): string {
   if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
@@ -43,12 +46,12 @@ function textOf(status: StackStatus): string {
   return JSON.stringify({ stacks: [{ ...status, objects }] });
 }
 
-/** Whether two texts say the same. How often this run wrote is no news of its own: each run begins at 0. */
+/** Compares two stored statuses, ignoring the write count, which starts at 0 in every process. */
 export function isSameStatusText(a: string, b: string): boolean {
   return a === b || withoutCount(a) === withoutCount(b);
 }
 
-/** The count stands before anything that may hold such a text. */
+/** The count precedes all free text, so the first match is the right one. */
 function withoutCount(text: string): string {
   return text.replace(/"writes":\d+/, "");
 }

@@ -14,9 +14,8 @@ export function claimNameOf(claim: Json): string {
 }
 
 /**
- * The pod of a StatefulSet to which a template gives the claim of that name; `undefined` if it is no such claim. Claims that
- * scaling down left behind have no pod.
- *
+ * The StatefulSet pod that uses the named claim from this template. Returns `undefined` for other
+ * claims, including those left behind by a scale-down.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#pod-identity
  */
 export function findPodOfClaim(set: JsonObject, template: Json, name: string): string | undefined {

@@ -19,8 +19,9 @@ import {
 import { pointerSegments } from "./pointer.ts";
 
 /**
- * What the names above a value say about it. Under `reference`, the field `key` names an entry of another object. Under
- * `selector`, which includes tolerations and the schema of a CRD, no name is that of a credential.
+ * What the enclosing field names imply about a value. Under `reference`, the field `key` names an
+ * entry of another object. Under `selector`, which includes tolerations and CRD schemas, no name
+ * indicates a credential.
  */
 type Scope = "plain" | "credential" | "auth" | "reference" | "selector";
 
@@ -35,9 +36,9 @@ const FLAG = /^--?[\w.-]+$/;
 const DEPTH_MAX = 200;
 
 /**
- * A value without its credentials: whatever is under the name of one, and whatever has the form of one.
- *
- * @param pointer Where the value is in its object, as in `Drift`.
+ * Masks the credentials in a value: anything under a credential name, and anything in a known
+ * credential format.
+ * @param pointer The value's path in its object, as in `Drift`.
  */
 export function maskValue(pointer: string, value: Json): Json {
   return maskIn(scopeAt(pointer), value, 0);
@@ -47,7 +48,7 @@ export function holdsCredential(pointer: string, value: Json | undefined): boole
   return value !== undefined && !isJsonEqual(maskValue(pointer, value), value);
 }
 
-/** Whether the names in a path are those of a credential. */
+/** Whether the field names in a path indicate a credential. */
 export function isCredentialPath(pointer: string): boolean {
   return isWithheld(scopeAt(pointer));
 }
@@ -69,7 +70,7 @@ function scopeAt(pointer: string): Scope {
   return scope;
 }
 
-/** The scope of a field. `pairName` is the `name` beside it. */
+/** The scope inside a field. `pairName` is the value of its sibling `name` field. */
 function enter(scope: Scope, name: string, pairName: string | undefined): Scope {
   if (scope === "selector" || SELECTOR.test(name)) return "selector";
   if (REFERENCE.test(name) || (scope === "reference" && name === "key")) return "reference";
@@ -115,12 +116,15 @@ function scopeOfMember(scope: Scope, object: JsonObject, name: string): Scope {
   return enter(scope, name, textAt(object, "name") ?? textAt(object, "key"));
 }
 
-/** Whether a `key` names an entry, as in `{name: db, key: password}`, judging by the fields beside it. */
+/**
+ * Whether `key` refers to an entry, as in `{name: db, key: password}`, judging by its sibling
+ * fields.
+ */
 function namesEntry(object: JsonObject, name: string): boolean {
   if (name === "secretKey") return "remoteRef" in object;
   if (name !== "key") return false;
   if (["operator", "effect", "path", "value"].some((field) => field in object)) return true;
-  // A generated key has digits in several places.
+  // A real, generated key has digits in several positions, unlike the name of an entry.
   return (
     ("name" in object || "secretName" in object) &&
     /^[a-z._-]*\d{0,4}[a-z._-]{0,20}$/i.test(textAt(object, "key")?.slice(0, 253) ?? "")
@@ -151,11 +155,13 @@ const XML_ELEMENT = /(<([\w.:-]{1,100})(?:\s[^<>]{0,200})?>)([^<\n]+)(?=<\/)/g;
 interface Block {
   readonly indent: number;
   readonly scope: Scope;
-  /** The last `name` among its lines. */
+  /** The value of the last `name` line in the block. */
   pairName?: string;
 }
 
-/** Withholds the credentials in a configuration file or command line. Every line stays in its place. */
+/**
+ * Masks the credentials in a configuration file or command line, without adding or removing lines.
+ */
 export function maskLines(text: string): string {
   const root: Block = { indent: -1, scope: "plain" };
   const blocks: Block[] = [];

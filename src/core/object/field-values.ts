@@ -1,6 +1,6 @@
 import { isJsonList, isJsonObject, type Json, valueAt } from "./json.ts";
 
-/** A value at a place in a body: `spec.remoteClusters[0].elasticsearchRef`. */
+/** A value with its path, such as `spec.remoteClusters[0].elasticsearchRef`. */
 export interface FieldValue {
   readonly path: string;
   readonly value: Json;
@@ -8,13 +8,14 @@ export interface FieldValue {
 
 export interface FieldValues {
   readonly values: readonly FieldValue[];
-  /** Places at which the body holds another type than the field's path says. */
+  /** The paths at which the object has another type than the field path expects. */
   readonly misfits: readonly { readonly path: string; readonly expected: "a list" | "an object" }[];
 }
 
 /**
- * All values at a field's path, in which `[]` after a name steps into each item of a list. Absent and null values on
- * the way are no values. The last step can be a quoted key: `metadata.labels["example.org/cluster"]`.
+ * Finds all values at a dotted path, in which `name[]` steps into every item of a list. Absent and
+ * null values are skipped. The last step can be a quoted key:
+ * `metadata.labels["example.org/cluster"]`.
  */
 export function findFieldValues(body: Json, field: string): FieldValues {
   let found: FieldValues = { values: [{ path: "", value: body }], misfits: [] };

@@ -1,6 +1,6 @@
-/** A Job that reached its end. */
+/** The outcome of a finished Job. */
 export interface JobEnd {
-  /** How the hash of the intent begins at which it did. */
+  /** A prefix of the hash of the desired object that the Job ran with. */
   readonly intentHash: string;
   readonly outcome: "complete" | "failed";
 }

@@ -1,7 +1,9 @@
-/** A JSON value as the Kubernetes API and parsed YAML give it. Treated as immutable. */
+/** A JSON value from the Kubernetes API or parsed YAML. It is treated as immutable. */
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
 
-/** A JSON object. Keys come from other people: never look up `__proto__` on it, copy it with spread. */
+/**
+ * A JSON object. Its keys are untrusted: never look up `__proto__`, and copy it with spread syntax.
+ */
 export interface JsonObject {
   readonly [key: string]: Json;
 }
@@ -17,7 +19,9 @@ export function isJsonList(value: unknown): value is readonly Json[] {
   return Array.isArray(value);
 }
 
-/** The value at `steps`, or `undefined` when a step leads nowhere. Inherited keys are nowhere. */
+/**
+ * The value at `steps`, or `undefined` if a step is missing. Inherited properties count as missing.
+ */
 export function valueAt(value: Json | undefined, ...steps: readonly Step[]): Json | undefined {
   let here: Json | undefined = value;
   for (let depth = 0; depth < steps.length; depth += 1) {
@@ -46,7 +50,7 @@ export function textAt(value: Json | undefined, ...steps: readonly Step[]): stri
   return typeof found === "string" ? found : undefined;
 }
 
-/** The texts of the list at `steps`; what is no text is left out. */
+/** The strings in the list at `steps`. Other items are skipped. */
 export function textsAt(value: Json | undefined, ...steps: readonly Step[]): readonly string[] {
   return listAt(value, ...steps).filter((each) => typeof each === "string");
 }
@@ -56,7 +60,7 @@ export function numberAt(value: Json | undefined, ...steps: readonly Step[]): nu
   return typeof found === "number" ? found : undefined;
 }
 
-/** Equal as JSON: the order of keys does not count, the order of lists does. */
+/** Deep equality, in which the order of list items matters and the order of keys does not. */
 export function isJsonEqual(a: Json | undefined, b: Json | undefined): boolean {
   if (a === b) return true;
   if (isJsonList(a) && isJsonList(b)) {
@@ -74,7 +78,7 @@ export function isJsonEqual(a: Json | undefined, b: Json | undefined): boolean {
 export function canonicalText(value: Json): string {
   if (isJsonList(value)) return `[${value.map(canonicalText).join(",")}]`;
   if (!isJsonObject(value)) return JSON.stringify(value);
-  // Asked of every object at every look: no list of members is built for it.
+  // This runs for every object in every pass, so it avoids building an array.
   let members = "";
   for (const key of Object.keys(value).toSorted()) {
     const member = value[key];
@@ -88,7 +92,8 @@ function childOf(value: Json | undefined, step: Step): Json | undefined {
   if (typeof step === "number") return isJsonList(value) ? value[step] : undefined;
   if (!isJsonObject(value)) return undefined;
   const child = value[step];
-  // All that an object inherits are functions, and its prototype: to ask for its own keys would take several times as long.
+  // Inherited properties are functions or `__proto__`. Calling `hasOwn` for every key would be
+  // several times slower.
   const mayBeInherited = typeof child === "function" || step === "__proto__";
   return mayBeInherited && !Object.hasOwn(value, step) ? undefined : child;
 }
@@ -103,16 +108,15 @@ export function parseJson(text: string): Json | undefined {
   }
 }
 
-/** Deeper values are not read: they come from other people and must not exhaust the stack. */
+/** Limits the depth of untrusted JSON, so that it cannot overflow the stack. */
 const DEPTH_MAX = 32;
 
 const STRING = /"(?:[^"\\]|\\.)*"/g;
 
 /**
- * Reads the JSON text of one `k:` or `v:` path element without throwing.
- *
- * @returns `undefined` for text that is no JSON, that has something after the value, that repeats a key, or that holds a
- * number which JavaScript would change (an integer beyond 2^53): such a value must not be written back.
+ * Parses JSON that must survive a round trip, such as a `k:` or `v:` path element.
+ * @returns `undefined` if the text is invalid, is nested too deeply, repeats a key, or has a number
+ * beyond 2^53.
  * @see https://www.rfc-editor.org/rfc/rfc8259
  */
 export function parseJsonText(text: string): { readonly value: Json } | undefined {

@@ -2,7 +2,7 @@ import { type JsonObject, objectAt } from "./json.ts";
 import { idOf } from "./live-object.ts";
 import { kindKey, parseKind } from "./object-id.ts";
 
-/** The kinds that run pods which a reading can show. */
+/** A group of built-in kinds that run pods in the same way. */
 type WorkloadFamily = (typeof FAMILIES)[number][1];
 
 const FAMILIES = [
@@ -21,19 +21,19 @@ const WORKLOADS: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
 export const WORKLOAD_KINDS: readonly string[] = [...WORKLOADS.keys()];
 
 /**
- * The workload family of an object, or `undefined` for any other kind. Decided by group and kind: a custom resource
- * with a `spec.template` need not mean a pod template by it.
+ * The workload family of an object, or `undefined` for other kinds. It depends on group and kind,
+ * because `spec.template` of a custom resource need not be a pod template.
  */
 export function workloadFamilyOf(body: JsonObject): WorkloadFamily | undefined {
   return workloadFamilyOfKind(kindKey(idOf(body)));
 }
 
-/** The same of `Kind.group`. */
+/** The workload family of a `Kind.group`. */
 export function workloadFamilyOfKind(kind: string): WorkloadFamily | undefined {
   return WORKLOADS.get(kind);
 }
 
-/** What a workload makes pods from (`metadata` and `spec` in it); a Pod is its own. */
+/** The pod template of a workload, or the Pod itself. */
 export function podShapeOf(body: JsonObject): JsonObject | undefined {
   const family = workloadFamilyOf(body);
   if (family === undefined) return undefined;
@@ -69,19 +69,18 @@ const BUILT_IN_GROUPS: ReadonlySet<string> = new Set([
   "storagemigration.k8s.io",
 ]);
 
-/** Whether objects of the kind may say a version where nobody configured it: workloads, and whatever is not Kubernetes' own. */
+/** Whether a kind can have a version without configuration. Workloads and custom resources can. */
 export function mayDeclareVersion(kind: string): boolean {
   return WORKLOADS.has(kind) || !BUILT_IN_GROUPS.has(parseKind(kind).group);
 }
 
-/** Whether the kind is Kubernetes' own. Many of those have a status subresource and nobody who writes to it. */
+/** Whether an object's kind is built into Kubernetes. */
 export function isBuiltInKind(body: JsonObject): boolean {
   return BUILT_IN_GROUPS.has(idOf(body).group);
 }
 
 /**
- * The kinds of Kubernetes itself that live in no namespace, by kind key (`ClusterRole.rbac.authorization.k8s.io`).
- *
+ * The built-in cluster-scoped kinds, as `Kind.group`.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/ (paths without `/namespaces/`)
  */
 export const CLUSTER_SCOPED_KINDS: ReadonlySet<string> = new Set([

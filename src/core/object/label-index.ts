@@ -9,11 +9,11 @@ import {
   valueAt,
 } from "./json.ts";
 
-/** Items by their labels, so that a selector looks at few of them. */
+/** Indexes items by label, so that a selector need not scan all of them. */
 export interface LabelIndex<Item> {
   readonly items: readonly Item[];
   readonly labelsOf: (item: Item) => JsonObject | undefined;
-  /** Keys are `label key=value`. */
+  /** The keys have the form `key=value`. */
   readonly byPair: ReadonlyMap<string, readonly Item[]>;
 }
 
@@ -38,9 +38,9 @@ export function selectByLabels<Item>(index: LabelIndex<Item>, selector: Json): r
 }
 
 /**
- * Whether labels match a LabelSelector. A selector that the API server would refuse matches nothing.
- *
- * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements
+ * Whether labels match a LabelSelector. An invalid selector matches nothing.
+ * @see
+ * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements
  */
 export function isSelected(labels: Json | undefined, selector: Json): boolean {
   return (
@@ -82,7 +82,9 @@ function candidatesFor<Item>(index: LabelIndex<Item>, selector: Json): readonly 
   );
 }
 
-/** `matchLabels`, with each `In` of a single value, which says the same. */
+/**
+ * The pairs of `matchLabels`, plus each `In` expression with a single value, which is equivalent.
+ */
 function pairsOf(selector: Json): readonly (readonly [string, Json])[] {
   const written = Object.entries(objectAt(selector, "matchLabels") ?? {});
   const single = listAt(selector, "matchExpressions").flatMap((expression) => {

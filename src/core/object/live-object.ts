@@ -1,7 +1,7 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "./json.ts";
 import { groupOf, type ObjectId } from "./object-id.ts";
 
-/** Labels of an object; values that are not text are left out. */
+/** The value of a label, or `undefined` if it is missing or not a string. */
 export function labelOf(body: JsonObject, key: string): string | undefined {
   return textAt(body, "metadata", "labels", key);
 }
@@ -10,7 +10,7 @@ export function annotationOf(body: JsonObject, key: string): string | undefined 
   return textAt(body, "metadata", "annotations", key);
 }
 
-/** The identity written in a body, with an empty namespace when it names none. */
+/** The id of an object. The namespace is empty if the object has none. */
 export function idOf(body: JsonObject): ObjectId {
   return {
     group: groupOf(textAt(body, "apiVersion") ?? ""),

@@ -1,7 +1,4 @@
-/**
- * Which object, whatever its API version: two manifests that differ only in
- * version name the same object on the server.
- */
+/** Identifies an object regardless of API version, as the server does. */
 export interface ObjectId {
   /** Empty for the core group. */
   readonly group: string;
@@ -11,10 +8,10 @@ export interface ObjectId {
   readonly name: string;
 }
 
-/** An `ObjectId` as text, fit for a map key and a log line: `Deployment.apps/shop/web`. */
+/** An `ObjectId` as a string, for map keys and logs: `Deployment.apps/shop/web`. */
 export type ObjectKey = string & { readonly __brand: "ObjectKey" };
 
-/** An object at the API version at which it is read and written. */
+/** An object id with the API version to read and write it at. */
 export interface ObjectRef {
   readonly id: ObjectId;
   /** `v1`, `apps/v1`. Its group equals `id.group`. */
@@ -22,19 +19,19 @@ export interface ObjectRef {
 }
 
 export function objectKey(id: ObjectId): ObjectKey {
-  // Made often: no list is built for it.
+  // This is a hot path, so it avoids building an array.
   const namespace = id.namespace === "" ? "" : `/${id.namespace}`;
   const name = id.name === "" ? "" : `/${id.name}`;
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the only place that makes an ObjectKey
   return `${kindKey(id)}${namespace}${name}` as ObjectKey;
 }
 
-/** Kind and group as people write them: `Deployment.apps`, `ConfigMap`. */
+/** Formats a kind and group, such as `Deployment.apps` or `ConfigMap`. */
 export function kindKey(kind: { readonly group: string; readonly kind: string }): string {
   return kind.group === "" ? kind.kind : `${kind.kind}.${kind.group}`;
 }
 
-/** Reads the text of `kindKey`. */
+/** Parses the output of `kindKey`. */
 export function parseKind(text: string): { readonly group: string; readonly kind: string } {
   const dot = text.indexOf(".");
   return dot < 0
@@ -59,10 +56,9 @@ export function groupOf(apiVersion: string): string {
 }
 
 /**
- * Reads `Kind[.group]/[namespace/]name`.
- *
- * @returns `namespace` is empty when the text names none: the caller knows whether that means
- * "cluster-scoped" or "the namespace of the object that says so". `undefined` when it is no id.
+ * Parses `Kind[.group]/[namespace/]name`.
+ * @returns `undefined` for invalid text. An omitted namespace is empty, and the caller decides
+ * whether that means cluster-scoped or a default.
  */
 export function parseObjectId(text: string): ObjectId | undefined {
   const found = OBJECT_ID.exec(text.trim());

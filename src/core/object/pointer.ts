@@ -11,7 +11,10 @@ export function escapedSegments(pointer: string): readonly string[] {
   return pointer.split("/").slice(1);
 }
 
-/** The steps of a JSON pointer; text that is none is one step. @see https://www.rfc-editor.org/rfc/rfc6901#section-4 */
+/**
+ * The unescaped segments of a JSON pointer. The leading slash is optional.
+ * @see https://www.rfc-editor.org/rfc/rfc6901#section-4
+ */
 export function pointerSegments(pointer: string): readonly string[] {
   if (pointer === "") return [];
   return (pointer.startsWith("/") ? pointer.slice(1) : pointer)
@@ -21,18 +24,18 @@ export function pointerSegments(pointer: string): readonly string[] {
 
 /** Names that need no brackets. */
 const PLAIN = /^[A-Za-z_$][\w$-]*$/;
-/** Characters that would let a name in brackets look like another one. */
+/** Characters that would make a bracketed name ambiguous. */
 const AMBIGUOUS = /[\s[\]"=,]/;
 
 /**
- * A path of a drift as people read it: `metadata.labels[lockstep.dev/stack]`,
- * `spec.template.spec.containers[name=web].image`. Machines get the pointer itself.
+ * Formats a drift's pointer for display: `metadata.labels[lockstep.dev/stack]` or
+ * `spec.template.spec.containers[name=web].image`. JSON output uses the pointer itself.
  */
 export function readablePath(pointer: string): string {
   return pointerSegments(pointer).map(segmentText).join("").replace(/^\./, "");
 }
 
-/** An item of a list brings its brackets along. */
+/** The segment of a list item already has brackets. */
 function segmentText(segment: string): string {
   if (PLAIN.test(segment)) return `.${segment}`;
   if (segment.startsWith("[")) return segment;

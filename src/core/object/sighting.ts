@@ -1,6 +1,9 @@
 import type { JsonObject } from "./json.ts";
 
-/** What a look at one object gave. `unreadable` is never `absent`: it forbids a decision. */
+/**
+ * The result of reading one object. `unreadable` must never be treated as `absent`: it allows no
+ * decision.
+ */
 export type Sighting =
   | { readonly kind: "present"; readonly object: JsonObject }
   | { readonly kind: "absent" }

@@ -16,15 +16,19 @@ import { inferAllowance, isAllowed, type OwnershipRules, standingOf } from "./ru
 import type { ManagedObject } from "./rules/controller-fields.ts";
 import type { Move } from "./transfer.ts";
 
-/** Who else owns what an apply is about to take away. */
+/** The other owners of the fields that an apply is about to remove. */
 export interface CoOwners {
-  /** Of foreign managers, also through `scale`: must be moved to us before the apply, or the removal does not remove. */
+  /**
+   * The paths of foreign managers, including writes through `scale`. They must be transferred to
+   * Lockstep first, or the apply would not remove them.
+   */
   readonly moves: readonly Move[];
-  /** Of allowed managers: these paths stay, and are to be reported. */
+  /** The paths of allowed managers. They remain, and are reported. */
   readonly stays: readonly Move[];
   /**
-   * Maps and lists of ours in which somebody who stays owns something: to be given up before the apply, for without a schema
-   * the server takes such a place away with all that is in it.
+   * Lockstep's maps and lists that contain fields of an allowed manager. Lockstep must disown them
+   * before the apply, because without a schema the server would remove them with all their
+   * contents.
    */
   readonly releases: FieldSet;
 }
@@ -39,9 +43,12 @@ interface Removal {
 }
 
 /**
- * Finds the co-owners of the paths that an intent drops (`findRemovedPaths`), with all that they own below such a path, and of
- * the places that would be left empty (`findHusks`); those are taken even from an allowed manager who owns nothing in them.
- * A list item that nobody who stays owns itself goes with all that is in it, so what is in it does not stay.
+ * Finds the co-owners of the paths that Git removes (`findRemovedPaths`), including what they own
+ * below those paths.
+ *
+ * Containers that would be left empty (`findEmptiedContainers`) are taken even from an allowed
+ * manager, if it owns nothing inside them. A list item is removed with all its fields unless an
+ * allowed manager owns the item itself.
  */
 export function findCoOwners(input: Removal): CoOwners {
   const { removed, husks, rules } = input;
@@ -101,29 +108,32 @@ function mayStay(
   return inferAllowance(entry, path, { object, rules }) !== undefined;
 }
 
-/** What HorizontalPodAutoscalers, and with them KEDA, scale to: taking that resets it. */
+/**
+ * Whether the HorizontalPodAutoscaler controller, which KEDA also uses, set the replicas. Taking
+ * them over would reset them.
+ */
 function isScaledByAutoscaler({ manager, subresource }: ManagerEntry): boolean {
   return subresource === "scale" && manager === "kube-controller-manager";
 }
 
-/** A map or list that is not to go, because somebody who stays owns something in it. */
+/** Whether a map or list must remain, because an allowed manager owns something inside it. */
 function isSharedPlace(staying: FieldSet, path: FieldPath): boolean {
   const node = path.at(-1)?.kind === "field" ? nodeAt(staying, path) : undefined;
   return node !== undefined && !isEmptySet(node.children);
 }
 
-/** All that the entry owns of the place is that it is there. */
+/** Whether the entry owns an emptied container but nothing inside it. */
 function isHusk(entry: ManagerEntry, husks: FieldSet, path: FieldPath): boolean {
   const node = nodeAt(entry.fields, path);
   return node !== undefined && isLeaf(node) && hasPath(husks, path);
 }
 
-/** The path or a place above it is a member. */
+/** Whether the set has the path or one of its ancestors. */
 function isWithin(set: FieldSet, path: FieldPath): boolean {
   return path.some((_, index) => hasPath(set, path.slice(0, index + 1)));
 }
 
-/** The path lies in a list item that is removed and that nobody who stays owns. */
+/** Whether the path is inside a removed list item that no allowed manager owns. */
 function goesWithItem(
   sets: { readonly removed: FieldSet; readonly heldByAny: FieldSet },
   path: FieldPath,

@@ -11,14 +11,17 @@ import type { ManagerEntry } from "./fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./fields/path.ts";
 import { resolvePath, setsPath } from "./fields/resolution.ts";
 
-/** The paths that we own and an intent no longer sets: what its apply takes away, unless somebody else owns them too. */
+/**
+ * The paths that Lockstep owns and the desired object no longer sets. An apply removes them unless
+ * they have a co-owner.
+ */
 export function findRemovedPaths(owned: FieldSet, intent: JsonObject): FieldSet {
   return filterSet(owned, (path) => !setsPath(intent, path));
 }
 
 /**
- * The maps and lists of which we own contents and which an intent no longer sets at all. Whoever owns such a place itself
- * would keep it without contents: as an empty map, or as a null that the schema of a custom resource refuses.
+ * The maps and lists whose contents Lockstep owns and that the desired object no longer sets. A
+ * co-owner of the container would keep it as an empty map, or as a null that a CRD schema rejects.
  */
 export function findHusks(owned: FieldSet, intent: JsonObject): FieldSet {
   return fieldSetOf(containersOf(owned, []).filter((path) => !setsPath(intent, path)));
@@ -28,7 +31,7 @@ function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
   return sortedNodes(set).flatMap((node) => {
     const path = [...prefix, node.element];
     if (isEmptySet(node.children)) return [];
-    // An item of a list is owned or not like a value.
+    // A list item is owned like a value, so it does not count as a container.
     const own = node.element.kind === "field" ? [path] : [];
     return [...own, ...containersOf(node.children, path)];
   });
@@ -51,10 +54,10 @@ export function isInDroppedSection(
 }
 
 /**
- * The paths of the last applied intent that others own, be it alone: somebody changed a value and changed it back, and we own nothing
- * there. What came through `scale` is somebody else's once Git leaves it out.
- *
- * @param isLeftAlone Of a path that is never taken from anybody.
+ * The last applied paths that other managers own. Lockstep may not own them at all, if another
+ * manager changed a value and changed it back. Writes through `scale` are excluded, because
+ * replicas that Git omits are left to others.
+ * @param isExempt Whether a path must never be taken from its owner.
  */
 export function findTakenPaths(
   entries: readonly ManagerEntry[],

@@ -8,19 +8,19 @@ import { type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts
 import { fieldPath } from "./fields/path.ts";
 
 interface LetGoInput {
-  /** The object as read. */
   readonly live: JsonObject;
-  /** Our field manager, and its earlier names. */
+  /** Lockstep's field manager, and its earlier names. */
   readonly managers: readonly string[];
-  /** RFC 3339 with whole seconds: when it is let go. */
+  /** The time of the release, as RFC 3339 in whole seconds. */
   readonly time: string;
 }
 
 /**
- * Plans how an object is let go: our Apply entry and our marks leave it, all values and all other entries stay as they are. What
- * we owned is nobody's then, so whoever applies it next is refused nothing.
- *
- * @returns one JSON patch, guarded by the resourceVersion read (a race answers 409); empty when nothing of it is ours.
+ * Plans the release of an object, which removes Lockstep's Apply entry, labels and annotations. All
+ * other values and entries are kept. Lockstep's fields become unowned, so the next tool can apply
+ * them without conflicts.
+ * @returns A JSON patch guarded by the resourceVersion. It is empty if the object has nothing of
+ * Lockstep's.
  */
 export function planLetGo(input: LetGoInput): readonly Operation[] {
   const { live } = input;
@@ -30,7 +30,7 @@ export function planLetGo(input: LetGoInput): readonly Operation[] {
   return [...operations, { op: "replace", path: "/metadata/resourceVersion", value }];
 }
 
-/** What the pod template was given stays: taking it away would roll the pods. */
+/** Annotations on the pod template are kept, because removing them would restart the pods. */
 function removeMarks(live: JsonObject): readonly Operation[] {
   return [
     ...keysOf(live, "labels").filter(isOurLabel).map(markAt("labels")),
@@ -59,7 +59,10 @@ function markAt(field: "labels" | "annotations"): (key: string) => string {
   return (key) => pointerOf(["metadata", field, key]);
 }
 
-/** By the raw text: an entry of ours goes also when its fields cannot be read. */
+/**
+ * Works on the raw entries, so that Lockstep's entry is removed even if its fields cannot be
+ * parsed.
+ */
 function leaveEntries({ live, managers, time }: LetGoInput): readonly Operation[] {
   const list = listAt(live, "metadata", "managedFields");
   const own = list.filter((raw) => isOwn(raw, managers));
@@ -80,20 +83,21 @@ function isOwn(raw: Json, managers: readonly string[]): boolean {
   );
 }
 
-/** The field manager of the mark. */
+/** The field manager of the release marker. */
 const MANAGER = "lockstep-released";
 
-/** No object has it: it only stands in the mark. */
+/** The marker owns this annotation, but it is never set on the object. */
 const KEY = "lockstep.dev/released";
 
 const PATH = fieldPath(["metadata", "annotations", KEY]);
 
 /**
- * What is left of our entry on an object that was let go: an entry that owns nothing that is there. A list without any entry
- * would be a reset: the server then records nobody's changes any more, and the next apply of anybody is refused over fields of
- * `before-first-apply`. It also says that what nobody owns was ours, should the object become ours again.
+ * An entry that replaces Lockstep's on a released object, and owns no existing field.
  *
- * @param time RFC 3339 with whole seconds.
+ * An empty `managedFields` would be a reset: the server would stop tracking updates, and the next
+ * apply would conflict with `before-first-apply`. If Lockstep takes the object back, the marker
+ * also shows that the unowned fields were its own.
+ * @param time RFC 3339 in whole seconds.
  */
 function renderLetGoMark(apiVersion: string, time: string): JsonObject {
   return {
@@ -111,7 +115,7 @@ export function isLetGoMark({ manager, operation, subresource, fields }: Manager
   return isMarks && hasPath(fields, PATH);
 }
 
-/** Whether it was ours and was let go. */
+/** Whether Lockstep managed the object and released it. */
 export function isLetGo(live: JsonObject): boolean {
   return readManagerEntries(live).entries.some(isLetGoMark);
 }

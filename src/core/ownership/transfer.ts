@@ -26,25 +26,27 @@ import { resolvePath } from "./fields/resolution.ts";
 import { isOfMainResource } from "./rules/allow-rules.ts";
 import { isDeployTool } from "./rules/field-managers.ts";
 
-/** Paths that shall leave one entry and become ours. */
+/** Paths to transfer from another entry to Lockstep's. */
 export interface Move {
   readonly entry: ManagerEntry;
   readonly paths: FieldSet;
 }
 
 interface TransferInput {
-  /** The object as read; moves whose entry it no longer has are left. */
+  /** The live object. Moves from entries that it no longer has are skipped. */
   readonly live: JsonObject;
-  /** Our field manager. */
+  /** Lockstep's field manager. */
   readonly manager: string;
-  /** The version that we apply: of a new entry of ours. */
+  /** The API version that Lockstep applies, which a new entry gets. */
   readonly apiVersion: string;
   readonly moves: readonly Move[];
-  /** Paths that nobody owns and that become ours, so that the next apply takes them away (lost ownership). */
+  /**
+   * Unowned paths to claim after Lockstep's entry was lost, so that the next apply removes them.
+   */
   readonly claims?: FieldSet;
-  /** Paths that leave our entry and keep their values: the next apply, without them, does not take them away. */
+  /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
   readonly releases?: FieldSet;
-  /** How the object reads at the API versions of the entries; without it entries of another one are left. */
+  /** The object at each entry's API version. Without it, entries of other versions are skipped. */
   readonly readings?: VersionReadings;
 }
 
@@ -52,24 +54,28 @@ interface TransferInput {
 export type TransferOperation = ReplaceOperation<Json>;
 
 export interface TransferPlan {
-  /** One JSON patch, guarded by the resourceVersion read (a race answers 409); empty when nothing moves. */
+  /** A JSON patch guarded by the resourceVersion. It is empty if nothing changes. */
   readonly patch: readonly TransferOperation[];
-  /** Moves of which not all can be done here: the entry is gone, or a path means something else at our entry's apiVersion. */
+  /**
+   * The moves that were skipped in whole or in part, because the entry is gone or a path differs
+   * between API versions.
+   */
   readonly left: readonly Move[];
 }
 
 /**
- * Plans the transfer of ownership: only the paths of `moves` leave their entries, every other entry is sent back as it
- * was read. Applying the intent afterwards takes away what is then ours alone and not in the intent.
+ * Plans a `managedFields` patch that transfers the paths of `moves` to Lockstep. Other entries are
+ * sent back unchanged. The next apply then removes the transferred paths that the desired object
+ * does not set.
  *
- * The result never is a reset (`[]`, `[{}]`): the list holds at least our entry with the paths moved. On an object
- * without any entry nothing can be moved; the first apply makes the server record `before-first-apply`.
+ * The new list always has Lockstep's entry, so it is never a reset (`[]` or `[{}]`). An object
+ * without entries is not patched: its first apply makes the server record `before-first-apply`.
  */
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, undecodable } = readManagerEntries(input.live);
   const own = entries.find((entry) => isOwnEntry(entry, input.manager));
   const [doable, left] = divideMoves(input, entries);
-  // A second entry of our identity beside one that we cannot read would replace it.
+  // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const isBlocked = entries.length === 0 || (own === undefined && undecodable > 0);
   if (isBlocked) return { patch: [], left: input.moves };
 
@@ -81,7 +87,7 @@ export function planTransfer(input: TransferInput): TransferPlan {
   return { patch: guardedPatch(input.live, own === undefined ? [ownRaw, ...list] : list), left };
 }
 
-/** Moves that can be done on this object as it is, and the others. */
+/** Splits the moves into those that are possible on this object and those that are not. */
 function divideMoves(
   input: TransferInput,
   entries: readonly ManagerEntry[],
@@ -117,7 +123,7 @@ function versionOfOwn(own: ManagerEntry | undefined, { apiVersion, live }: Trans
   return canMove ? apiVersion : own.apiVersion;
 }
 
-/** Our entry after the transfer; `undefined` when nothing of it changes. */
+/** Lockstep's entry after the transfer, or `undefined` if it does not change. */
 function changeOwn(
   own: ManagerEntry | undefined,
   gained: FieldSet,
@@ -139,7 +145,7 @@ function changeOwn(
   };
 }
 
-/** What becomes of one entry: `changed` is `undefined` when nothing of it remains. */
+/** An entry before and after the transfer. `changed` is `undefined` if the entry is removed. */
 interface Change {
   readonly raw: JsonObject | undefined;
   readonly changed: JsonObject | undefined;
@@ -160,7 +166,10 @@ function remaindersOf(
   });
 }
 
-/** An entry often keeps maps without their contents, such as `f:annotations: {}`, or the write-only `stringData`. */
+/**
+ * Whether a set owns a real value. An entry often keeps only empty maps, such as `f:annotations:
+ * {}`, or the write-only `stringData`.
+ */
 function ownsValue(set: FieldSet, live: JsonObject): boolean {
   return leavesOf(set).some((path) => {
     const found = resolvePath(live, path);
@@ -169,7 +178,7 @@ function ownsValue(set: FieldSet, live: JsonObject): boolean {
   });
 }
 
-/** The list as read, with the changed entries in their places; what could not be read stays, too. */
+/** Replaces the changed entries in the raw list, which also keeps unparsable entries. */
 function replaceEntries(live: JsonObject, changes: readonly Change[]): readonly Json[] {
   return listAt(live, "metadata", "managedFields").flatMap((raw) => {
     const change = changes.find((each) => each.raw === raw);
@@ -197,12 +206,12 @@ function pathsByIdentity(moves: readonly Move[]): ReadonlyMap<string, FieldSet> 
   return paths;
 }
 
-/** One object in one state, as it reads at each of these API versions. */
+/** One state of an object, read at several API versions. */
 export type VersionReadings = ReadonlyMap<string, JsonObject>;
 
 /**
- * Those paths of an entry that mean the same at another API version: what both versions show, with an equal value. The
- * others cannot be moved to an entry of that version: there they may mean something else, or nothing.
+ * The paths of an entry that exist with an equal value at another API version. Other paths may mean
+ * something else there, so they cannot be transferred.
  */
 export function rebasePaths(
   entry: ManagerEntry,
@@ -217,7 +226,7 @@ export function rebasePaths(
     const [left, right] = [resolvePath(here, path), resolvePath(there, path)];
     if (left.kind === "missing" || right.kind === "missing") return false;
     const node = nodeAt(entry.fields, path);
-    // Of a place with owned contents each of them is judged by itself.
+    // A container need only exist, because its children are checked separately.
     const isContainer = node !== undefined && !isLeaf(node);
     return isContainer || isJsonEqual(left.value, right.value);
   });

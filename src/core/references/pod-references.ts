@@ -10,12 +10,12 @@ import {
 import { kindKey, type ObjectId } from "../object/object-id.ts";
 import { findSourceReferences } from "./source-reference.ts";
 
-/** By kind key: where custom kinds have a pod template, as the config says it. */
+/** The configured pod template paths of custom kinds, by `Kind.group`. */
 export type PodTemplates = ReadonlyMap<string, readonly string[]>;
 
 /**
- * The pod specs that an object holds: a Pod's own, those of pod templates where Kubernetes' kinds and most custom
- * ones have them, a `podTemplate` in any section or list of the spec, and where the config says so.
+ * Finds the pod specs in an object: a Pod's own, those at the usual template paths, a `podTemplate`
+ * in any section or list of the spec, and the one at the configured path.
  */
 export function findPodSpecs(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
@@ -52,9 +52,8 @@ export interface PodReference {
 }
 
 /**
- * Every object that a pod spec names, by all forms and in all kinds of containers. Optional references count: where
- * both are in Git, the one comes first. The same object may be named more than once.
- *
+ * Every object that a pod spec references, possibly with duplicates. Optional references count too,
+ * so that their targets are applied first.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/
  */
 export function findPodReferences(spec: JsonObject): readonly PodReference[] {

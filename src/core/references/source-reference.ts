@@ -11,17 +11,19 @@ import {
 export interface SourceReference {
   readonly kind: "Secret" | "ConfigMap";
   readonly name: string;
-  /** The pod starts without it. */
+  /** The pod can start without it. */
   readonly isOptional: boolean;
-  /** It only lets the kubelet pull images. */
+  /** It is an image pull secret. */
   readonly pullsImages: boolean;
-  /** Where the pod spec names it, in words: `env DB_PASSWORD of container web`, `volume config`. */
+  /**
+   * Describes the reference for messages, such as `env DB_PASSWORD of container web` or `volume
+   * config`.
+   */
   readonly place: string;
 }
 
 /**
- * Every Secret and ConfigMap that a pod spec names, by all forms and in all kinds of containers; the same one may come more than once.
- *
+ * Every Secret and ConfigMap that a pod spec references, possibly with duplicates.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/
  */
 export function findSourceReferences(spec: JsonObject): readonly SourceReference[] {
@@ -69,7 +71,8 @@ function ofVolume(volume: Json): readonly SourceReference[] {
       inner("Secret", valueAt(source, "secret"), place),
       inner("ConfigMap", valueAt(source, "configMap"), place),
     ]),
-    // `secret` and `azureFile`, then the storage drivers, then CSI: the name of the field tells a Secret.
+    // Volume types reference Secrets by three field names: `secret` and `azureFile` by the first,
+    // storage drivers by the second, and CSI by the third.
     ...drivers.flatMap((driver) => [
       { ...named("Secret", textAt(driver, "secretName"), place), isOptional: isOptional(driver) },
       inner("Secret", valueAt(driver, "secretRef"), place),

@@ -28,10 +28,9 @@ import { namedItem } from "../ownership/fields/atomic-values.ts";
 import { formatPath } from "../ownership/fields/path.ts";
 
 /**
- * Kinds that set `replicas` of other objects. KEDA makes an autoscaler of its own for each ScaledObject, but scales from
- * and to nothing itself, and deletes it while it is paused.
- *
- * A VerticalPodAutoscaler is none of them: it writes its own status, and resources of pods, never of a workload.
+ * The kinds that set `replicas` on other objects. KEDA creates an HPA for each ScaledObject, but
+ * scales to and from zero itself, and deletes the HPA while paused. A VerticalPodAutoscaler is not
+ * listed, because it changes pods and not workloads.
  * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/
  * @see https://keda.sh/docs/latest/reference/scaledobject-spec/
  */
@@ -80,7 +79,7 @@ function usesScale(id: ObjectId): boolean {
   return SCALE_USERS.some(({ group, kind }) => kind === id.kind && group === id.group);
 }
 
-/** Which autoscalers set the replicas of an object, by the key of the object; what is no autoscaler is passed over. */
+/** Indexes autoscalers by the key of their target. Other objects are skipped. */
 export function indexAutoscalers(
   bodies: Iterable<JsonObject>,
   configured?: readonly AutoscalerEntry[],
@@ -107,7 +106,7 @@ export function indexAutoscalers(
   return index;
 }
 
-/** A ScaledObject may leave out what a Deployment is: `apps/v1` and the kind. */
+/** A ScaledObject's target defaults to an `apps/v1` Deployment. */
 function findScaleTarget(body: JsonObject): ObjectKey | undefined {
   const id = idOf(body);
   if (!usesScale(id)) return undefined;
@@ -131,7 +130,7 @@ export function autoscalerEntries(
   return [...configured, ...kept];
 }
 
-/** What one autoscaler asks for, and the entry that explains it. */
+/** The policies of one autoscaler, and the entry that defines how to read them. */
 interface ScalingPolicies {
   readonly entry: AutoscalerEntry;
   readonly targetName: string;
@@ -147,7 +146,11 @@ function readPolicies(autoscaler: JsonObject, entry: AutoscalerEntry): ScalingPo
   };
 }
 
-/** @param targets The target in Git and in the cluster, which may still run items that Git has dropped. */
+/**
+ * The path patterns that an autoscaler's policies control.
+ * @param targets The target in Git and in the cluster. The live one may still have items that Git
+ * has removed.
+ */
 export function findGovernedPaths(
   { entry, policies }: ScalingPolicies,
   targets: readonly JsonObject[],

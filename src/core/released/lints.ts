@@ -7,7 +7,9 @@ import { AUTOSCALERS, indexAutoscalers } from "./autoscalers.ts";
 import { findReleased, type Released } from "./releases.ts";
 import { type ReleasedPlace, replaceReleased } from "./replacement.ts";
 
-/** What the author of a manifest should know of its released paths. */
+/**
+ * Warns about fields that a manifest sets at unmanaged paths, and about rules that have no effect.
+ */
 export function describeRelease(
   { id, place }: Manifest,
   { atomic, overruled = [] }: Released,
@@ -36,7 +38,7 @@ export function describeRelease(
   return [...new Set([...set, ...whole, ...reverted])].map((what) => ({ where, what }));
 }
 
-/** Namespaces in which nobody can tell which autoscalers there are. */
+/** Warns about namespaces whose autoscalers cannot be listed. */
 export function describeUnlisted(unlisted: ReadonlyMap<string, string>): readonly Lint[] {
   const kind = kindKey(AUTOSCALERS.horizontal);
   return [...unlisted].map(([namespace, reason]) => ({
@@ -46,7 +48,8 @@ export function describeUnlisted(unlisted: ReadonlyMap<string, string>): readonl
 }
 
 /**
- * Manifests that set replicas although an autoscaler in Git sets them, too: what is known without a cluster of what a plan says.
+ * Warns about manifests that set replicas although an autoscaler in Git controls them. It needs no
+ * cluster.
  */
 export function findScaledInGit(
   manifests: readonly Manifest[],

@@ -31,7 +31,10 @@ export function findLiveMarks(
   );
 }
 
-/** Releases the live marks, so that no revert, commit or take-over removes them, even where Git sets another value. */
+/**
+ * Treats live protections as unmanaged, so that no revert, commit or takeover removes them, even if
+ * Git sets another value.
+ */
 export function findMarkedPaths(
   { body, live }: { readonly body: JsonObject; readonly live: JsonObject | undefined },
   rules: OwnershipRules | undefined,

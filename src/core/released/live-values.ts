@@ -10,9 +10,11 @@ type Patterns = readonly (readonly string[])[];
 
 interface Walk {
   readonly patterns: Patterns;
-  /** Git alone decides which items the outermost list has. */
+  /**
+   * False until the walk enters a list item. The outermost list has only the items that Git sets.
+   */
   readonly isInItem: boolean;
-  /** Remove the values, whatever the live object has. */
+  /** Remove the matching values instead of copying them. */
   readonly isRemoving: boolean;
 }
 

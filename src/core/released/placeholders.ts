@@ -12,14 +12,17 @@ import { BUNDLES } from "../ownership/rules/never-touched.ts";
 import type { ReleasedPath } from "./released-path.ts";
 
 export interface FilledObject {
-  /** As Git wants it. */
+  /** The desired object. */
   readonly body: JsonObject;
   readonly live: JsonObject | undefined;
   /** The programs that filled it before Git gave it data. By default, those that the live object records. */
   readonly fillers?: readonly string[];
 }
 
-/** The CA bundles, and the keys of a Secret that has or had no data, that are blank in Git and that a program has filled. */
+/**
+ * Finds values that are blank in Git and that a program has filled: CA bundles, and the keys of a
+ * Secret that has or had no data in Git.
+ */
 export function findFilledPlaceholders(
   { body, live, fillers = readFillers(live) }: FilledObject,
   rules: OwnershipRules | undefined,
@@ -43,8 +46,8 @@ export function findFilledPlaceholders(
 }
 
 /**
- * Annotations by which a manifest asks the CA injector of cert-manager for a certificate. Many charts write a placeholder beside
- * them: taking the real one back would cut the API server off from the webhook.
+ * The annotations that request a CA bundle from cert-manager's injector. Many charts also set a
+ * placeholder bundle, and reverting to it would make the webhook unreachable.
  * @see https://cert-manager.io/docs/concepts/ca-injector/
  */
 const ASKING: readonly string[] = [
@@ -53,7 +56,7 @@ const ASKING: readonly string[] = [
   "cert-manager.io/inject-ca-from-secret",
 ];
 
-/** What the CA injector sets on an object that asks for it in Git. */
+/** The path that the CA injector sets, if the manifest requests injection. */
 export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly ReleasedPath[] {
   const path = BUNDLES.get(kindKey(id));
   if (path === undefined || ASKING.every((key) => annotationOf(body, key) === undefined)) {

@@ -5,25 +5,35 @@ import { isPlaceOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
 import { nameManagers } from "../ownership/rules/allow-rules.ts";
 import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 
-/** A path of one object that we gave up: left out of every apply but the create, and no drift. */
+/**
+ * A path that Lockstep does not manage on one object. It is sent only on create, and never counts
+ * as drift.
+ */
 export interface ReleasedPath {
   /**
-   * `pattern`: of `matchesPattern`. `place`: text of `formatPath`, with all below it. `member`: that path alone, to be let be.
-   * `copied`: a pattern that cannot be left out of an apply, so the apply repeats its live value.
+   * - `pattern`: a pattern for `matchesPattern`.
+   * - `place`: an exact path from `formatPath`, with everything below it.
+   * - `member`: an exact path without its children. It is not drift, but is still applied.
+   * - `copied`: a pattern that an apply cannot omit, so the apply repeats its live value.
    */
   readonly kind: "pattern" | "place" | "member" | "copied";
   readonly path: string;
-  /** A controller sets it, or a rule of `ignore` names it. Only the latter is listed where it differs. */
+  /**
+   * Whether a controller sets the path, or an `ignore` rule covers it. Only ignored paths have
+   * their differences reported.
+   */
   readonly by: "controller" | "ignore";
-  /** Which controller, in words or as the id of the autoscaler; or which rule (`nameIgnoreRule`). */
+  /**
+   * The controller's description, the autoscaler's id, or the rule's name from `nameIgnoreRule`.
+   */
   readonly holder: string;
   /** Git gives only an empty value, which the API server may require, so there is nothing to warn about. */
   readonly isPlaceholder?: true;
-  /** What to do if Git sets the path, where removing it from the manifest is not the answer. */
+  /** The advice to show if Git sets the path. The default is to remove it from the manifest. */
   readonly advice?: string;
 }
 
-/** What gave the path (text of `formatPath`) up; `undefined`: nothing did. */
+/** The unmanaged path that covers a path from `formatPath`, if any. */
 export function findRelease(
   released: readonly ReleasedPath[],
   pathText: string,
@@ -32,7 +42,7 @@ export function findRelease(
   return released.find((each) => covers(each, pathText));
 }
 
-/** The release of a value inside the atomic list at this path. */
+/** The unmanaged path inside the atomic list at this path, if any. */
 export function findReleaseInside(
   released: readonly ReleasedPath[],
   pathText: string,
@@ -44,7 +54,7 @@ export function findReleaseInside(
   );
 }
 
-/** Without these an object would be ours no more: no rule gives them up. */
+/** Lockstep identifies its objects by these keys, so they can never be unmanaged. */
 const CONTROL_PATHS: ReadonlySet<string> = new Set(
   ["labels", "annotations"].flatMap((field) =>
     Object.values(CONTROL_KEYS).map((key) => formatPath(fieldPath(["metadata", field, key]))),
@@ -56,12 +66,12 @@ function covers({ kind, path }: ReleasedPath, text: string): boolean {
   return kind === "place" ? isPlaceOrBelow(path, text) : text === path;
 }
 
-/** What gave a path up, in words: `released by a rule (ignore /data/*)`. */
+/** Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. */
 export function explainRelease({ by, holder }: ReleasedPath): string {
   return by === "ignore" ? `released by a rule (${holder})` : `released: ${holder} sets it`;
 }
 
-/** The members of a set that are released. An item that stays keeps the fields that name it. */
+/** The unmanaged paths of a set. A list item that stays managed keeps its merge keys. */
 export function findOwnedReleases(set: FieldSet, released: readonly ReleasedPath[]): FieldSet {
   const givenUp = released.filter(({ kind }) => kind !== "member" && kind !== "copied");
   if (givenUp.length === 0) return EMPTY_SET;
@@ -78,21 +88,26 @@ function isItemKey(path: FieldPath): boolean {
   return item?.kind === "key" && field?.kind === "field" && item.keys.has(field.name);
 }
 
-/** A rule of the config: what of an object others may set, whatever Git says. */
+/** A configured rule that lets others set a path, regardless of Git. */
 export interface IgnoreRule {
-  /** Kind keys (`Deployment.apps`); empty: every kind. */
+  /** Kinds such as `Deployment.apps`. Empty means every kind. */
   readonly kinds: readonly string[];
-  /** Names of objects, `*` for any text; empty: every name. */
+  /** Object names, with `*` as a wildcard. Empty means every name. */
   readonly names: readonly string[];
-  /** Pattern of `matchesPattern`. */
+  /** A pattern for `matchesPattern`. */
   readonly path: string;
-  /** The rule counts for what this manager owns, while it does; `undefined`: whoever wrote it. */
+  /**
+   * Limits the rule to the paths that this manager currently owns. `undefined` means any manager.
+   */
   readonly manager: ManagerPattern | undefined;
-  /** Epoch milliseconds from which on the rule is over; `undefined`: never. */
+  /** When the rule expires, in epoch milliseconds. `undefined` means never. */
   readonly untilMs: number | undefined;
 }
 
-/** Which rule gives a path up: `ignore /data/*`, `ignore /metadata/annotations/* of tuner*`. */
+/**
+ * Describes a rule for messages, such as `ignore /data/*` or `ignore /metadata/annotations/* of
+ * tuner*`.
+ */
 export function nameIgnoreRule({ path, manager }: IgnoreRule): string {
   return `ignore ${path}${manager === undefined ? "" : ` of ${nameManagers(manager)}`}`;
 }

@@ -22,25 +22,31 @@ import { findMarkedPaths } from "./live-marks.ts";
 import { type FilledObject, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
 import { type IgnoreRule, nameIgnoreRule, type ReleasedPath } from "./released-path.ts";
 
-/** What decides which paths are released. */
+/** The inputs that decide which paths are unmanaged. */
 export interface ReleaseGrounds {
-  /** Autoscalers in Git and in the cluster, by what they scale (`indexAutoscalers`). */
+  /** The autoscalers in Git and in the cluster, by target. See `indexAutoscalers`. */
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
   readonly unlisted: ReadonlyMap<string, string>;
   readonly ignore: readonly IgnoreRule[];
   readonly nowMs: number;
-  /** By kind key, the pointer behind the scale subresource of a CRD. */
+  /** The `specReplicasPath` of each CRD's scale subresource, as a pointer, by `Kind.group`. */
   readonly replicasPaths?: ReadonlyMap<string, string> | undefined;
   readonly ownership?: OwnershipRules;
 }
 
-/** An ignore rule that cannot be kept: the server owns something above its path as a whole. */
+/**
+ * An atomic field that contains the path of an ignore rule, so that the path cannot be omitted from
+ * an apply.
+ */
 interface AtomicPlace {
   readonly rule: string;
-  /** Text of `formatPath`. */
+  /** From `formatPath`. */
   readonly place: string;
-  /** It is a list in which live items can be matched with Git's, so the rule works after all. */
+  /**
+   * The field is a list whose items can be matched by name, so the live value can be copied
+   * instead.
+   */
   readonly hasNamedItems: boolean;
 }
 
@@ -55,14 +61,14 @@ const NOTHING_RELEASED: Released = { paths: [], atomic: [] };
 
 const REPLICAS = "/spec/replicas";
 
-/** As whom the controller of HorizontalPodAutoscalers scales. */
+/** The field manager of the HorizontalPodAutoscaler controller. */
 const SCALER = "kube-controller-manager";
 
 interface ReleasingObject extends FilledObject {
   readonly id: ObjectId;
 }
 
-/** What concerns one object. */
+/** The inputs that apply to one object. */
 interface Causes {
   readonly rules: readonly IgnoreRule[];
   readonly scalers: readonly Scaler[];
@@ -72,7 +78,9 @@ interface Causes {
   readonly replicasPath: string | undefined;
 }
 
-/** The released paths of one object. */
+/**
+ * Finds the paths of one object that controllers or ignore rules take out of Lockstep's management.
+ */
 export function findReleased(object: ReleasingObject, grounds: ReleaseGrounds): Released {
   const rules = grounds.ignore.filter((rule) => isFor(rule, object.id, grounds.nowMs));
   const scalers = grounds.autoscalers.get(objectKey(object.id)) ?? [];
@@ -148,7 +156,10 @@ function findScaled(
   );
 }
 
-/** A rule that names a manager counts for the very paths that it owns: what lies beside them is still Git's. */
+/**
+ * A rule with a manager covers only the exact paths that the manager owns. Other matching paths
+ * stay managed.
+ */
 function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly ReleasedPath[] {
   const { path, manager } = rule;
   const by = { by: "ignore", holder: nameIgnoreRule(rule) } as const;
@@ -167,7 +178,10 @@ function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly
     );
 }
 
-/** Inside of what is owned as a whole nothing has an owner of its own: it is applied as a whole or not at all. */
+/**
+ * Finds the atomic ancestors of an ignored path. An atomic value can only be applied whole or not
+ * at all.
+ */
 function findAtomic(
   { kind, path }: ReleasedPath,
   at: { readonly owned: FieldSet; readonly body: JsonObject },

@@ -7,7 +7,7 @@ import { type FieldPath, formatPath, type PathElement } from "../ownership/field
 import { matchesSegment } from "../ownership/fields/pattern.ts";
 import { findRelease, type ReleasedPath } from "./released-path.ts";
 
-/** A released path that a body sets. */
+/** A value that a body sets at an unmanaged path. */
 export interface ReleasedPlace {
   readonly path: FieldPath;
   readonly value: Json;
@@ -16,15 +16,15 @@ export interface ReleasedPlace {
 
 export interface Replacement {
   readonly released: readonly ReleasedPath[];
-  /** How the server merges the object, as far as its managers show it: names the items of its lists. */
+  /** The object's merge shape, which provides the keys of its list items. */
   readonly shape: MergeShape | undefined;
-  /** What stands in the place of a released value; `undefined`: nothing. */
+  /** Returns the replacement for an unmanaged value, or `undefined` to omit it. */
   readonly choose: (path: FieldPath) => Json | undefined;
 }
 
 /**
- * A body in which each released path that it sets is replaced or left out, together with a map or list that becomes empty by
- * that. The keys of an item are never left out while the item stays.
+ * Replaces or omits each unmanaged value in a body. A map or list that becomes empty is omitted
+ * too. A list item that remains keeps its merge keys.
  */
 export function replaceReleased(
   body: JsonObject,
@@ -51,7 +51,7 @@ interface Walk {
   readonly released: readonly ReleasedPath[];
 }
 
-/** A released path, with what of it is still ahead. */
+/** An unmanaged path, with the segments that are still to be matched. */
 interface Trail {
   readonly by: ReleasedPath;
   readonly rest: readonly string[];
@@ -61,7 +61,7 @@ interface Spot {
   readonly path: FieldPath;
   readonly trails: readonly Trail[];
   readonly shape: MergeShape | undefined;
-  /** Fields that name the item in its list. */
+  /** The merge keys of the current list item. */
   readonly keys: ReadonlyMap<string, Json>;
 }
 
@@ -118,7 +118,10 @@ function follow({ by, rest }: Trail, segment: string): readonly Trail[] {
   return isOnWay ? [{ by, rest: others }] : [];
 }
 
-/** By the server's own keys, else by those that a path names. */
+/**
+ * The path element of a list item. It uses the server's merge keys if they are known, and otherwise
+ * the keys in the unmanaged paths.
+ */
 function nameItem(item: Json, { shape, trails }: Spot): PathElement | undefined {
   const known = shape === undefined ? undefined : elementOf(item, shape);
   if (known !== undefined) return known;
@@ -134,7 +137,7 @@ function nameItem(item: Json, { shape, trails }: Spot): PathElement | undefined 
   return keys.size === 0 ? undefined : { kind: "key", keys };
 }
 
-/** `name` of `[name=web]`. */
+/** The key names in a segment, such as `name` in `[name=web]`. */
 function keyNamesIn(segment: string): readonly string[] {
   if (!segment.startsWith("[")) return [];
   return [...segment.matchAll(/[[,]([A-Za-z]\w*)=/g)].map(([, name = ""]) => name);

@@ -11,17 +11,19 @@ import { findSourceReferences, type SourceReference } from "../references/source
 import { isLabelled, type RestartRules, restartChoice, templateOf } from "./rules.ts";
 import { sourceFieldsOf } from "./sources.ts";
 
-/** What decides about consumers. */
 export interface ConsumerGrounds {
   readonly agent: string;
   readonly restarts: RestartRules;
   readonly associations?: readonly Association[];
-  /** The source, as it is. */
+  /** The live state of the Secret or ConfigMap. */
   readonly sighting: Sighting;
   readonly modeOf: (manifest: Manifest) => Mode;
 }
 
-/** The workloads of a revision that use a Secret or ConfigMap, and what another content of it does to each. */
+/**
+ * Lists the workloads of a revision that use a Secret or ConfigMap, and how a change to it affects
+ * each.
+ */
 export function describeConsumers(
   source: ObjectId,
   manifests: readonly Manifest[],
@@ -70,7 +72,7 @@ function effectOn(
     : none(obstacle);
 }
 
-/** Kinds whose pods nobody replaces for a changed content, and why. */
+/** The kinds whose pods are not restarted on a change, with the reason. */
 const OTHER_KINDS: ReadonlyMap<string, Effect> = new Map([
   ["CronJob.batch", { effect: "next-run", why: "its next run reads the current content" }],
   ["Job.batch", none("a Job is immutable and reads the content when it starts")],
@@ -89,7 +91,7 @@ function none(why: string): Effect {
   return { effect: "none", why };
 }
 
-/** Why a workload that could restart does not; `undefined`: it does. */
+/** Why a restartable workload is not restarted, or `undefined` if it is. */
 function findObstacle(
   manifest: Manifest,
   references: readonly SourceReference[],

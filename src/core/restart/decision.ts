@@ -4,57 +4,59 @@ import type { SourceReference } from "../references/source-reference.ts";
 import { ABSENT, NOT_WATCHED, type RestartMark, type RestartMarks } from "./marks.ts";
 import type { ContentKeys } from "./source-view.ts";
 
-/** A source as one workload sees it. */
+/** The state of a Secret or ConfigMap that a workload uses. */
 export type SourceState =
   | {
       readonly kind: "present";
       readonly object: JsonObject;
-      /** As it is in the cluster, and not as a write of this pass will make it. */
+      /** False if `object` is the predicted result of a write in this pass. */
       readonly isLive: boolean;
     }
   | { readonly kind: "absent" }
-  /** Nobody asks for restarts when it changes. */
+  /** Changes to it do not restart this workload. */
   | { readonly kind: "unwatched" }
-  /** It cannot be read now: all stays as it was. */
+  /** It is unreadable, so the workload's marks are kept. */
   | { readonly kind: "unknown" };
 
-/** One source of a workload, once for all the places that name it. */
+/** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
 export interface Source {
   readonly kind: SourceReference["kind"];
   readonly name: string;
-  /** `slotOf` it. */
+  /** From `slotOf`. */
   readonly slot: string;
-  /** All that name it are optional: the pods start without it. */
+  /** All references to it are optional, so the pods can start without it. */
   readonly isOptional: boolean;
   readonly state: SourceState;
 }
 
-/** What a workload is to carry. */
+/** The marks that a workload should have, with and without a restart. */
 export interface MarkDecision {
-  /** With what is known now, and nothing that the pods would see. */
+  /** The marks with new baselines recorded, but without changes to the pod template. */
   readonly recorded: RestartMarks;
-  /** The same with the contents that changed: the pods restart. */
+  /** The marks with the changed digests on the pod template too, which restarts the pods. */
   readonly restarted: RestartMarks;
-  /** What changed since the baseline, in the order of the references. */
+  /** The sources that differ from their baseline, in reference order. */
   readonly changed: readonly Source[];
 }
 
-/** What the decision rests on. */
 export interface MarkGrounds {
-  /** What the workload carries; `undefined`: it is about to be created. */
+  /** The workload's current marks, or `undefined` if it is about to be created. */
   readonly present: RestartMarks | undefined;
-  /** `undefined`: contents cannot be told apart now, and all stays as it was. */
+  /** `undefined` if the digest keys are unavailable. The marks are then kept. */
   readonly keys: ContentKeys | undefined;
-  /** Git changes the pod template with this very write: what no source needs any more may go from it. */
+  /** This write changes the pod template anyway, so obsolete annotations can be removed from it. */
   readonly isTemplateChanging: boolean;
   /** Sources that get a uid label and never restart pods. */
   readonly labelOnly?: readonly Source[];
 }
 
 /**
- * Decides what a workload carries about its sources. The baseline is recorded at first sight and changes nothing that the pods
- * see; only another content than the baseline's changes the template. An unknown key, a lost baseline and an identical
- * recreation are a first sight.
+ * Decides a workload's restart marks. The first time a source is seen, its digest is recorded as
+ * the baseline without touching the pod template. Only content that differs from the baseline
+ * restarts the pods.
+ *
+ * An unknown digest key or a lost baseline records a new baseline. Recreating a source with the
+ * same content is not a change.
  */
 export function decideMarks(sources: readonly Source[], grounds: MarkGrounds): MarkDecision {
   const before = grounds.present?.bySlot ?? new Map<string, RestartMark>();
@@ -64,7 +66,8 @@ export function decideMarks(sources: readonly Source[], grounds: MarkGrounds): M
         [source.slot, { source, ...decideMark(source, before.get(source.slot), grounds) }] as const,
     ),
   );
-  // What Git does not name any more: what the template was given stays until Git changes the template.
+  // A source that Git no longer references keeps its template annotation until Git changes the
+  // template.
   const left = [...before]
     .filter(([slot]) => !decided.has(slot) && !grounds.isTemplateChanging)
     .map(([slot, mark]) => [slot, same(unwatched(mark))] as const);
@@ -105,7 +108,8 @@ function decideMark(
     case "unwatched":
       return same(mark === undefined ? undefined : unwatched(mark));
     case "absent":
-      // Pods that may start without it run without it; others wait for it and then run with it.
+      // If the source is optional, pods start without it, so creating it is a change. Otherwise
+      // they wait and start with it.
       return same(mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined));
     case "present":
       return decidePresent(state.object, mark, grounds);
@@ -129,17 +133,20 @@ function decidePresent(
     return same({ baseline, content: mark?.content });
   }
   const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
-  // An unknown key is no change, and neither is a new one.
+  // A digest under an unknown or rotated key is not a change.
   if (isSame !== false) return same({ baseline, content: mark.content });
   return { recorded: mark, restarted: given, isChanged: true };
 }
 
-/** Without a baseline: what the template was given stays, for taking it away would roll the pods. */
+/**
+ * Drops the baseline but keeps the template annotation, because removing that would restart the
+ * pods.
+ */
 function unwatched({ content }: RestartMark): RestartMark | undefined {
   return content === undefined ? undefined : { baseline: NOT_WATCHED, content };
 }
 
-/** What cannot be read now keeps its label. */
+/** While any source is unreadable, all existing uid labels are kept. */
 function findUids(sources: readonly Source[], before: ReadonlySet<string>): ReadonlySet<string> {
   const present = sources.flatMap(({ state }) =>
     state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],

@@ -9,15 +9,17 @@ export interface WaveOwner {
   readonly uid: string;
 }
 
-/** By which Wave takes its references away before a workload goes; without Wave the workload never goes. */
+/**
+ * Wave uses this finalizer to remove its references before a workload is deleted. Without Wave, it
+ * blocks the deletion forever.
+ */
 export const WAVE_FINALIZER = "wave.pusher.com/finalizer";
 
 const KINDS: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
 
 /**
- * The ownerReferences of a Secret or ConfigMap that have exactly the form in which Wave wrote them. With the last of the owners the
- * garbage collector deletes what they own.
- *
+ * The ownerReferences of a Secret or ConfigMap that have exactly the form that Wave writes. They
+ * make the garbage collector delete the object with its last owner.
  * @see https://github.com/wave-k8s/wave/blob/master/pkg/core/owner_references.go
  */
 export function findWaveOwners(source: JsonObject): readonly WaveOwner[] {
@@ -37,8 +39,8 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
 }
 
 /**
- * Takes these of Wave's references away and leaves all others as they are, in their order: one JSON patch, guarded by the
- * resourceVersion read (a race answers 409).
+ * A JSON patch that removes Wave's references to these uids and keeps all others in order. It is
+ * guarded by the resourceVersion.
  */
 export function planDisown(source: JsonObject, uids: ReadonlySet<string>): readonly Operation[] {
   const left = listAt(source, "metadata", "ownerReferences").filter(

@@ -6,29 +6,43 @@ import { isOwnEntry } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, fieldPath } from "../ownership/fields/path.ts";
 import type { SourceReference } from "../references/source-reference.ts";
 
-/** What a workload carries about one of its sources. */
+/** What a workload's annotations record about one Secret or ConfigMap. */
 export interface RestartMark {
-  /** The digest of the content that counts as known; `absent`: it was not there; `none`: it is not watched. */
+  /**
+   * The digest of the last known content. It is `absent` if the source did not exist, and `none` if
+   * it is not watched.
+   */
   readonly baseline: string;
-  /** The digest that the pod template was given; `undefined`: none, so that the pods run as they were found. */
+  /**
+   * The digest on the pod template. `undefined` if the template has no annotation for this source.
+   */
   readonly content: string | undefined;
 }
 
-/** What a workload carries about all of them. */
+/** What a workload's labels and annotations record about all its Secrets and ConfigMaps. */
 export interface RestartMarks {
-  /** By `slotOf`. */
+  /** Keyed by `slotOf`. */
   readonly bySlot: ReadonlyMap<string, RestartMark>;
-  /** uids of the sources: `kubectl get deploy -l source.lockstep.dev/<uid>` answers who uses one. */
+  /**
+   * The uids of the sources. `kubectl get deploy -l source.lockstep.dev/<uid>` lists the users of
+   * one.
+   */
   readonly uids: ReadonlySet<string>;
 }
 
-/** No baseline, but the template keeps what it was given: another text would roll the pods. */
+/**
+ * Stands for no baseline. The template annotation is still kept, because changing it would restart
+ * the pods.
+ */
 export const NOT_WATCHED = "none";
 export const ABSENT = "absent";
 
 const SLOT_LENGTH = 16;
 
-/** What a workload carries that was let go, and is taken over as if it was seen for the first time: its template stays as it is. */
+/**
+ * Drops the baselines of a released workload that is taken back, so that its pod template does not
+ * change.
+ */
 export function asFirstSight({ bySlot, uids }: RestartMarks): RestartMarks {
   const given = [...bySlot].flatMap(([slot, { content }]) =>
     content === undefined ? [] : [[slot, { baseline: NOT_WATCHED, content }] as const],
@@ -36,7 +50,10 @@ export function asFirstSight({ bySlot, uids }: RestartMarks): RestartMarks {
   return { bySlot: new Map(given), uids };
 }
 
-/** How annotations name a source: of one length, whatever its name is. */
+/**
+ * The suffix that identifies a source in annotation keys. It is a hash, so that its length is
+ * fixed.
+ */
 export function slotOf(
   { kind, name }: Pick<SourceReference, "kind" | "name">,
   digest: Digest,
@@ -47,17 +64,17 @@ export function slotOf(
 const SEEN_PLACE = ["metadata", "annotations"] as const;
 const LABEL_PLACE = ["metadata", "labels"] as const;
 
-/** Where a pod template has its annotations. */
 function contentPlace(template: readonly string[]): readonly string[] {
   return [...template, "metadata", "annotations"];
 }
 
 /**
- * The marks on a live workload that are ours: our own Apply entry owns them, or that of an earlier name, or nobody does, as after the
- * list of owners was lost. What only others own is no mark. Where only the one on the template is left, it is the baseline: whoever
- * takes the other one away makes no change go unseen.
+ * Reads the restart marks of a live workload. A mark counts if Lockstep's Apply entry owns it, or
+ * if it is unowned after a reset of `managedFields`.
  *
- * @param names Of our field manager, also earlier ones.
+ * If only the template annotation remains, it serves as the baseline. Removing the other annotation
+ * therefore cannot hide a change.
+ * @param names Lockstep's current and earlier field managers.
  * @param template The path of the pod template.
  */
 export function readMarks(
@@ -76,7 +93,7 @@ export function readMarks(
   };
 }
 
-/** Reads members of a map whose names begin with a prefix, without it, as far as they are ours. */
+/** Reads Lockstep's entries with a prefix from a map, and strips the prefix. */
 function readOwned(
   live: JsonObject,
   names: readonly string[],
@@ -99,7 +116,7 @@ function textOf(value: Json): string {
   return typeof value === "string" ? value : "";
 }
 
-/** `k1.ab12`, or with what the template was given: `k1.ab12 k1.00ff`. */
+/** Parses `<baseline>` or `<baseline> <template digest>`, such as `k1.ab12 k1.00ff`. */
 function parseMark(text: string): RestartMark {
   const [baseline = "", content] = text.split(" ");
   return { baseline: baseline === "" ? NOT_WATCHED : baseline, content };
@@ -109,13 +126,13 @@ function markText({ baseline, content }: RestartMark): string {
   return content === undefined ? baseline : `${baseline} ${content}`;
 }
 
-/** Equal marks have equal text. */
+/** A canonical text for comparing marks. */
 export function marksText(marks: RestartMarks): string {
   const slots = [...marks.bySlot].map(([slot, mark]) => `${slot} ${markText(mark)}`);
   return [...slots.toSorted(), ...[...marks.uids].toSorted()].join("\n");
 }
 
-/** A workload's body with its marks. */
+/** Adds the marks to a workload as labels and annotations. */
 export function placeMarks(
   body: JsonObject,
   marks: RestartMarks,
@@ -134,7 +151,7 @@ export function placeMarks(
   return join(noted, contentPlace(template), given);
 }
 
-/** Adds members to the map at `path`, which is made when it is not there. */
+/** Adds members to the map at `path`, and creates the map if it is missing. */
 function join(
   body: JsonObject,
   path: readonly string[],

@@ -14,12 +14,13 @@ import type { ObjectKey } from "../object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 
 /**
- * How often sources restarted the pods of one workload: the buckets of fights, with the key of the source in place of a path. A
- * source that never stops changing slows its restarts down; they never end, and the last content always arrives.
+ * The restart history of one workload. It reuses the fight budget, with source keys instead of
+ * paths. A source that keeps changing slows its restarts down but never stops them, so the last
+ * content always reaches the pods.
  */
 export type RestartPace = ObjectFights;
 
-/** The rules of the buckets: the window is that of fights. */
+/** The restart budget uses the same window as fights. */
 export function paceRules(
   { budget }: Pick<RestartRules, "budget">,
   { windowMs }: Pick<FightRules, "windowMs">,
@@ -27,7 +28,10 @@ export function paceRules(
   return { budget, windowMs, onBudget: "slow" };
 }
 
-/** What is known after a look that found these sources changed. Those that were left alone for a window are forgotten. */
+/**
+ * Records which sources currently differ from their baseline. The history is dropped after a quiet
+ * window.
+ */
 export function noteChanged(
   pace: RestartPace,
   changed: readonly ObjectKey[],
@@ -38,7 +42,7 @@ export function noteChanged(
   return isOver ? NO_FIGHTS : seen;
 }
 
-/** What is known after a restart for these sources. */
+/** Records a restart for these sources. */
 export function noteRestart(
   pace: RestartPace,
   sources: readonly ObjectKey[],
@@ -47,7 +51,10 @@ export function noteRestart(
   return noteReverts(pace, sources.map(takingOf), at);
 }
 
-/** Until when a restart for these sources is put off, in epoch milliseconds; `undefined`: it is not. */
+/**
+ * The time until which a restart is deferred, in epoch milliseconds. Returns `undefined` if it may
+ * happen now.
+ */
 export function findPutOff(
   pace: RestartPace,
   changed: readonly ObjectKey[],
@@ -57,15 +64,18 @@ export function findPutOff(
   return atMs === undefined || atMs <= at.nowMs ? undefined : atMs;
 }
 
-/** A source that restarts a workload too often, or all of them together. */
+/** A source that has restarted a workload too often. */
 export interface SlowedSource extends Pick<Fight, "count" | "firstMs"> {
-  /** Empty: so many that the budget of the workload is spent. */
+  /** It is empty if all sources together used up the workload's budget. */
   readonly source: string;
-  /** When it is over if it changes no more; `undefined`: it has changed again. */
+  /**
+   * When the slowdown ends if the source stops changing. `undefined` if it has already changed
+   * again.
+   */
   readonly endsMs: number | undefined;
 }
 
-/** The sources for which a workload restarts more slowly now. */
+/** The sources whose restarts of a workload are currently rate limited. */
 export function listSlowed(
   { paths, whole }: RestartPace,
   { rules, nowMs }: FightClock,

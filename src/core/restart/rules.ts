@@ -5,35 +5,41 @@ import { annotationOf, labelOf } from "../object/live-object.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";
 import type { PodTemplates } from "../references/pod-references.ts";
 
-/** What the config says of restarts (`secrets`). */
+/** The `secrets` section of the configuration. */
 export interface RestartRules {
-  /** `labelled`: sources with our label; `all`: all that are referenced; `off`: none, and nothing is followed for it. */
+  /**
+   * `labelled` watches the sources with the `watched-by` label, `all` every referenced source, and
+   * `off` none.
+   */
   readonly watch: "labelled" | "all" | "off";
-  /** Changes within this time make one rollout, in milliseconds. */
+  /** Changes within this time are combined into one rollout. */
   readonly windowMs: number;
-  /** Whether Secrets count that only let the kubelet pull images. */
+  /** Whether changes to image pull secrets restart pods. */
   readonly imagePullSecrets: boolean;
-  /** Workloads that roll at the same time for a source's sake. */
+  /** The most workloads that restart at the same time. */
   readonly rollAtOnce: number;
-  /** Restarts of a workload for one source within the window of fights, before they slow down. */
+  /** The restarts of a workload per source and fight window that run without delay. */
   readonly budget: number;
-  /** What becomes of a change while the workload rolls out: its pods restart with it at once, or when the rollout is done. */
+  /**
+   * Whether a change during a rollout restarts the pods at once, or waits for the rollout to
+   * finish.
+   */
   readonly duringRollout: "restart" | "wait";
-  /** By kind key: where custom kinds have a pod template. */
+  /** The pod template paths of custom kinds, by `Kind.group`. */
   readonly templates: ReadonlyMap<string, readonly string[]>;
 }
 
-/** The same as the config holds it. */
+/** The restart rules as parsed from the configuration, with `templates` as a list. */
 export interface RestartSettings extends Omit<RestartRules, "templates"> {
-  /** Where custom kinds have a pod template. */
   readonly templates: readonly { readonly kind: string; readonly path: readonly string[] }[];
 }
 
 const TEMPLATE = ["spec", "template"] as const;
 
 /**
- * The path of the pod template of a kind that restarts when a source changes; `undefined`: it does not. What the operators of
- * the Elastic stack run they restart by themselves; a Job cannot be changed, and the next run of a CronJob reads what is there then.
+ * The path of a kind's pod template, or `undefined` if Lockstep does not restart that kind.
+ * Operators such as ECK restart their own pods, a Job is immutable, and a CronJob's next run reads
+ * the new content.
  */
 export function templateOf(
   id: Pick<ObjectId, "group" | "kind">,
@@ -43,18 +49,21 @@ export function templateOf(
   return templates.get(kind) ?? (ROLLING_KINDS.has(kind) ? TEMPLATE : undefined);
 }
 
-/** What a workload's annotation in Git says; another text is a problem of its own and counts as none. */
+/**
+ * The value of the `restart` annotation in Git. An invalid value is reported elsewhere, and counts
+ * as unset.
+ */
 export function restartChoice(manifest: JsonObject): "on" | "off" | undefined {
   const text = annotationOf(manifest, CONTROL_KEYS.restart);
   return text === "on" || text === "off" ? text : undefined;
 }
 
-/** Whether a source asks this very agent for restarts. */
+/** Whether a Secret or ConfigMap has the `watched-by` label for this agent. */
 export function isLabelled(source: JsonObject, agent: string): boolean {
   return labelOf(source, CONTROL_KEYS.watchedBy) === agent;
 }
 
-/** Where custom kinds have a pod template, from the config. */
+/** Indexes the configured pod template paths by kind. */
 export function compileTemplates({ templates }: Pick<RestartSettings, "templates">): PodTemplates {
   return new Map(templates.map(({ kind, path }) => [kind, path]));
 }

@@ -6,7 +6,10 @@ import { type RestartRules, restartChoice, templateOf } from "./rules.ts";
 import type { SourceView } from "./source-view.ts";
 import { searchSources } from "./sources.ts";
 
-/** Lists that the agent cannot make, sources that it cannot read, and key trouble: whoever counts on restarts has to know. */
+/**
+ * Warns that restarts will be missed because of a failed list, an unreadable source or unavailable
+ * digest keys.
+ */
 export function describeUnseenSources(sources: SourceView | undefined): readonly Lint[] {
   if (sources === undefined) return [];
   const { leftOut } = sources;
@@ -24,7 +27,7 @@ export function describeUnseenSources(sources: SourceView | undefined): readonly
   ];
 }
 
-/** More of them are asked for by workloads than are followed one by one. */
+/** The warning for workloads that reference more sources than can be watched individually. */
 export function explainUnnamed(leftOut: number): string {
   return `workloads with ${CONTROL_KEYS.restart}: "on" reference too many Secrets and ConfigMaps to watch individually: changes to ${leftOut} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
 }
@@ -34,7 +37,10 @@ function lint(what: string, reason: string): Lint {
   return { where: "", what: `changes to ${what} do not restart pods: ${reason}; ${way}` };
 }
 
-/** Sources of Git that ask another agent for restarts, or one whose name is mistyped. */
+/**
+ * Warns about Secrets and ConfigMaps in Git whose `watched-by` label names another agent, which may
+ * be a typo.
+ */
 export function describeOtherAgents(
   manifests: readonly Manifest[],
   agent: string,
@@ -48,7 +54,7 @@ export function describeOtherAgents(
   });
 }
 
-/** Workloads that use more sources than are looked at. */
+/** Warns about workloads that exceed the limit of watched sources. */
 export function describeLeftOut(
   manifests: readonly Manifest[],
   restarts: RestartRules,

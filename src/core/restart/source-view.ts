@@ -2,9 +2,12 @@ import type { JsonObject } from "../object/json.ts";
 import type { ObjectId, ObjectKey } from "../object/object-id.ts";
 import type { SourceReference } from "../references/source-reference.ts";
 
-/** What one GET of a source said. */
+/** The result of one GET of a Secret or ConfigMap. */
 export interface SourceReading {
-  /** Made for this very decision; else by an earlier pass, and then only `absent` and `present` (without our label) are known. */
+  /**
+   * Whether the read was made for this decision. A result from an earlier pass only shows that the
+   * object was absent, or present without the `watched-by` label.
+   */
   readonly isFresh: boolean;
   readonly sighting:
     | { readonly kind: "present"; readonly object: JsonObject | undefined }
@@ -12,19 +15,19 @@ export interface SourceReading {
     | { readonly kind: "unreadable"; readonly reason: string };
 }
 
-/** What is known of the Secrets and ConfigMaps that workloads of the stack use. */
+/** The observed state of the Secrets and ConfigMaps that the stack's workloads use. */
 export interface SourceView {
-  /** `undefined`: nobody can tell contents apart now. */
+  /** `undefined` if the digest keys are unavailable, so that changes cannot be detected. */
   readonly keys: ContentKeys | undefined;
-  /** Why not; empty while there are keys. */
+  /** Why `keys` is unavailable. It is empty otherwise. */
   readonly reason: string;
-  /** By key: those that are followed. */
+  /** The watched objects. */
   readonly followed: ReadonlyMap<ObjectKey, JsonObject>;
-  /** By `listKey`: empty text for a list that is complete, else why it is not. */
+  /** The error of each list by `listKey`. It is empty for a list that succeeded. */
   readonly lists: ReadonlyMap<string, string>;
-  /** By key: what was read one by one. */
+  /** The objects that were read individually. */
   readonly read: ReadonlyMap<ObjectKey, SourceReading>;
-  /** How many more would have to be followed one by one than are. */
+  /** The number of objects beyond the limit of individual watches. */
   readonly leftOut: number;
 }
 
@@ -40,12 +43,14 @@ export function sourceId(
 }
 
 /**
- * Keyed digests of what Secrets and ConfigMaps hold. A digest names its key (`k1.9f86…`), so that a new key changes nothing by
- * itself; without the key nobody can guess a content from it.
+ * Computes keyed digests of Secrets and ConfigMaps, so that a digest cannot be used to guess their
+ * content. A digest names its key (`k1.9f86…`), so rotating the key is not a change.
  */
 export interface ContentKeys {
   /** The digest of an object's content under the newest key. */
   digest(source: JsonObject): string;
-  /** Whether a digest is that of the object's content; `undefined`: nobody has its key any more. */
+  /**
+   * Whether a digest matches the object's content. Returns `undefined` if its key no longer exists.
+   */
   isSame(source: JsonObject, digest: string): boolean | undefined;
 }

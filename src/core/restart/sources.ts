@@ -7,23 +7,23 @@ import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import { findFieldReferences } from "../references/field-references.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
 
-/** A Secret or ConfigMap that a workload uses, once for all the places that name it. */
+/** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
 export interface UsedSource {
   readonly kind: SourceReference["kind"];
   readonly name: string;
-  /** All that name it are optional. */
+  /** All references to it are optional. */
   readonly isOptional: boolean;
   readonly places: readonly string[];
   /** Its operator handles changes, so only its uid is recorded. */
   readonly isLabelOnly?: boolean;
 }
 
-/** Sources of one workload that are looked at; each is an annotation of it. */
+/** The most sources tracked for one workload. Each needs an annotation. */
 const SOURCES_MAX = 200;
 
 interface Found {
   readonly used: readonly UsedSource[];
-  /** How many more there are. */
+  /** The number of sources beyond the limit. */
   readonly leftOut: number;
 }
 
@@ -34,7 +34,7 @@ interface FindOptions {
   readonly imagePullSecrets: boolean;
 }
 
-/** The sources that a pod template uses, the first ones of many. Image pull secrets count only where they are asked for. */
+/** The Secrets and ConfigMaps that a pod template uses, up to the limit. */
 export function findSources(
   body: JsonObject,
   template: readonly string[],
@@ -43,7 +43,7 @@ export function findSources(
   return searchSources(body, template, options).used;
 }
 
-/** The same, and how many sources it uses beyond those that are looked at. */
+/** Like `findConfigSources`, but also counts the sources beyond the limit. */
 export function searchSources(
   body: JsonObject,
   template: readonly string[],
@@ -79,7 +79,7 @@ export function sourceFieldsOf(id: ObjectId, catalogue: Catalogue): readonly Ass
   return catalogue.get(kindKey(id)).filter(({ selector }) => selector === "source");
 }
 
-/** The Secrets and ConfigMaps of a custom resource's own namespace for which it can carry the uid label. */
+/** The Secrets and ConfigMaps in a custom resource's namespace for which it gets a uid label. */
 export function findOperatorSources(
   manifest: Manifest,
   catalogue: Catalogue,

@@ -37,8 +37,8 @@ export function ownFilesOf(overlay: SourceText): readonly string[] {
 }
 
 /**
- * Edits of an overlay that may reach a goal. What the overlay already says about the field comes first, so that no entry
- * ends up overridden by another one. Then come new entries, the most readable first.
+ * Candidate edits of an overlay for a goal. Changes to existing entries come first, so that no
+ * entry ends up overridden by another. New entries follow, the most readable first.
  */
 export function* overlayEdits(
   goal: FieldGoal,

@@ -14,7 +14,10 @@ export interface SourceText extends OpenText {
   readonly path: string;
 }
 
-/** A file's new text and the place that changed. It is a guess until a render has proved it. */
+/**
+ * A file's new text and the path that changed. It is only a candidate until a trial render confirms
+ * it.
+ */
 export interface SourceEdit {
   readonly path: string;
   readonly text: string;

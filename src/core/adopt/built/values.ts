@@ -19,7 +19,7 @@ const DEPTH_MAX = 12;
 /** The values that a chart's templates see: its defaults and those of its dependencies, with all overrides. */
 export interface ChartValues {
   readonly merged: Json;
-  /** Some were decrypted, so none may be copied into a file. */
+  /** Some values were decrypted, so none may be copied into a file. */
   readonly hasSecrets: boolean;
 }
 
@@ -28,7 +28,7 @@ interface ValueNode {
   readonly value: Json;
 }
 
-/** Edits of one value each that may reach a goal, the most likely first. */
+/** Candidate edits for a goal, the most likely first. Each changes one value. */
 export function* valuesEdits(
   goal: FieldGoal,
   file: SourceText,
@@ -42,7 +42,7 @@ export function* valuesEdits(
       0,
     );
     return [
-      // A value that is part of the rendered field is a better sign than a similar name.
+      // A value that appears in the rendered field is stronger evidence than a similar name.
       ...scalarChanges(goal, node).map((change) => ({ change, score: score + 3 })),
       ...blockChanges(goal, node, values.merged).map((change) => ({ change, score })),
     ];
@@ -68,7 +68,7 @@ function wordsOf(text: string): readonly string[] {
   );
 }
 
-/** The template prints the value as the whole field, or as part of it. */
+/** Handles a template that prints the value as the whole field or as part of it. */
 function scalarChanges(goal: FieldGoal, { steps, value }: ValueNode): readonly TextChange[] {
   const images = imagesOf(goal);
   if (value === "" || value === null) {
@@ -109,7 +109,10 @@ function replacedPart(from: string, to: string, part: string): string | undefine
   return undefined;
 }
 
-/** The template copies the value to the field or to one of its parents, as with `toYaml .Values.resources`. */
+/**
+ * Handles a template that copies the value to the field or one of its parents, as with `toYaml
+ * .Values.resources`.
+ */
 function blockChanges(
   { object, path, live }: FieldGoal,
   node: ValueNode,

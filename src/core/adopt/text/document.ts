@@ -3,29 +3,29 @@ import { convertYaml } from "../../manifest/yaml/conversion.ts";
 import type { Json } from "../../object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 
-/** One document of a text, with what each value says and the tokens that it was written with. */
+/** One YAML document, as a syntax tree and as a value. */
 export interface OpenDocument {
-  /** Its root node of the `yaml` package. */
+  /** The root node, from the `yaml` package. */
   readonly root: unknown;
-  /** As kubectl reads it. */
+  /** The value as kubectl reads it. */
   readonly value: Json;
 }
 
-/** A text that can be edited: every document of it is well formed. */
+/** An editable text whose documents are all valid. */
 export interface OpenText {
   readonly text: string;
   readonly style: TextStyle;
   readonly documents: readonly OpenDocument[];
-  /** From 1. */
+  /** The 1-based line of an offset. */
   readonly lineAt: (offset: number) => number;
-  /** Where a line begins, by its number from 1. */
+  /** The offset at which a 1-based line starts. */
   readonly offsetOf: (line: number) => number;
 }
 
 /**
- * Reads a YAML or JSON text with the offsets of all its pieces. Of a text that `parseFile` takes: nothing here bounds its depth.
- *
- * @returns `undefined` when a document of it is no YAML or says what is not taken.
+ * Parses YAML or JSON and keeps the offset of every token. Depth is not limited here, so the text
+ * must already have passed `parseFile`.
+ * @returns `undefined` if a document is invalid or uses unsupported YAML.
  */
 export function openText(text: string): OpenText | undefined {
   const lines = new LineCounter();
@@ -57,28 +57,28 @@ export function openText(text: string): OpenText | undefined {
   };
 }
 
-/** Whether a text has an anchor, or looks as if: a place of it may be read elsewhere. */
+/** Whether the text may contain an anchor. False positives are possible. */
 export function hasAnchor({ text }: OpenText): boolean {
   return /(?:^|[\s,[{])&\S/.test(text);
 }
 
-/** How a text is written: new lines of it are written so, too. */
+/** The formatting of a text, which inserted lines follow. */
 interface TextStyle {
   readonly eol: "\n" | "\r\n";
-  /** Columns by which a map stands deeper than the one that it is in. */
+  /** The indentation of a nested map, in columns. */
   readonly indent: number;
-  /** Columns by which the dashes of a list stand deeper than its key. */
+  /** The indentation of a list's dashes relative to its key, in columns. */
   readonly dashIndent: number;
   /** The whole text is JSON. */
   readonly isJson: boolean;
-  /** Texts of several lines are written as such (`|`). */
+  /** Multi-line strings are written as block scalars (`|`). */
   readonly hasBlockTexts: boolean;
 }
 
-/** Nodes that are looked at. */
+/** How many nodes are examined to detect the style. */
 const NODES_MAX = 2_000;
 
-/** The style of the first places of the text that show one. */
+/** Detects the style from the first nested map and the first nested list. */
 function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
   const shown = [...blockMapsBelow(roots)].flatMap((map) =>
     map.items.flatMap(({ value }) => columnDifference(text, map, value)),
@@ -93,7 +93,7 @@ function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
 }
 
 function isJsonText(text: string): boolean {
-  // A flow map at the top may still hold words without quotes: only strict JSON stays strict.
+  // A top-level flow map may have unquoted keys. Only strict JSON is kept as JSON.
   return (
     /^\uFEFF?\s*[{[]/.test(text) && !/(?:^|[\s{,])[A-Za-z_][\w-]*\s*:/.test(withoutTexts(text))
   );
@@ -116,7 +116,7 @@ function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
   }
 }
 
-/** How much deeper than its map a block below it stands. */
+/** The indentation of a nested block relative to its parent map. */
 function columnDifference(
   text: string,
   map: YAMLMap,
@@ -127,17 +127,22 @@ function columnDifference(
   return [{ isList: isSeq(value), columns }];
 }
 
-/** A part of a text that is read and edited by itself. */
+/** A part of a text that is parsed and edited separately. */
 export interface TextPart {
   readonly text: string;
-  /** Lines of the text before it. */
+  /** The number of lines before this part. */
   readonly linesBefore: number;
 }
 
-/** What makes the begin of a document depend on what stands before it: directives, and `...`. */
+/**
+ * Directives and `...` make a document depend on the text before it, so such a file is not split.
+ */
 const JOINED = /^\uFEFF?(?:%|\.\.\.(?:\s|$))/m;
 
-/** The documents of a YAML text, what stands before the first `---` too: whatever they say, `---` in the first column ends it. */
+/**
+ * Splits YAML into its documents, including any text before the first `---`. In the first column,
+ * `---` always ends a document.
+ */
 export function splitDocuments(text: string): readonly TextPart[] {
   if (JOINED.test(text)) return [{ text, linesBefore: 0 }];
   let linesBefore = 0;
@@ -148,7 +153,6 @@ export function splitDocuments(text: string): readonly TextPart[] {
   });
 }
 
-/** Line breaks of a text. */
 export function countBreaks(text: string): number {
   let count = 0;
   for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;

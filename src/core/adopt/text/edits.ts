@@ -9,7 +9,7 @@ import { type Splice, spliced } from "./text-lines.ts";
 
 type EditRefusal = "merged" | "no-safe-edit" | "not-in-file" | "tagged";
 
-/** Makes one change of one document, by replacing the smallest pieces of its text. */
+/** Applies one change to a document by replacing as little text as possible. */
 export function editText(
   open: OpenText,
   document: OpenDocument,
@@ -20,7 +20,7 @@ export function editText(
   return splices.length === 0 ? "no-safe-edit" : { text: spliced(open.text, splices) };
 }
 
-/** The pieces of text that one change of one document replaces, or why there are none. */
+/** The splices for one change, or the reason why it cannot be made. */
 function findSplices(open: OpenText, document: OpenDocument, change: TextChange): Splices {
   const job = { open, document, change };
   const traced = traceNode(document.root, change.steps);
@@ -60,7 +60,9 @@ function changeNode(held: Extract<Traced, { kind: "node" }>, job: Job): Splices 
   }
 }
 
-/** Acts on the map or list that holds the place; one that becomes empty is written anew as `{}` or `[]`. */
+/**
+ * Edits the map or list that contains the node. If it becomes empty, it is written as `{}` or `[]`.
+ */
 function changeParent(
   { open, document, change }: Job,
   act: (parent: YAMLMap | YAMLSeq, index: number) => readonly Splice[],
@@ -76,7 +78,7 @@ function changeParent(
   return index >= 0 ? act(node, index) : [];
 }
 
-/** The rest of the way is made new. */
+/** Creates the missing part of the path. */
 function changeMissing(held: Extract<Traced, { kind: "missing" }>, job: Job): Splices {
   const { open, document, change } = job;
   const { node, depth } = held;
@@ -93,7 +95,10 @@ function changeMissing(held: Extract<Traced, { kind: "missing" }>, job: Job): Sp
     : addItem(node, { index: node.items.length, value }, open);
 }
 
-/** The alias is replaced at this place alone: by a map that overrides it, or by the whole value. */
+/**
+ * Replaces only this use of the alias, with a map that merges and overrides it or with the whole
+ * value.
+ */
 function changeAliased(held: Extract<Traced, { kind: "alias" }>, job: Job): Splices {
   const { open, document, change } = job;
   const { depth } = held;
@@ -108,7 +113,7 @@ function changeAliased(held: Extract<Traced, { kind: "alias" }>, job: Job): Spli
     : replaceNode(held, after, open);
 }
 
-/** A member of a merged map is written here, too, where it counts more. */
+/** Overrides a merged key by writing it in the map itself, which takes precedence. */
 function changeMerged(held: Extract<Traced, { kind: "merged" }>, job: Job): Splices {
   const { open, document, change } = job;
   const { map, depth } = held;
@@ -118,7 +123,10 @@ function changeMerged(held: Extract<Traced, { kind: "merged" }>, job: Job): Spli
   return value === undefined ? "merged" : addMember(map, { key: step, value }, open);
 }
 
-/** The pieces of text that several changes of one document replace, `undefined` when they cannot be made at once. */
+/**
+ * The splices for several changes to one document. Returns `undefined` if one change fails or the
+ * splices overlap.
+ */
 export function changesTogether(
   open: OpenText,
   document: OpenDocument,

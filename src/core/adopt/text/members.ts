@@ -35,7 +35,7 @@ import {
   type Splice,
 } from "./text-lines.ts";
 
-/** Adds a member to a map that has some: after the last one, written as they are. */
+/** Appends a member to a non-empty map, in the style of the existing members. */
 export function addMember(
   map: YAMLMap,
   member: { readonly key: string; readonly value: Json },
@@ -57,7 +57,7 @@ export function addMember(
   return addLines(end, indented(lines, columnOfMembers(open.text, map)), open);
 }
 
-/** Puts an item into a list that has some, before the one that has this index now. */
+/** Inserts an item into a non-empty list at an index. */
 export function addItem(
   seq: YAMLSeq,
   item: { readonly index: number; readonly value: Json },
@@ -104,7 +104,10 @@ function addLines(
   return [{ start: at, end: at, text: lines.map((line) => style.eol + line).join("") }];
 }
 
-/** A comment behind the last one stays behind it: the comma comes before, the new one after it. */
+/**
+ * Keeps a trailing comment with the last member: the comma goes before the comment, and the new
+ * member after it.
+ */
 function addInFlow(
   node: YAMLMap | YAMLSeq,
   put: { readonly end: number; readonly put: string; readonly column: number | undefined },
@@ -124,7 +127,7 @@ function addInFlow(
   ];
 }
 
-/** Each member or item between the brackets begins a line. */
+/** Whether a flow collection has its members on separate lines. */
 function isTall(text: string, node: YAMLMap | YAMLSeq, start: number | undefined): boolean {
   const span = spanOf(text, node);
   return (
@@ -150,7 +153,10 @@ function tallValue(value: Json, map: YAMLMap | YAMLSeq, open: OpenText, start = 
   return renderTallFlow(value, { indent: open.style.indent, column, eol: open.style.eol });
 }
 
-/** Takes a member of a map or an item of a list out, with its own lines and what follows in its last line. Others are left in it. */
+/**
+ * Removes a map member or list item, including its lines and any trailing comment. It must not be
+ * the only one.
+ */
 export function removeMember(
   node: YAMLMap | YAMLSeq,
   index: number,
@@ -177,7 +183,7 @@ function removeLines(
   if (beginsLine(text, start)) {
     return [{ start: lineStart(text, start), end: afterBreak(text, to), text: "" }];
   }
-  // It stands beside a dash: the next one takes its place.
+  // The member shares its line with a list dash, so the next member moves up beside the dash.
   const next = startOf(node, index + 1);
   if (next === undefined) return [];
   const hasComment = tokensBefore(node, index + 1).some(({ type }) => type === "comment");
@@ -196,11 +202,11 @@ function removeInFlow(
     end +
     (/^[ \t]*,?[ \t]*(?:#[^\r\n]*)?/.exec(text.slice(end, lineEnd(text, end)))?.[0] ?? "").length;
   if (comma === undefined) return removeFirst({ start, ownEnd, next }, text);
-  // A comment of the one before stays behind it.
+  // Keep the trailing comment of the previous member.
   const note = tokensBefore(node, index).findLast(({ type }) => type === "comment");
   if (note === undefined) return [{ start: comma.offset, end, text: "" }];
   const noteEnd = note.offset + note.source.length;
-  // What follows in its line would be a part of that comment.
+  // Keep the line break if more text follows, or that text would become part of the comment.
   const isLast = ownEnd === lineEnd(text, ownEnd);
   const own: Splice = { start: isLast ? noteEnd : start, end: ownEnd, text: "" };
   return next === undefined
@@ -208,7 +214,7 @@ function removeInFlow(
     : [own];
 }
 
-/** Comments between it and the next one are of that one. */
+/** Comments between the first and second member belong to the second, and are kept. */
 function removeFirst(
   first: { readonly start: number; readonly ownEnd: number; readonly next: number | undefined },
   text: string,
@@ -221,7 +227,10 @@ function removeFirst(
     : [{ start, end: ownEnd, text: "" }];
 }
 
-/** Takes the only member or item out from between brackets; `undefined` when nobody has a comment beside it. */
+/**
+ * Removes the only member of a flow collection and keeps the comments in it. Returns `undefined` if
+ * there are none to keep.
+ */
 export function removeOnlyInFlow(
   node: YAMLMap | YAMLSeq,
   { text }: OpenText,
@@ -239,7 +248,10 @@ function tokensBefore(node: YAMLMap | YAMLSeq, index: number): readonly CST.Sour
   return written[index]?.before ?? [];
 }
 
-/** Puts the items of a list into another order, each with the comments above and behind it. @param order - Old indexes. */
+/**
+ * Reorders the items of a list. Each keeps its leading and trailing comments.
+ * @param order The old index of each item, in the new order.
+ */
 export function reorderItems(
   seq: YAMLSeq,
   order: readonly number[],
@@ -256,7 +268,7 @@ export function reorderItems(
   });
 }
 
-/** From the end of the line before to the end of the last own line. */
+/** Extends each span from the end of the previous item's line to the end of its own last line. */
 function linesOf(text: string, spans: readonly Span[]): readonly Span[] {
   let before = -1;
   return spans.map(({ start, end }) => {

@@ -13,24 +13,24 @@ import { keyText, parseTaggedScalar } from "../../manifest/yaml/scalars.ts";
 import type { Step } from "../../object/json.ts";
 import { beforeBreak, columnOf } from "./text-lines.ts";
 
-/** The tokens with which a member of a map or an item of a list is written. */
+/** The syntax tokens around a map member or list item. */
 interface Written {
-  /** Before it: an indicator, a comma, an anchor, comments. */
+  /** The tokens before it: an indicator, a comma, an anchor or comments. */
   readonly before: readonly CST.SourceToken[];
-  /** Between its key and its value; empty for an item of a list. */
+  /** The tokens between key and value. Empty for a list item. */
   readonly between: readonly CST.SourceToken[];
 }
 
-/** The range of a node's value: from after its anchor and tag to its last character, without what follows in its last line. */
+/** The text range of a node's value, without its anchor, tag or trailing comment. */
 export interface Span {
   readonly start: number;
   readonly end: number;
 }
 
-/** Tokens that belong to a value and stand before it. */
+/** The token types that precede a value and belong to it. */
 const LEADS: ReadonlySet<string> = new Set(["map-value-ind", "seq-item-ind", "anchor", "tag"]);
 
-/** A map's members as they are written, in the order of `map.items`. */
+/** The tokens of each member, in the order of `map.items`. */
 export function membersOf(map: YAMLMap): readonly Written[] {
   return map.items.map(({ srcToken }) => ({
     before: srcToken?.start ?? [],
@@ -38,7 +38,7 @@ export function membersOf(map: YAMLMap): readonly Written[] {
   }));
 }
 
-/** A list's items as they are written, in the order of `seq.items`. */
+/** The tokens of each item, in the order of `seq.items`. */
 export function itemsOf(seq: YAMLSeq): readonly Written[] {
   const token = seq.srcToken;
   if (token === undefined || !("items" in token)) return [];
@@ -48,13 +48,16 @@ export function itemsOf(seq: YAMLSeq): readonly Written[] {
   return items.map(({ start }) => ({ before: start, between: [] }));
 }
 
-/** Where a value may begin: after the colon or dash, its anchor and its tag. `undefined` when nothing of these is written. */
+/**
+ * The offset after a value's colon or dash, anchor and tag. Returns `undefined` if it has none of
+ * these.
+ */
 export function leadEnd({ before, between }: Written): number | undefined {
   const last = [...before, ...between].findLast(({ type }) => LEADS.has(type));
   return last === undefined ? undefined : last.offset + last.source.length;
 }
 
-/** Whether a tag says what the value has to be. */
+/** Whether a node has an explicit tag such as `!!str`. */
 export function hasTag(node: unknown): boolean {
   return (isScalar(node) || isMap(node) || isSeq(node)) && node.tag !== undefined;
 }
@@ -65,17 +68,17 @@ export function isBlockScalar(node: unknown): node is Scalar {
   );
 }
 
-/** A map or list between brackets. */
+/** Whether a node is a map or list in flow style, such as `{a: 1}`. */
 export function isFlow(node: unknown): node is YAMLMap | YAMLSeq {
   return (isMap(node) || isSeq(node)) && node.flow === true;
 }
 
-/** A map or list by indentation. */
+/** Whether a node is a map or list in block style. */
 export function isBlockCollection(node: unknown): node is YAMLMap | YAMLSeq {
   return (isMap(node) || isSeq(node)) && node.flow !== true;
 }
 
-/** The range of what is written, `undefined` for a null of which nothing is. */
+/** The text range of a node. Returns `undefined` for an implicit null, which has no text. */
 export function spanOf(text: string, node: unknown): Span | undefined {
   if (!isNode(node)) return undefined;
   const [start, end] = node.range ?? [0, 0];
@@ -93,7 +96,7 @@ export function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): num
   return isMap(node) ? memberEnd(text, node, index) : itemEnd(text, node, index);
 }
 
-/** Where the member of a map ends, without what follows in its line. */
+/** The end offset of a map member, before any trailing comment. */
 export function memberEnd(text: string, map: YAMLMap, index: number): number | undefined {
   const pair = map.items[index];
   const written = membersOf(map)[index];
@@ -101,7 +104,7 @@ export function memberEnd(text: string, map: YAMLMap, index: number): number | u
   return spanOf(text, pair.value)?.end ?? leadEnd(written) ?? spanOf(text, pair.key)?.end;
 }
 
-/** Where the item of a list ends, without what follows in its line. */
+/** The end offset of a list item, before any trailing comment. */
 export function itemEnd(text: string, seq: YAMLSeq, index: number): number | undefined {
   const written = itemsOf(seq)[index];
   return (
@@ -109,7 +112,7 @@ export function itemEnd(text: string, seq: YAMLSeq, index: number): number | und
   );
 }
 
-/** Where the member of a map begins: at its key, or at the anchor or mark before it. */
+/** The start offset of a map member: its key, or an anchor or indicator before the key. */
 export function memberStart(map: YAMLMap, index: number): number | undefined {
   const { before = [] } = membersOf(map)[index] ?? {};
   const lead = before.find(({ type }) => LEADS.has(type) || type === "explicit-key-ind");
@@ -118,7 +121,7 @@ export function memberStart(map: YAMLMap, index: number): number | undefined {
   return lead?.offset ?? range?.[0];
 }
 
-/** Where the item of a list begins: at its dash, or between brackets at its value or what stands before that. */
+/** The start offset of a list item: its dash, or in flow style its anchor, tag or value. */
 export function itemStart(seq: YAMLSeq, index: number): number | undefined {
   const { before = [] } = itemsOf(seq)[index] ?? {};
   const lead = before.find(({ type }) => LEADS.has(type));
@@ -127,34 +130,37 @@ export function itemStart(seq: YAMLSeq, index: number): number | undefined {
   return lead?.offset ?? range?.[0];
 }
 
-/** The column in which the members of a block map or the dashes of a block list begin; 0 for anything else. */
+/** The column of a block map's keys or a block list's dashes. Returns 0 for a scalar. */
 export function columnOfMembers(text: string, node: unknown): number {
   const start = isMap(node) || isSeq(node) ? startOf(node, 0) : undefined;
   return start === undefined ? 0 : columnOf(text, start);
 }
 
-/** A node and how its parent holds it. */
+/** A node with its context in the parent collection. */
 export interface Held {
   readonly node: unknown;
   /** `undefined` for the root of a document. */
   readonly written: Written | undefined;
-  /** It stands between brackets. */
+  /** The node is inside a flow collection. */
   readonly isInFlow: boolean;
-  /** The map or list that holds it; `undefined` for the root. */
+  /** `undefined` for the root of a document. */
   readonly parent: YAMLMap | YAMLSeq | undefined;
 }
 
-/** What stands in a text where steps lead. `depth`: how many of the steps lead to it. */
+/**
+ * The result of following a path through the syntax tree. `depth` is the number of steps that were
+ * followed.
+ */
 export type Traced =
   | ({ readonly kind: "node" } & Held)
   /** The node has no such member or item. */
   | ({ readonly kind: "missing"; readonly depth: number } & Held)
-  /** An alias: what is below it is written elsewhere. */
+  /** The path continues through an alias, whose content is written elsewhere. */
   | ({ readonly kind: "alias"; readonly depth: number } & Held)
-  /** The map has the member at `depth` only by a merge key. */
+  /** The map does not have the key itself, but may get it from a merge key. */
   | ({ readonly kind: "merged"; readonly map: YAMLMap; readonly depth: number } & Held);
 
-/** Follows steps from the root of a document, no further than they are written there. */
+/** Follows a path from the root of a document, without resolving aliases or merge keys. */
 export function traceNode(root: unknown, steps: readonly Step[]): Traced {
   let held: Held = { node: root, written: undefined, isInFlow: false, parent: undefined };
   for (const [depth, step] of steps.entries()) {
@@ -172,7 +178,7 @@ export function traceNode(root: unknown, steps: readonly Step[]): Traced {
   return { kind: "node", ...held };
 }
 
-/** The index in `map.items` of the member that is written with this name, -1 when none is. */
+/** The index of a key in `map.items`, or -1. */
 export function indexOfKey(map: YAMLMap, name: Step): number {
   return map.items.findIndex(({ key }) => !isMergeKey(key) && nameOf(key) === name);
 }

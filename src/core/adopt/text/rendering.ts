@@ -4,7 +4,7 @@ import type { OpenText } from "./document.ts";
 import { spanOf } from "./nodes.ts";
 import { indented } from "./text-lines.ts";
 
-/** Lines that begin in the column of their parent's children. */
+/** The options for block style. Rendered lines are not yet indented to their parent. */
 interface BlockWish {
   readonly indent: number;
   readonly dashIndent: number;
@@ -18,7 +18,7 @@ export function isBlock(value: Json): boolean {
   return isJsonObject(value) && Object.keys(value).length > 0;
 }
 
-/** A map's or list's lines in block style, or a scalar's one line. */
+/** Renders a map or list in block style, or a scalar on one line. */
 export function renderBlock(value: Json, wish: BlockWish): readonly string[] {
   if (isJsonList(value) && value.length > 0) {
     return value.flatMap((item) => renderItem(item, wish));
@@ -29,14 +29,14 @@ export function renderBlock(value: Json, wish: BlockWish): readonly string[] {
   return [renderInline(value, wish)];
 }
 
-/** `- item`, over as many lines as it takes. */
+/** Renders `- item`. */
 export function renderItem(item: Json, wish: BlockWish): readonly string[] {
   const literal = wish.hasBlockTexts ? literalOf(item, 2) : undefined;
   const [first = "", ...rest] = literal ?? renderBlock(item, wish);
   return [`- ${first}`, ...(literal === undefined ? indented(rest, 2) : rest)];
 }
 
-/** `key: value`, over as many lines as it takes. */
+/** Renders `key: value`. */
 export function renderMember(key: string, value: Json, wish: BlockWish): readonly string[] {
   const name = renderScalar(key, { quotes: "none", isInFlow: false });
   const literal = wish.hasBlockTexts ? literalOf(value, wish.indent) : undefined;
@@ -46,7 +46,7 @@ export function renderMember(key: string, value: Json, wish: BlockWish): readonl
   return [`${name}:`, ...indented(renderBlock(value, wish), columns)];
 }
 
-/** A scalar, `{}` or `[]`. */
+/** Renders a scalar, `{}` or `[]`. */
 function renderInline(value: Json, wish: BlockWish): string {
   return typeof value === "object" && value !== null
     ? JSON.stringify(value)
@@ -54,14 +54,16 @@ function renderInline(value: Json, wish: BlockWish): string {
 }
 
 /**
- * A text of several lines as a literal block (`|`): its head, then its lines, deeper by `columns` than its parent. `undefined` for
- * what is no such text, or cannot be written so.
+ * Renders a multi-line string as a literal block: the `|` header, then its lines indented by
+ * `columns`. Returns `undefined` for other values, and for strings that a literal block cannot
+ * represent.
  */
 export function literalOf(value: Json, columns: number): readonly string[] | undefined {
   if (typeof value !== "string" || !value.includes("\n")) return undefined;
   const isEnded = value.endsWith("\n");
   const lines = (isEnded ? value.slice(0, -1) : value).split("\n");
-  // Empty lines at the end, or blanks at the begin, would need marks that are easily misread.
+  // Trailing blank lines or leading whitespace would need block indicators that are easy to
+  // misread.
   const isFit = /^[^\s]/.test(value) && lines.at(-1) !== "" && lines.every(isLiteralLine);
   return isFit ? [isEnded ? "|" : "|-", ...indented(lines, columns)] : undefined;
 }
@@ -70,15 +72,15 @@ function isLiteralLine(line: string): boolean {
   return isPrintable(line.replaceAll("\t", "")) && !/^\s+$/.test(line);
 }
 
-/** How a map or list between brackets is written. */
+/** The options for flow style. */
 interface FlowWish {
   readonly isJson: boolean;
   readonly quotes: Quotes;
-  /** After a colon or comma. */
+  /** The space after a colon or comma. */
   readonly space: "" | " ";
 }
 
-/** A value on one line, as between brackets. */
+/** Renders a value on one line in flow style. */
 export function renderFlow(value: Json, wish: FlowWish): string {
   if (isJsonList(value)) {
     return `[${value.map((item) => renderFlow(item, wish)).join(`,${wish.space}`)}]`;
@@ -93,15 +95,15 @@ export function renderFlow(value: Json, wish: FlowWish): string {
   return renderScalar(value, { quotes, isInFlow: true });
 }
 
-/** `key: value` between brackets. */
+/** Renders `key: value` in flow style. */
 export function renderFlowMember(key: string, value: Json, wish: FlowWish): string {
   const name = renderScalar(key, { quotes: wish.isJson ? "double" : "none", isInFlow: true });
-  // Without quotes before it a colon needs its space.
+  // After an unquoted key, YAML requires a space after the colon.
   const space = name.startsWith('"') ? wish.space : " ";
   return `${name}:${space}${renderFlow(value, wish)}`;
 }
 
-/** A map or list between brackets over several lines, as JSON is often written. */
+/** Renders a map or list as indented JSON. */
 export function renderTallFlow(
   value: Json,
   at: { readonly indent: number; readonly column: number; readonly eol: string },
@@ -110,16 +112,16 @@ export function renderTallFlow(
   return [first, ...indented(rest, at.column)].join(at.eol);
 }
 
-/** How a text is quoted where nothing forces another way. */
+/** The preferred quoting of a string. Double quotes are used if the content requires them. */
 export type Quotes = "none" | "single" | "double";
 
 interface ScalarWish {
   readonly quotes: Quotes;
-  /** It stands between brackets, where commas and brackets end a word. */
+  /** The scalar is inside a flow collection, where commas and brackets end a plain scalar. */
   readonly isInFlow: boolean;
 }
 
-/** A scalar (null, boolean, number, text) on one line, so that kubectl reads it as this very value. */
+/** Renders a scalar on one line, so that kubectl parses it as the same value. */
 export function renderScalar(value: Json, wish: ScalarWish): string {
   if (typeof value !== "string") return JSON.stringify(value);
   if (wish.quotes === "none" && isPlain(value, wish.isInFlow)) return value;
@@ -127,11 +129,11 @@ export function renderScalar(value: Json, wish: ScalarWish): string {
   return doubleQuoted(value);
 }
 
-/** Characters that YAML has no use for at the begin of a word, but for a dash before a letter. */
+/** A plain scalar cannot start with a YAML indicator, except for a dash as in `-v` or `--flag`. */
 const FIRST = /^(?:[^\s\-?:,[\]{}#&*!|>'"%@`=<~]|-(?=[A-Za-z0-9-])(?!--))/;
 const ENDS_WORD = /:(?:\s|$)|\s#|\s$/;
 const FLOW_MARK = /[,[\]{}]|:[,[\]{}"']/;
-/** Texts that other readers take for a date, a time or a number. */
+/** Strings that some YAML parsers read as a date, time or number. */
 const LOOKS_OTHERWISE =
   /^(?:\d{4}-\d|[-+]?\d+(?::[0-5]?\d)+|0[xob]|[-+]?[\d_]+$|[-+]?\d+(?:\.\d*)?e[-+]?\d+$|[-+]?\.|\.\.\.)/i;
 
@@ -142,19 +144,23 @@ function isPlain(text: string, isInFlow: boolean): boolean {
   return read.kind === "text" && read.value === text;
 }
 
-/** On one line, without what YAML or a screen would not show as it is. */
+/** Whether a string has no line breaks, control characters or invisible characters. */
 function isPrintable(text: string): boolean {
   return !HIDDEN.test(text);
 }
 
 /**
- * Whoever reviews the edit has to see what is merged: so also what shows nothing, or turns the direction of a text. Above U+FFFF
- * YAML and JSON have no escape in common.
+ * Characters that are escaped so that a reviewer can see them, including zero-width and
+ * bidirectional controls. Those above U+FFFF are left, because YAML and JSON have no common escape
+ * for them.
  */
 const HIDDEN = /[\p{Cc}\p{Cs}\u2028\u2029\uFFFE\uFFFF]|(?![\u{10000}-\u{10FFFF}])[\p{Cf}\p{Co}]/u;
 const EVERY_HIDDEN = new RegExp(HIDDEN, "gu");
 
-/** @see https://yaml.org/spec/1.2.2/#731-double-quoted-style JSON's escapes are among YAML's */
+/**
+ * JSON's escapes are a subset of YAML's.
+ * @see https://yaml.org/spec/1.2.2/#731-double-quoted-style
+ */
 function doubleQuoted(text: string): string {
   return JSON.stringify(text).replaceAll(
     EVERY_HIDDEN,
@@ -162,7 +168,7 @@ function doubleQuoted(text: string): string {
   );
 }
 
-/** How the text between the brackets of a node is written, or of the whole text where it shows nothing. */
+/** Detects the flow format of a node, falling back to the style of the whole text. */
 export function flowWishOf({ text, style }: OpenText, node: unknown): FlowWish {
   const span = spanOf(text, node);
   const written = span === undefined ? "" : text.slice(span.start, span.end);

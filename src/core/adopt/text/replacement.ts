@@ -26,8 +26,8 @@ import {
 import { beforeBreak, indented, lineEnd, lineStart, type Splice } from "./text-lines.ts";
 
 /**
- * Writes another value where a node stands; its anchor, its tag and the comments around it stay. No splice where the node has
- * no place of its own.
+ * Replaces a node's value and keeps its anchor, tag and surrounding comments. Returns no splices if
+ * the node has no position in the text.
  */
 export function replaceNode(held: Held, value: Json, open: OpenText): readonly Splice[] {
   const { node, written, isInFlow } = held;
@@ -46,7 +46,7 @@ export function replaceNode(held: Held, value: Json, open: OpenText): readonly S
     : putLines(old, lines, open);
 }
 
-/** Writes in place of an alias a map that takes all from it but one member. */
+/** Replaces an alias with a map that merges it and overrides one key. */
 export function overrideAlias(
   held: Held,
   member: { readonly key: string; readonly value: Json },
@@ -70,24 +70,25 @@ export function overrideAlias(
 
 interface OldNode extends Held {
   readonly span: Span | undefined;
-  /** After its colon or dash, anchor and tag. */
+  /** The offset after the node's colon or dash, anchor and tag. */
   readonly lead: number;
 }
 
 interface Lines {
-  /** `|` or `|-`, beside the key or dash. */
+  /** The block scalar header (`|` or `|-`) that follows the key or dash, if any. */
   readonly head: string;
   readonly lines: readonly string[];
 }
 
-/** `undefined` when one line takes all. */
+/** Returns `undefined` if the value is written on one line. */
 function linesOf(old: OldNode, value: Json, open: OpenText): Lines | undefined {
   const column = columnOfLines(old, value, open);
   if (isBlock(value)) {
     const wish = { ...open.style, quotes: quotesIn(open) };
     return { head: "", lines: indented(renderBlock(value, wish), column) };
   }
-  // What is quoted on one line with `\n` in it stays so. Comments above the old value would be a part of a block text.
+  // A double-quoted string stays on one line. So does a value with comments above it, which a block
+  // scalar would absorb.
   const isOneLine =
     !open.style.hasBlockTexts ||
     quotesOf(old.node) === "double" ||
@@ -122,7 +123,7 @@ function quotesOf(node: unknown): Quotes {
   return node.type === Scalar.QUOTE_SINGLE ? "single" : "none";
 }
 
-/** A comment beside the key, or behind the old value, stays where it is. */
+/** Comments after the key or after the old value are kept. */
 function putInline(old: OldNode, put: string, text: string): readonly Splice[] {
   const { span, lead } = old;
   if (span === undefined) return [{ start: lead, end: lead, text: ` ${put}` }];
@@ -130,14 +131,14 @@ function putInline(old: OldNode, put: string, text: string): readonly Splice[] {
   const head: Splice = { start: lead, end: lead, text: ` ${put}` };
   const kept = keptEnd(old, text);
   if (kept === undefined) return [head, { start: lineEnd(text, lead), end: span.end, text: "" }];
-  // A comment behind the last line is left below those above the first one.
+  // A trailing comment on the last line ends up below the leading comments.
   const to = lineEnd(text, span.end);
   const note = text.slice(span.end, to).trimStart();
   if (note === "") return [head, { start: kept, end: to, text: "" }];
   return [head, { start: span.start, end: to, text: note }];
 }
 
-/** Where the comments end that stand between a key or dash and the lines below it, if some do. */
+/** The end of the comments between a key or dash and its nested block, if there are any. */
 function keptEnd(old: OldNode, text: string): number | undefined {
   const { span, lead } = old;
   if (span === undefined || !isBelow(old, text)) return undefined;
@@ -150,7 +151,7 @@ function putLines(old: OldNode, { head, lines }: Lines, open: OpenText): readonl
   const { text } = open;
   const below = lines.map((line) => open.style.eol + line).join("");
   if (span !== undefined && isBelow(old, text)) {
-    // Behind a line of a block text a comment would be a part of it.
+    // Remove a trailing comment that would become part of the block scalar.
     const to = head === "" ? span.end : lineEnd(text, span.end);
     return [
       { start: lead, end: lead, text: head },
@@ -167,7 +168,7 @@ function putLines(old: OldNode, { head, lines }: Lines, open: OpenText): readonl
   ];
 }
 
-/** Whether a map or list stands in lines of its own below its key or dash. */
+/** Whether a map or list starts on a line below its key or dash. */
 function isBelow({ node, span, lead }: OldNode, text: string): boolean {
   return isBlockCollection(node) && (span?.start ?? 0) > lineEnd(text, lead);
 }

@@ -8,21 +8,23 @@ import {
   valueAt,
 } from "../../object/json.ts";
 
-/** One change of a document's value. Steps are plain: names and indexes. */
+/** One change to a document's value. `steps` are plain keys and indexes. */
 export type TextChange =
-  /** A member or item gets a value; maps that are missing on the way are made. An index at the end of a list appends. */
+  /**
+   * Sets a member or item, and creates any missing parent maps. An index equal to the list's length
+   * appends.
+   */
   | { readonly kind: "set"; readonly steps: readonly Step[]; readonly value: Json }
-  /** An item comes before the one that has the index now. */
+  /** Inserts an item before the one at the index. */
   | { readonly kind: "insert"; readonly steps: readonly Step[]; readonly value: Json }
   | { readonly kind: "remove"; readonly steps: readonly Step[] }
-  /** A list's items in another order, by their old indexes. */
+  /** Reorders a list. `order` has the old index of each item. */
   | {
       readonly kind: "reorder";
       readonly steps: readonly Step[];
       readonly order: readonly number[];
     };
 
-/** The value with a change made. */
 export function withChange(value: Json, change: TextChange): Json {
   return changedAt(value, change.steps, change);
 }
@@ -58,7 +60,7 @@ function ownChange(value: Json | undefined, change: TextChange): Json {
   }
 }
 
-/** The value with changes made of which each is told of the value as it is: no index has moved by another one of them. */
+/** Applies changes whose indexes all refer to the original value. */
 export function withChanges(value: Json, changes: readonly TextChange[]): Json {
   const removals = changes.filter(({ kind }) => kind === "remove");
   const others = changes.filter(({ kind }) => kind !== "remove");
@@ -66,11 +68,13 @@ export function withChanges(value: Json, changes: readonly TextChange[]): Json {
     (now, change) => withChange(now, movedToEnd(change, value, now)),
     value,
   );
-  // Of a list from its end, and what is deeper before what holds it.
+  // Remove the last items and the deepest paths first, so that the remaining indexes stay valid.
   return removals.toSorted((a, b) => compareSteps(b.steps, a.steps)).reduce(withChange, changed);
 }
 
-/** Several items that are added at the end come one after the other. */
+/**
+ * Adjusts the index of an append, so that several appends to one list do not overwrite each other.
+ */
 function movedToEnd(change: TextChange, before: Json, now: Json): TextChange {
   const above = change.steps.slice(0, -1);
   const step = change.steps.at(-1);
@@ -87,10 +91,10 @@ function compareSteps(a: readonly Step[], b: readonly Step[]): number {
   return Number(a[at]) - Number(b[at]) || 0;
 }
 
-/** Small changes for one wish; beyond, its whole value is written anew. */
+/** If a change splits into more than this many, the whole value is replaced instead. */
 const PIECES_MAX = 64;
 
-/** The smallest changes that together make a change, or the change itself when it has no smaller ones. */
+/** Splits a change into the smallest changes with the same effect. */
 export function piecesOf(document: Json, change: TextChange): readonly TextChange[] {
   const old = valueAt(document, ...change.steps);
   if (change.kind !== "set" || old === undefined) return [change];
@@ -101,8 +105,8 @@ export function piecesOf(document: Json, change: TextChange): readonly TextChang
 }
 
 /**
- * The smallest changes that make one value of another, to be made one after the other: members and items that both have stay
- * untouched.
+ * The smallest sequence of changes that turns `before` into `after`. Equal members and items are
+ * not touched.
  */
 function diffValues(before: Json, after: Json, steps: readonly Step[]): readonly TextChange[] {
   if (isJsonEqual(before, after)) return [];
@@ -133,7 +137,7 @@ function diffMaps(
   return [...changed, ...removed];
 }
 
-/** What both begin and end with stays. */
+/** The common prefix and suffix of the lists are kept. */
 function diffLists(
   before: readonly Json[],
   after: readonly Json[],

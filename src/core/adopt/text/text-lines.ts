@@ -1,46 +1,46 @@
-/** A replacement of a range of a text. */
+/** Replaces a range of a text. */
 export interface Splice {
   readonly start: number;
   readonly end: number;
   readonly text: string;
 }
 
-/** Where the line of an offset begins; the mark of the byte order is before the first line. */
+/** The start of the line that contains an offset, after any byte order mark. */
 export function lineStart(text: string, offset: number): number {
   const start = text.lastIndexOf("\n", offset - 1) + 1;
   return start === 0 && text.startsWith("\uFEFF") ? 1 : start;
 }
 
-/** Where the line of an offset ends, before its line break. */
+/** The end of the line that contains an offset, before its line break. */
 export function lineEnd(text: string, offset: number): number {
   const found = text.indexOf("\n", offset);
   const end = found < 0 ? text.length : found;
   return end > offset && text[end - 1] === "\r" ? end - 1 : end;
 }
 
-/** After the line break that stands at an offset, if one does. */
+/** Skips forward over a line break at the offset, if there is one. */
 export function afterBreak(text: string, offset: number): number {
   if (text.startsWith("\r\n", offset)) return offset + 2;
   return text[offset] === "\n" ? offset + 1 : offset;
 }
 
-/** Before the line break that stands before an offset, if one does. */
+/** Skips back over a line break before the offset, if there is one. */
 export function beforeBreak(text: string, offset: number): number {
   if (text[offset - 1] !== "\n") return offset;
   return text[offset - 2] === "\r" ? offset - 2 : offset - 1;
 }
 
-/** From 0. */
+/** The 0-based column of an offset. */
 export function columnOf(text: string, offset: number): number {
   return offset - lineStart(text, offset);
 }
 
-/** Whether nothing but spaces stands before it in its line. */
+/** Whether only spaces precede the offset in its line. */
 export function beginsLine(text: string, offset: number): boolean {
   return /^ *$/.test(text.slice(lineStart(text, offset), offset));
 }
 
-/** The text with all replacements made; none of them may overlap. At one place the first comes first. */
+/** Applies splices, which must not overlap. Splices at the same offset keep their order. */
 export function spliced(text: string, splices: readonly Splice[]): string {
   const pieces: string[] = [];
   let at = 0;
@@ -51,7 +51,7 @@ export function spliced(text: string, splices: readonly Splice[]): string {
   return pieces.join("") + text.slice(at);
 }
 
-/** Lines in front of which a number of spaces is put; empty ones stay empty. */
+/** Indents every non-empty line. */
 export function indented(lines: readonly string[], columns: number): readonly string[] {
   const blank = " ".repeat(columns);
   return lines.map((line) => (line === "" ? line : blank + line));

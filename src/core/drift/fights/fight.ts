@@ -1,79 +1,90 @@
-/** How much an object may be fought for before reverts slow down. */
+/** How often a path may be reverted before reverts slow down. */
 export interface FightRules {
-  /** Reverts of one path within the window at full speed. */
+  /** The number of reverts of one path per window that run without delay. */
   readonly budget: number;
   readonly windowMs: number;
   /** What happens to a path whose budget is spent. */
   readonly onBudget: "slow" | "stop";
 }
 
-/** What a fight is judged by. */
+/** The rules and the current time. */
 export interface FightClock {
   readonly rules: FightRules;
   readonly nowMs: number;
 }
 
-/** A place that a revert takes back, and who took it. */
+/** A path that other managers changed and that a revert would restore. */
 export interface Taking {
-  /** As in `Drift`; empty for an object that is gone. */
+  /** As in `Drift`. It is empty for a deleted object. */
   readonly path: string;
-  /** Without those that nobody knows. */
+  /** The managers that made the change, as far as they are known. */
   readonly managers: readonly string[];
-  /** Reverts of it slow down and never stop (`isNeverStopped`). */
+  /** Reverts of this path may slow down but never stop. See `isNeverStopped`. */
   readonly isNeverStopped: boolean;
 }
 
-/** How often one place was taken and taken back. Times are epoch milliseconds. */
+/** The revert history of one path. Times are epoch milliseconds. */
 export interface Fight {
-  /** The first that was seen stays the first; the others are the newest. */
+  /** The first manager that was seen, followed by the most recent ones. */
   readonly managers: readonly string[];
-  /** Reverts. */
+  /** The number of reverts. */
   readonly count: number;
   readonly firstMs: number;
-  /** The last revert. */
+  /** The time of the last revert. */
   readonly lastMs: number;
-  /** The reverts at full speed that the budget still counts. */
+  /** The times of the reverts that count against the budget. */
   readonly recentMs: readonly number[];
-  /** Reverts since the budget was spent; `undefined`: there is some left. */
+  /** The number of reverts since the budget ran out, or `undefined` while some budget remains. */
   readonly slowed: number | undefined;
-  /** The budget was spent, now or in the past. */
+  /** The budget has run out at least once. */
   readonly hasSpent: boolean;
-  /** Reverts of it go on when its budget is spent, whatever `onBudget` says. */
+  /** Reverts continue after the budget runs out, regardless of `onBudget`. */
   readonly isNeverStopped: boolean;
-  /** It was found taken by the last look. */
+  /** The path differed from Git at the last check. */
   readonly isTaken: boolean;
-  /** The last revert or the last look that found it taken, whichever is later. */
+  /**
+   * The time of the last revert or the last check that found the path changed, whichever is later.
+   */
   readonly seenMs: number;
 }
 
-/** All that is fought for on one object. */
+/** The fights of one object. */
 export interface ObjectFights {
-  /** Every revert of the object counts here once, whatever its paths and managers. */
+  /** Counts every revert of the object once, regardless of paths and managers. */
   readonly whole: Fight | undefined;
   readonly paths: ReadonlyMap<string, Fight>;
 }
 
 export const NO_FIGHTS: ObjectFights = { whole: undefined, paths: new Map() };
 
-/** The budget of a whole object, in budgets of one path. */
+/** The budget of a whole object, as a multiple of the budget of one path. */
 const PATHS_PER_OBJECT = 4;
 
-/** The rules of the object's own bucket. It never stops anything: a path that nobody fights for is not given up. */
+/**
+ * The rules for a whole object. They only slow reverts down, so that an uncontested path is never
+ * abandoned.
+ */
 export function wholeRules(rules: FightRules): FightRules {
   return { ...rules, budget: rules.budget * PATHS_PER_OBJECT, onBudget: "slow" };
 }
 
-/** The key of a path: an item of a set list is part of it, and may be long. What begins alike shares a bucket. */
+/**
+ * The map key for a path. A set item is part of its path and may be long, so long paths with the
+ * same prefix share a key.
+ */
 export function fightPath(path: string): string {
   return path.length > PATH_LENGTH_MAX ? path.slice(0, PATH_LENGTH_MAX) : path;
 }
 
 const PATH_LENGTH_MAX = 300;
 
-/** Parts of the window between the revert that spent the budget and the next ones: 1, 2, then every 5 minutes of 10. */
+/**
+ * The delays between reverts after the budget runs out, as fractions of the window. For 10 minutes
+ * they are 1, 2 and then always 5 minutes.
+ */
 const PACE = [1 / 10, 1 / 5, 1 / 2] as const;
 
-/** Whether the budget is spent, and it was not quiet for a window since. */
+/** Whether the budget has run out and no quiet window has passed since. */
 export function isContested(
   fight: Fight | undefined,
   at: FightClock,
@@ -81,12 +92,12 @@ export function isContested(
   return fight?.slowed !== undefined && !isQuiet(fight, at);
 }
 
-/** Nobody has taken the place for a whole window. */
+/** Whether the path has stayed unchanged for a whole window. */
 export function isQuiet({ isTaken, seenMs }: Fight, { rules, nowMs }: FightClock): boolean {
   return !isTaken && nowMs - seenMs >= rules.windowMs;
 }
 
-/** When a contested place may be taken back again, in epoch milliseconds. */
+/** When a contested path may next be reverted, in epoch milliseconds. */
 export function nextRevertMs(
   fight: Fight & { readonly slowed: number },
   { windowMs }: Pick<FightRules, "windowMs">,
@@ -95,19 +106,25 @@ export function nextRevertMs(
   return fight.lastMs + Math.round(windowMs * pace);
 }
 
-/** When an object's drift may be taken back. */
+/** When an object's drift may be reverted. */
 export interface RevertTime {
-  /** Places that somebody fights for: their budget, or the object's, is spent. */
+  /** The paths whose own budget, or the object's, has run out. */
   readonly contested: ReadonlySet<string>;
-  /** Of the contested ones: those that are given up until they were quiet (`onBudget: stop`). */
+  /**
+   * The contested paths that are not reverted until they have been quiet for a window (`onBudget:
+   * stop`).
+   */
   readonly stopped: ReadonlySet<string>;
-  /** Epoch milliseconds; not after now: at once. `undefined`: nothing is to be taken back, or all of it is stopped. */
+  /**
+   * Epoch milliseconds. A time that has passed means now. `undefined` if there are no changes, or
+   * all are stopped.
+   */
   readonly atMs: number | undefined;
 }
 
 /**
- * Decides when the places that somebody took may be taken back. One revert writes the whole intent, so the first place that
- * is due takes all others with it.
+ * Decides when foreign changes may be reverted. A revert applies the whole desired object, so the
+ * first path that is due reverts the others too.
  */
 export function chooseRevertTime(
   fights: ObjectFights,
@@ -131,7 +148,7 @@ export function chooseRevertTime(
   };
 }
 
-/** When a contested place is due; `undefined`: it is not contested. */
+/** When a contested path is due for a revert. Returns `undefined` if it is not contested. */
 function timeOf(fight: Fight | undefined, at: FightClock): number | undefined {
   return isContested(fight, at) ? nextRevertMs(fight, at.rules) : undefined;
 }

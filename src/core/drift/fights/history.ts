@@ -8,14 +8,14 @@ import {
   wholeRules,
 } from "./fight.ts";
 
-/** Managers that are named of one place. */
+/** The most managers kept for one path. */
 const MANAGERS_MAX = 10;
-/** Places of one object that are counted each for itself; beyond them the object's own bucket holds. */
+/** The most paths tracked for one object. Further paths are limited only by the object's budget. */
 const PATHS_MAX = 100;
 
 /**
- * What is known after a look that judged the object: which places are taken now. A place that was never taken back is no
- * fight yet. What did not change is the same object as before.
+ * Records which paths currently differ from Git. A path that was never reverted is not tracked yet.
+ * Returns `fights` itself if nothing changed.
  */
 export function noteTaken(
   fights: ObjectFights,
@@ -36,7 +36,10 @@ export function noteTaken(
   return isSame && whole === fights.whole ? fights : { whole, paths };
 }
 
-/** A clock that was set back, or a forged parent, does not put the next revert off. */
+/**
+ * Limits times to now, so that a clock set back or an edited state ConfigMap cannot delay the next
+ * revert.
+ */
 function notAhead(fight: Fight, nowMs: number): Fight {
   if (Math.max(fight.lastMs, fight.seenMs) <= nowMs) return fight;
   return {
@@ -46,7 +49,7 @@ function notAhead(fight: Fight, nowMs: number): Fight {
   };
 }
 
-/** @param managers Who holds the place; `undefined`: it is as Git says. */
+/** @param managers The managers that changed the path, or `undefined` if it matches Git. */
 function seeFight(known: Fight, managers: readonly string[] | undefined, at: FightClock): Fight {
   const fight = notAhead(known, at.nowMs);
   if (managers === undefined) return fight.isTaken ? { ...fight, isTaken: false } : fight;
@@ -61,7 +64,7 @@ function seeFight(known: Fight, managers: readonly string[] | undefined, at: Fig
 
 const WHOLE_BUDGET = { recentMs: [], slowed: undefined } as const;
 
-/** What is known after a write that took these places back. */
+/** Records a write that reverted these changes. */
 export function noteReverts(
   fights: ObjectFights,
   takings: readonly Taking[],
@@ -72,7 +75,7 @@ export function noteReverts(
   for (const taking of takings) {
     const key = fightPath(taking.path);
     const after = countRevert(paths.get(key), taking, at);
-    // At the end: the newest are kept.
+    // Move the path to the end, because the oldest paths are dropped first.
     paths.delete(key);
     paths.set(key, after);
   }
@@ -86,7 +89,7 @@ export function noteReverts(
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
 }
 
-/** One edit that was taken back, and nothing after it, is no fight. */
+/** A single revert followed by a quiet window is not a fight, and is forgotten. */
 function isKept(fight: Fight, at: FightClock): boolean {
   return fight.count > 1 || !isQuiet(fight, at);
 }
@@ -111,7 +114,7 @@ function countRevert(
   };
 }
 
-/** What is left of the budget: it is whole again after a quiet window. */
+/** Charges one revert to the budget, which resets after a quiet window. */
 function spend(before: Fight | undefined, at: FightClock): Pick<Fight, "recentMs" | "slowed"> {
   const { rules, nowMs } = at;
   const isOver = before === undefined || isQuiet(before, at);
@@ -127,7 +130,7 @@ function spend(before: Fight | undefined, at: FightClock): Pick<Fight, "recentMs
     : { recentMs: [], slowed: 0 };
 }
 
-/** The first one stays, so that it can be told by one name. */
+/** Keeps the first manager, so that a fight is always reported under the same name. */
 function joinManagers(known: readonly string[], seen: readonly string[]): readonly string[] {
   const fresh = [...new Set(seen)].filter((each) => !known.includes(each));
   if (fresh.length === 0) return known;

@@ -2,7 +2,7 @@ import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import { escapedSegments } from "../../object/pointer.ts";
 import type { Drift } from "../drift.ts";
 
-/** Groups of which every kind says who may do what: RBAC and admission. */
+/** The API groups in which every kind affects permissions: RBAC and admission. */
 const GROUPS: ReadonlySet<string> = new Set([
   "rbac.authorization.k8s.io",
   "admissionregistration.k8s.io",
@@ -10,16 +10,16 @@ const GROUPS: ReadonlySet<string> = new Set([
 
 const FIELDS: ReadonlySet<string> = new Set(["image", "securityContext"]);
 
-/** Where no field of a pod is, whatever its name. */
+/** Top-level fields that never contain a pod spec. */
 const OUTSIDE: ReadonlySet<string> = new Set(["metadata", "data", "binaryData", "stringData"]);
 
-/** How deep a value is searched. */
+/** A value nested deeper than this is assumed to contain a security field. */
 const DEPTH_MAX = 32;
 
 /**
- * Whether reverts of this drift slow down and never stop, also with `onBudget: stop`: RBAC, admission, network policies of any
- * maker (`NetworkPolicy`, `CiliumNetworkPolicy`), and what decides which image runs with which rights. A place that holds such a field
- * (a container, a whole pod template) counts, too.
+ * Whether reverts of this drift must continue even with `onBudget: stop`. That applies to RBAC,
+ * admission, network policies of any vendor, and `image` and `securityContext`. A value that
+ * contains one of those fields, such as a container, counts too.
  */
 export function isNeverStopped({
   id,

@@ -7,30 +7,39 @@ import {
   wholeRules,
 } from "./fight.ts";
 
-/** A place of an object that was taken again after a revert. */
+/** A path that was changed again after a revert. */
 export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs" | "lastMs"> {
-  /** Empty: so many places that the object's own budget was spent, or the object itself. */
+  /** It is empty if the object was deleted, or if the budget of the whole object ran out. */
   readonly path: string;
   readonly isContested: boolean;
-  /** How it stands now. */
   readonly state: FightState;
-  /** Why nobody takes it back any more, in words; `undefined`: somebody does. */
+  /** Why Lockstep no longer enforces the path, or `undefined` if it does. */
   readonly left: string | undefined;
-  /** Reverts of it have ended until it was quiet for a window. */
+  /** Reverts have stopped until the path has been quiet for a window. */
   readonly isStopped: boolean;
-  /** When it is taken back again, in epoch milliseconds; `undefined`: nobody has taken it now, or it is stopped. */
+  /**
+   * The next revert in epoch milliseconds. `undefined` if the path matches Git or reverts are
+   * stopped.
+   */
   readonly nextRevertMs: number | undefined;
-  /** When the fight is over if nobody takes it again; `undefined`: it is over, or somebody holds it now. */
+  /**
+   * When the fight ends if the path is not changed again. `undefined` if it has ended, or the path
+   * differs from Git now.
+   */
   readonly endsMs: number | undefined;
 }
 
 /**
- * `in-budget`: taken back each time, at full speed. `contested`: more slowly. `stopped`: not until it was quiet for a window. `quiet`:
- * contested before, and left alone since. `again`: contested before, and within a new budget since. `left`: nobody takes it back.
+ * - `in-budget`: reverted without delay.
+ * - `contested`: reverted with a delay.
+ * - `stopped`: not reverted until it has been quiet for a window.
+ * - `quiet`: was contested, and has not changed since.
+ * - `again`: was contested, and is now within a new budget.
+ * - `left`: no longer enforced.
  */
 type FightState = "in-budget" | "contested" | "stopped" | "quiet" | "again" | "left";
 
-/** Why places are not taken back any more, in words, by path; an empty path is all of the object. */
+/** The reason why each path is no longer enforced. The empty path means the whole object. */
 export type LeftPlaces = ReadonlyMap<string, string>;
 
 interface At extends FightClock {
@@ -38,8 +47,8 @@ interface At extends FightClock {
 }
 
 /**
- * The fights for one object, those of the past as well, by path. What was taken back once is none. The object as a whole is
- * one only where its own budget is spent.
+ * Lists an object's current and past fights. A path that was reverted only once is left out. The
+ * object itself is listed only if its own budget ran out.
  */
 export function listFights({ whole, paths }: ObjectFights, at: At): readonly ListedFight[] {
   const atWhole = { ...at, rules: wholeRules(at.rules) };
@@ -56,13 +65,13 @@ export function listFights({ whole, paths }: ObjectFights, at: At): readonly Lis
   return [...rows.values()];
 }
 
-/** Nothing that is taken now is taken back. */
+/** Whether reverts have stopped for every path that currently differs from Git. */
 function isAllStopped(paths: ObjectFights["paths"], at: At): boolean {
   const taken = [...paths.values()].filter((fight) => fight.isTaken);
   return taken.length > 0 && taken.every((fight) => isContested(fight, at) && isStopped(fight, at));
 }
 
-/** Of a contested place. */
+/** Whether reverts stop once this path is contested. */
 function isStopped(fight: Fight, { rules }: At): boolean {
   return rules.onBudget === "stop" && !fight.isNeverStopped;
 }
@@ -92,7 +101,6 @@ function listFight(seen: Seen, at: At): ListedFight {
   };
 }
 
-/** Of a place that is not contested. */
 function calmState({ hasSpent, slowed }: Fight): FightState {
   if (!hasSpent) return "in-budget";
   return slowed === undefined ? "again" : "quiet";

@@ -10,7 +10,7 @@ import type { FieldPath, PathElement } from "./path.ts";
 
 // Most lists in custom resources are atomic: managedFields has one owner for the whole list, and no paths inside it.
 
-/** A place where a live value differs from the desired one. */
+/** A path at which the live value differs from the desired one. */
 export interface Mismatch {
   readonly path: FieldPath;
   readonly live: Json | undefined;
@@ -35,7 +35,7 @@ export function findMismatches(at: Mismatch): readonly Mismatch[] {
   return items?.flatMap(findMismatches) ?? [at];
 }
 
-/** `undefined` if desired items were removed or reordered. */
+/** Returns `undefined` if desired items were removed or reordered. */
 function pairItems(
   path: FieldPath,
   live: readonly Json[],
@@ -59,7 +59,10 @@ function pairItems(
   }));
 }
 
-/** `undefined` unless each item has a unique name at `field`. */
+/**
+ * Indexes list items by the name at `field`. Returns `undefined` unless every item has a unique
+ * one.
+ */
 export function itemsByName(
   list: readonly Json[],
   field: readonly string[] = ["name"],

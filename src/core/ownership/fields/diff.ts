@@ -4,18 +4,21 @@ import type { MergeShape } from "./merge-shape.ts";
 import { elementText, type FieldPath, type PathElement } from "./path.ts";
 import { defaultOfKey } from "./resolution.ts";
 
-/** One place where two values differ. */
+/** One path at which two values differ. */
 export interface Difference {
   readonly path: FieldPath;
-  /** `order`: a list holds the same items in another order; both values are the whole list. */
+  /**
+   * `order` means that a list's items were reordered. `before` and `after` are then the whole
+   * lists.
+   */
   readonly kind: "value" | "order";
   readonly before: Json | undefined;
   readonly after: Json | undefined;
 }
 
 /**
- * The differences of two JSON values, each at the highest place that one of them lacks or that is owned as a whole.
- * Items of keyed lists are compared by their merge keys, those of set lists by value; other lists are compared whole.
+ * Compares two JSON values. Each difference is at the highest path that is atomic or missing on one
+ * side. Keyed lists are matched by merge key and sets by value. Other lists are compared whole.
  */
 export function diffJson(
   before: Json,
@@ -46,7 +49,7 @@ function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[
   return whole;
 }
 
-/** `undefined` when the items cannot be told apart. */
+/** Returns `undefined` if the items have no unique keys. */
 function diffLists(
   path: FieldPath,
   lists: { readonly before: readonly Json[]; readonly after: readonly Json[] },
@@ -78,7 +81,10 @@ interface Item {
   readonly value: Json;
 }
 
-/** The items by the text of their path element, in the list's order; `undefined` when two share one or one has none. */
+/**
+ * Indexes list items by the text of their path element, in order. Returns `undefined` if a key is
+ * missing or duplicated.
+ */
 export function itemsByKey(
   list: readonly Json[],
   shape: MergeShape,
@@ -92,7 +98,7 @@ export function itemsByKey(
   return items;
 }
 
-/** How a path names the item of a list; `undefined` when it has no name. */
+/** The path element that addresses a list item, or `undefined` if it has no key. */
 export function elementOf(item: Json, shape: MergeShape): PathElement | undefined {
   if (shape.keyNames === undefined) {
     return shape.isSetList ? { kind: "value", value: item } : undefined;

@@ -1,29 +1,32 @@
 import { groupBy } from "../../base/group-by.ts";
 import { compareElements, elementText, type FieldPath, type PathElement } from "./path.ts";
 
-/** One path element of a set with what is below it. */
+/** A node in the tree of a `FieldSet`. */
 export interface FieldNode {
   readonly element: PathElement;
-  /** The path that ends here is in the set itself, whether or not it has children (`.` in FieldsV1). */
+  /**
+   * The path to this node is itself in the set, whether or not it has children. This is `.` in
+   * FieldsV1.
+   */
   readonly isMember: boolean;
   readonly children: FieldSet;
 }
 
 /**
- * A set of field paths as a tree (FieldsV1). Immutable; a node that is no member has children.
+ * An immutable set of field paths, stored as a tree like FieldsV1. A node that is not a member
+ * always has children.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export interface FieldSet {
-  /** By `elementText` of the node's element. */
+  /** Keyed by the `elementText` of each node. */
   readonly nodes: ReadonlyMap<string, FieldNode>;
 }
 
 export const EMPTY_SET: FieldSet = { nodes: new Map() };
 
 /**
- * The set that holds exactly these paths. The empty path (the root) is not a member of any set.
- *
- * @param depth Elements of the paths, which are all alike so far, that stand above the set.
+ * Builds the set of these paths. The empty path is never a member.
+ * @param depth The length of the common prefix to skip, used in recursion.
  */
 export function fieldSetOf(paths: readonly FieldPath[], depth = 0): FieldSet {
   const longer = paths.filter((path) => path.length > depth);
@@ -48,7 +51,6 @@ export function isEmptySet(set: FieldSet): boolean {
   return set.nodes.size === 0;
 }
 
-/** All that is in `a` or in `b`. */
 export function unionSets(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmptySet(a)) return b;
   if (isEmptySet(b)) return a;
@@ -60,7 +62,10 @@ export function unionSets(a: FieldSet, b: FieldSet): FieldSet {
   return { nodes };
 }
 
-/** All that is in any of the sets. By halves: thousands of managers of one object would otherwise be copied again and again. */
+/**
+ * The union of many sets. It merges halves, because a fold would be quadratic for thousands of
+ * managers.
+ */
 export function unionAll(sets: readonly FieldSet[]): FieldSet {
   const [first = EMPTY_SET] = sets;
   if (sets.length < 2) return first;
@@ -68,7 +73,7 @@ export function unionAll(sets: readonly FieldSet[]): FieldSet {
   return unionSets(unionAll(sets.slice(0, half)), unionAll(sets.slice(half)));
 }
 
-/** All members of `a` that are no members of `b`; a container and its children count one by one. */
+/** The members of `a` that are not in `b`. Removing a container does not remove its children. */
 export function differenceSets(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmptySet(a) || isEmptySet(b)) return a;
   return combine(a, (node, text) => {
@@ -82,7 +87,6 @@ export function differenceSets(a: FieldSet, b: FieldSet): FieldSet {
   });
 }
 
-/** All members of `a` that are members of `b` too. */
 export function intersectSets(a: FieldSet, b: FieldSet): FieldSet {
   return combine(a, (node, text) => {
     const other = b.nodes.get(text);
@@ -100,7 +104,7 @@ export function hasPath(set: FieldSet, path: FieldPath): boolean {
   return nodeAt(set, path)?.isMember ?? false;
 }
 
-/** The node at which `path` ends, member or not. */
+/** The node at `path`, whether or not it is a member. */
 export function nodeAt(set: FieldSet, path: FieldPath): FieldNode | undefined {
   let children = set;
   let found: FieldNode | undefined;
@@ -122,7 +126,7 @@ export function leavesOf(set: FieldSet): readonly FieldPath[] {
   return collectPaths(set, [], (node) => isLeaf(node));
 }
 
-/** A member with nothing below it: a scalar, something atomic, or something empty. */
+/** Whether a node is a member without children: a scalar, an atomic value or an empty container. */
 export function isLeaf(node: FieldNode): boolean {
   return node.isMember && isEmptySet(node.children);
 }
@@ -134,7 +138,6 @@ export function sortedNodes(set: FieldSet): readonly FieldNode[] {
   return nodes.toSorted((a, b) => compareElements(a.element, b.element));
 }
 
-/** The members for which `keep` says yes. */
 export function filterSet(
   set: FieldSet,
   keep: (path: FieldPath) => boolean,
@@ -162,7 +165,7 @@ function collectPaths(
   });
 }
 
-/** Two nodes of one element as one. */
+/** Merges two nodes for the same element. */
 export function unionNodes(a: FieldNode, b: FieldNode): FieldNode {
   return {
     element: a.element,
@@ -171,7 +174,7 @@ export function unionNodes(a: FieldNode, b: FieldNode): FieldNode {
   };
 }
 
-/** Maps each node of `set` and drops those that hold nothing any more. */
+/** Maps each node of `set`, and drops those that become empty. */
 function combine(
   set: FieldSet,
   change: (node: FieldNode, text: string) => FieldNode | undefined,
@@ -187,10 +190,9 @@ function combine(
 }
 
 /**
- * Whether a set owns the path: itself, as part of something atomic above it, or something below it.
- *
- * @param all What all managers of the object own. A place of which somebody owns a part is not atomic, although it may
- *   stand without parts in one set: that is a map that was left when its last own key went.
+ * Whether a set owns the path itself, an atomic ancestor of it, or something below it.
+ * @param all The paths of all managers. An ancestor with children in any set is not atomic, even if
+ * it is a leaf in `set`. That happens when a manager's last key in a map is removed.
  */
 export function ownsPath(set: FieldSet, path: FieldPath, all: FieldSet): boolean {
   if (nodeAt(set, path) !== undefined) return true;

@@ -10,7 +10,7 @@ import {
 } from "./field-set.ts";
 import { elementText, parseElement, type ReadElement } from "./path.ts";
 
-/** Kubernetes nests far less; deeper text is other people's and must not exhaust the stack. */
+/** Far deeper than any Kubernetes object. It keeps untrusted input from overflowing the stack. */
 const DEPTH_MAX = 200;
 
 type ParsedFieldSet =
@@ -18,8 +18,8 @@ type ParsedFieldSet =
   | { readonly ok: false; readonly what: string };
 
 /**
- * Reads a `fieldsV1` value. Elements with an unknown prefix are passed over with all below them; anything else that is
- * malformed, or that holds a number which JavaScript cannot keep, makes the whole set unreadable.
+ * Parses a `fieldsV1` value. Elements with an unknown prefix are skipped with their children. Any
+ * other malformed element, or a number beyond 2^53, makes the whole set unreadable.
  * @see https://pkg.go.dev/sigs.k8s.io/structured-merge-diff/v6/fieldpath
  */
 export function parseFieldSet(json: Json, depthLeft = DEPTH_MAX): ParsedFieldSet {
@@ -41,7 +41,7 @@ function parseMembers(
     if (read.kind === "unknown") continue;
     const children = parseFieldSet(below, depthLeft - 1);
     if (!children.ok) return children;
-    // As the server reads it: a node with nothing known below it is a leaf.
+    // As on the server, a node without known children is a leaf.
     const isMember = isEmptySet(children.value) || valueAt(below, ".") !== undefined;
     addNode(nodes, read.text, { element: read.element, isMember, children: children.value });
   }
@@ -50,10 +50,10 @@ function parseMembers(
 
 const NOTHING: ParsedFieldSet = { ok: true, value: EMPTY_SET };
 
-/** `.` speaks of the node that holds it. */
+/** The key `.` marks its parent as a member, and is not a child. */
 const SKIPPED: ReadElement = { kind: "unknown" };
 
-/** Two spellings of one element (keys in another order) are one node. */
+/** Merges equivalent spellings of an element, such as merge keys in another order. */
 function addNode(nodes: Map<string, FieldNode>, text: string, node: FieldNode): void {
   const other = nodes.get(text);
   nodes.set(text, other === undefined ? node : unionNodes(other, node));

@@ -17,30 +17,35 @@ export interface ManagerEntry {
   /** Empty for the main resource. */
   readonly subresource: string;
   readonly apiVersion: string;
-  /** RFC 3339 with whole seconds, as the server wrote it; `undefined` when it has none. */
+  /** RFC 3339 in whole seconds, or `undefined` if the entry has no time. */
   readonly time: string | undefined;
   readonly fields: FieldSet;
-  /** The entry as read: what stays is sent back exactly so. */
+  /** The original entry, so that unchanged entries are sent back exactly as read. */
   readonly raw: JsonObject;
 }
 
-/** What `metadata.managedFields` of one live object says. */
+/** The parsed `metadata.managedFields` of a live object. */
 interface ManagerEntries {
   /** In the server's order. */
   readonly entries: readonly ManagerEntry[];
-  /** How many entries could not be read; what they own is unknown. */
+  /** The number of entries that could not be parsed. Their fields are unknown. */
   readonly undecodable: number;
-  /** No ownership at all: the list was reset, or a cache or proxy dropped it. Nothing may be attributed. */
+  /**
+   * The object has no entries, because the list was reset or a cache or proxy dropped it. Nothing
+   * can be attributed.
+   */
   readonly isStripped: boolean;
 }
 
 /**
- * Reads the ownership of a live object. Never throws: what is malformed is counted. Only the last result is kept, because
- * parsed sets are far larger than their text, and a decision asks about the same object many times.
+ * Parses `managedFields`, and counts malformed entries instead of throwing.
+ *
+ * Only the last result is cached. Parsed sets are far larger than their JSON, and one decision
+ * reads the same object many times.
  */
 export const readManagerEntries = memoizeLast(readAll);
 
-/** The entries under these names alone: the others are not even parsed. */
+/** Parses only the entries of these managers. */
 export function readEntriesOf(
   live: JsonObject,
   managers: readonly string[],
@@ -74,12 +79,18 @@ function readEntry(raw: Json): ManagerEntry | undefined {
   };
 }
 
-/** Whether the entry is our Apply entry of the main resource, at whatever API version: an object has at most one. */
+/**
+ * Whether this is the manager's Apply entry for the main resource. An object has at most one,
+ * across all API versions.
+ */
 export function isOwnEntry(entry: ManagerEntry, manager: string): boolean {
   return entry.manager === manager && entry.operation === "Apply" && entry.subresource === "";
 }
 
-/** The server's identity of an entry; an Apply entry is the same at every version. */
+/**
+ * The key by which the server distinguishes entries. For an Apply entry it excludes the API
+ * version.
+ */
 export function identityOf(entry: ManagerEntry): string {
   const version = entry.operation === "Update" ? entry.apiVersion : "";
   return JSON.stringify([entry.manager, entry.operation, entry.subresource, version]);

@@ -3,11 +3,11 @@ import { type FieldNode, type FieldSet, isLeaf } from "./field-set.ts";
 import type { FieldPath } from "./path.ts";
 
 /**
- * How the API server merges one place of an object, as far as the field sets of its managers show it: there is no other
- * schema at hand. Items of one list share one shape.
+ * How the API server merges one part of an object. It is inferred from the managers' field sets,
+ * because Lockstep has no schema. All items of a list share one shape.
  */
 export interface MergeShape {
-  /** It is owned as a whole and never below: a scalar, an atomic list or map. */
+  /** The value is only ever owned whole: a scalar, or an atomic list or map. */
   readonly isAtomic: boolean;
   /** The merge keys of a keyed list; `undefined` when no manager owns an item of it. */
   readonly keyNames: readonly string[] | undefined;
@@ -16,7 +16,7 @@ export interface MergeShape {
   readonly item: MergeShape | undefined;
 }
 
-/** The shape of a place below, `undefined` when no manager shows it. */
+/** The shape at a path, or `undefined` if no manager's set reveals it. */
 export function shapeBelow(shape: MergeShape, path: FieldPath): MergeShape | undefined {
   let here: MergeShape | undefined = shape;
   for (const element of path) {
@@ -25,7 +25,7 @@ export function shapeBelow(shape: MergeShape, path: FieldPath): MergeShape | und
   return here;
 }
 
-/** Reads the shape of an object from the sets of all its managers. */
+/** Infers the shape of an object from the field sets of all its managers. */
 export function shapeOf(sets: readonly FieldSet[]): MergeShape {
   const fields = new Map<string, FieldNode[]>();
   const items: FieldNode[] = [];
@@ -52,7 +52,7 @@ function* nodesOf(sets: readonly FieldSet[]): Generator<FieldNode> {
   for (const set of sets) yield* set.nodes.values();
 }
 
-/** Most places are leaves. */
+/** Shared by all leaves, which are most nodes. */
 const LEAF: MergeShape = { ...shapeOf([]), isAtomic: true };
 
 function shapeOfNodes(nodes: readonly FieldNode[]): MergeShape {

@@ -21,14 +21,17 @@ export function fieldPath(names: readonly string[]): FieldPath {
   return names.map((name) => ({ kind: "field", name }));
 }
 
-/** What one FieldsV1 key says. `unknown`: a prefix of a later server; it is passed over with what is below it. */
+/**
+ * A parsed FieldsV1 key. `unknown` is a prefix from a newer server, and is skipped with its
+ * children.
+ */
 export type ReadElement =
-  /** With its canonical text (`elementText`). */
+  /** `text` is the canonical form, from `elementText`. */
   | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
   | { readonly kind: "unknown" }
   | { readonly kind: "malformed"; readonly what: string };
 
-/** What was read of texts that hold JSON: objects of a cluster name their list items by few different ones. */
+/** Keys that contain JSON are cached, because a cluster has few distinct ones. */
 const parseOtherOnce = memoizeByText(parseOther, { countMax: 10_000, lengthMax: 200 });
 
 /** Reads one FieldsV1 key: `f:name`, `k:{"name":"web"}`, `v:"text"`, `i:3`. */
@@ -49,7 +52,10 @@ function parseOther(text: string): ReadElement {
   return prefix === "i:" ? parseIndex(text, rest) : { kind: "unknown" };
 }
 
-/** The canonical FieldsV1 key of an element. Equal elements give equal text, so it is also a map key. */
+/**
+ * The canonical FieldsV1 key of an element. Equal elements give equal text, so it also serves as a
+ * map key.
+ */
 export function elementText(element: PathElement): string {
   switch (element.kind) {
     case "field":
@@ -160,9 +166,9 @@ function compareMembers(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Jso
 }
 
 /**
- * A path as text: a JSON pointer (RFC 6901) in which an item of a keyed list is `[port=80,protocol=TCP]` and of a set
- * list `[="value"]`. Different paths of one object give different text: what would
- * be ambiguous between brackets is written as a JSON string, and so is a field name that begins with a bracket.
+ * Formats a path as a JSON pointer (RFC 6901), with keyed list items as `[port=80,protocol=TCP]`
+ * and set items as `[="value"]`. Ambiguous keys, and field names that start with a bracket, are
+ * written as JSON strings, so that different paths never have the same text.
  */
 export function formatPath(path: FieldPath): string {
   return pointerOf(path.map(formatElement));
@@ -183,7 +189,7 @@ function formatElement(element: PathElement): string {
   }
 }
 
-/** Plain text where it can only be read as that text; else JSON. */
+/** Writes a string without quotes if that is unambiguous, and anything else as JSON. */
 function formatAtom(value: Json): string {
   const isPlain = typeof value === "string" && PLAIN.test(value) && !JSON_WORD.test(value);
   return isPlain ? value : JSON.stringify(value);
@@ -194,10 +200,9 @@ const PLAIN = /^[^\s[\]{}",=]+$/;
 const JSON_WORD = /^(?:true|false|null|-?\d[\d.eE+-]*)$/;
 
 /**
- * Reads the text of `formatPath` back. A number is read as an index only where the place turns out to be a list: until then it
- * is a field.
- *
- * @returns `undefined` for text that is no path.
+ * Parses the output of `formatPath`. A number is parsed as a field name, because only the object
+ * shows whether it is a list index.
+ * @returns `undefined` if the text is not a valid path.
  */
 export function parsePath(text: string): FieldPath | undefined {
   if (text !== "" && !text.startsWith("/")) return undefined;
@@ -231,7 +236,7 @@ function parseItemKeys(text: string): PathElement | undefined {
   return { kind: "key", keys };
 }
 
-/** `name=value`, each plain or a JSON scalar, and a comma when another one follows. */
+/** Matches `name=value` and the comma before the next pair. Each side is a word or a JSON scalar. */
 const ATOMS = /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
 
 function parseAtom(text: string | undefined): Json | undefined {

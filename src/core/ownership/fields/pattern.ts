@@ -1,10 +1,10 @@
 /**
- * Whether a path (text of `formatPath`) is named by a pattern, or lies below a place that it names. In a segment of the
- * pattern `*` stands for any text, so `/spec/containers/*` names every item and `/metadata/annotations/x.io~1*` every
- * annotation of that prefix. It never reaches over a `/`.
+ * Whether a path from `formatPath` matches a pattern, or is below a match. `*` matches any text
+ * within one segment. So `/spec/containers/*` matches every container, and
+ * `/metadata/annotations/x.io~1*` every annotation with that prefix.
  */
 export function matchesPattern(pattern: string, pathText: string): boolean {
-  // Nearly all patterns end here.
+  // Most patterns have no wildcard, or fail on their prefix.
   const star = pattern.indexOf("*");
   if (star < 0) return isPlaceOrBelow(pattern, pathText);
   if (!pathText.startsWith(pattern.slice(0, star))) return false;
@@ -21,7 +21,7 @@ export function isPlaceOrBelow(place: string, pathText: string): boolean {
   return pathText.length === place.length || pathText[place.length] === "/";
 }
 
-/** One segment: a glob with `*` only, without backtracking over more than the last star. */
+/** Matches one segment against a glob that supports only `*`, without backtracking. */
 export function matchesSegment(pattern: string, text: string): boolean {
   const [head = "", ...parts] = pattern.split("*");
   if (parts.length === 0) return text === head;

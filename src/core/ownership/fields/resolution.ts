@@ -11,8 +11,8 @@ import type { FieldPath, PathElement } from "./path.ts";
 type Resolved = { readonly kind: "found"; readonly value: Json } | { readonly kind: "missing" };
 
 /**
- * The value of a path in a body: through keyed lists by their keys, set lists by value. A key that an item leaves out
- * counts as its default (`protocol`: TCP); any other key left out matches anything, as long as one item alone does.
+ * Resolves a path in an object, through keyed lists by key and sets by value. An omitted `protocol`
+ * counts as TCP. Any other omitted key matches any value, provided that only one item matches.
  */
 export function resolvePath(body: Json, path: FieldPath): Resolved {
   let here: Json = body;
@@ -25,8 +25,8 @@ export function resolvePath(body: Json, path: FieldPath): Resolved {
 }
 
 /**
- * Whether a configuration sets the path: it has a value there, or it holds something at a place above that leaves no
- * room for the path (null, a scalar, a list where the path expects a map).
+ * Whether a desired object sets the path. It also does if it sets an ancestor to something that
+ * cannot contain the path: null, a scalar, or a list instead of a map.
  */
 export function setsPath(intent: JsonObject, path: FieldPath): boolean {
   let here: Json = intent;
@@ -39,7 +39,7 @@ export function setsPath(intent: JsonObject, path: FieldPath): boolean {
   return true;
 }
 
-/** The default that the API gives a merge key which a manifest may leave out. */
+/** The server's default for a merge key that a manifest may omit. */
 export function defaultOfKey(key: string): Json | undefined {
   return key === "protocol" ? "TCP" : undefined;
 }
@@ -84,7 +84,7 @@ function fits(
     const isFit = value === undefined ? options.allowAbsent : isJsonEqual(value, wanted);
     if (!isFit) return false;
   }
-  // An item without any of the keys says nothing about which item it is.
+  // An item with none of the keys cannot be identified.
   return present > 0;
 }
 

@@ -16,15 +16,18 @@ import {
   matchesManager,
 } from "./field-managers.ts";
 
-/** A right to own fields beside us: what it covers is not foreign. */
+/** Allows another manager to own fields, so that they are not drift. */
 export interface AllowRule {
-  /** Only fields beside Git's: a value that Git sets stays Git's. Names can be forged, so most built-in rules say so. */
+  /**
+   * Allows only fields that Git does not set. Any client can use any manager name, so most built-in
+   * rules set this.
+   */
   readonly addsOnly?: boolean | undefined;
   readonly manager: ManagerPattern;
   readonly operation: "Apply" | "Update" | undefined;
-  /** Kind keys (`Deployment.apps`); empty: every kind. */
+  /** Kinds such as `Deployment.apps`. Empty means every kind. */
   readonly kinds: readonly string[];
-  /** Patterns of `matchesPattern`; empty: every path. */
+  /** Patterns for `matchesPattern`. Empty means every path. */
   readonly paths: readonly string[];
   /** The rule applies only to objects that have this annotation in Git. */
   readonly annotation?: string | undefined;
@@ -35,7 +38,7 @@ export interface AllowRule {
   readonly integration?: string;
 }
 
-/** Who we are and whom the user allows. */
+/** Lockstep's own manager names, and the user's ownership settings. */
 export interface OwnershipRules extends KnownManagers {
   readonly allow: readonly AllowRule[];
   /** `ownership.strict`. */
@@ -45,9 +48,12 @@ export interface OwnershipRules extends KnownManagers {
 }
 
 /**
- * What an entry is to us. `own`: our Apply entry. `apart`: of a subresource whose fields are never ours. `legacy`: what
- * kubectl's client-side apply, the server's `before-first-apply` or an earlier name of ours left. `other`: foreign
- * wherever no rule allows it (`isAllowed`).
+ * How Lockstep treats a `managedFields` entry.
+ *
+ * - `own`: Lockstep's Apply entry.
+ * - `apart`: a subresource whose fields Lockstep never owns, such as `status`.
+ * - `legacy`: left by a client-side apply, `before-first-apply`, or an earlier name of Lockstep.
+ * - `other`: foreign, unless a rule allows it (`isAllowed`).
  */
 export type Standing = "own" | "apart" | "legacy" | "other";
 
@@ -64,26 +70,29 @@ export function standingOf(entry: ManagerEntry, rules: OwnershipRules): Standing
 }
 
 /**
- * Whether an entry owns paths of the main resource: through `scale` the replicas are written, through `resize` what the containers
- * of a Pod ask for; all other subresources have their own part.
+ * Whether an entry can own fields that Git sets. `scale` writes the replicas, and `resize` the
+ * resources of a Pod's containers. Other subresources have separate fields.
  */
 export function isOfMainResource({ subresource }: Pick<ManagerEntry, "subresource">): boolean {
   return ["", "scale", "resize"].includes(subresource);
 }
 
-/** Whether a rule, of the user or built in, lets the entry own the path (text of `formatPath`) on this object. */
+/** Whether a configured or built-in rule lets the entry own the path on this object. */
 export function isAllowed(entry: ManagerEntry, where: Place, rules: OwnershipRules): boolean {
   return findAllowRule(entry, where, rules) !== undefined;
 }
 
-/** The first rule that lets the entry own the path: one of the user, else one that is built in. */
+/**
+ * The first rule that lets the entry own the path. The user's rules come before the built-in ones.
+ */
 export function findAllowRule(
   entry: ManagerEntry,
   where: Place,
   rules: OwnershipRules,
 ): AllowRule | undefined {
   const own = rules.allow.find((rule) => covers(rule, entry, where));
-  // Only the user's rules apply to subresources: an autoscaler's path is released beforehand.
+  // Only the user's rules apply to subresources. Autoscaled paths are already unmanaged at this
+  // point.
   if (own !== undefined || entry.subresource !== "") return own;
   const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, where));
   if (builtIn !== undefined || isAlwaysReverted(where.path, rules)) return builtIn;
@@ -93,7 +102,7 @@ export function findAllowRule(
   );
 }
 
-/** The user's rule that lets a manager write the path in whatever way. */
+/** The user's rule that lets a manager write the path without further conditions. */
 export function findUnconditionalRule(
   manager: string,
   { id, path }: Place,
@@ -108,7 +117,9 @@ export function findUnconditionalRule(
   );
 }
 
-/** Why the entry may keep a field that Git does not set, going by what the object itself shows. */
+/**
+ * Why the entry may keep a field that Git does not set, inferred from the object instead of a rule.
+ */
 export function inferAllowance(
   entry: ManagerEntry,
   path: FieldPath,
@@ -131,9 +142,9 @@ function isAlwaysReverted(path: string, { revertPaths = [] }: OwnershipRules): b
 
 interface Place {
   readonly id: ObjectId;
-  /** Text of `formatPath`. */
+  /** From `formatPath`. */
   readonly path: string;
-  /** Git sets the path, and the entry holds another value there. */
+  /** Git sets the path, and the entry has changed its value. */
   readonly isSetByGit?: boolean;
   readonly git?: JsonObject | undefined;
 }
@@ -162,13 +173,12 @@ function ownsAnnotation({ fields }: ManagerEntry, key: string): boolean {
 }
 
 /**
- * Kubernetes' own controllers: what they own is part of how the cluster works, and taking it back would only make them
- * write it again. Each uses its program's name as field manager (its User-Agent up to the first slash), or a name fixed
- * in its source.
+ * Kubernetes' own controllers. Reverting their fields would only make them write those again. A
+ * controller's manager name is its User-Agent up to the first slash, or is fixed in its source.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
 const BUILT_IN_RULES: readonly AllowRule[] = [
-  // Finalizers, claims, Job and ReplicaSet marks, load balancer state, token Secrets.
+  // Finalizers, claim bindings, Job and ReplicaSet metadata, load balancer state and token Secrets.
   controller("kube-controller-manager"),
   // Aggregated `rules` of a ClusterRole with an `aggregationRule`, by server-side apply.
   // https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clusterroles
@@ -182,15 +192,17 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
   controller("kube-scheduler"),
   // Nodes and pods.
   controller("kubelet"),
-  // The default classes, reconciled RBAC, flow schemas and the like that the server itself keeps.
+  // Default classes, reconciled RBAC, flow schemas and other objects that the server maintains.
   controller("kube-apiserver"),
   // Service load balancers, node addresses and their finalizers.
   controller("cloud-controller-manager"),
-  // Its taints and annotations on nodes and pods.
+  // Taints and annotations on nodes and pods.
   controller("cluster-autoscaler"),
 ];
 
-/** In the catalogue, the manager `*` means any program, but no person. */
+/**
+ * In the catalogue, the manager `*` matches any program, but not interactive tools such as kubectl.
+ */
 const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownership }) =>
   (ownership?.allow ?? []).map(({ manager, operation, kinds = [], paths = [], ...rest }) => ({
     ...rest,
@@ -202,7 +214,7 @@ const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownersh
   })),
 );
 
-/** `ownership.strict` restores the first release's rules, which knew one operator. */
+/** `ownership.strict` keeps only the catalogue's rules for ECK, as in the first release. */
 const STRICT_RULES = CATALOGUE_RULES.filter((rule) => rule.integration === ECK.name);
 
 function controller(name: string): AllowRule {
@@ -210,7 +222,7 @@ function controller(name: string): AllowRule {
   return { manager, operation: undefined, kinds: [], paths: [], addsOnly: true };
 }
 
-/** Which rule lets somebody own fields: `ownership.allow helm on /data/*`. */
+/** Describes a rule for messages, such as `ownership.allow helm on /data/*`. */
 export function nameAllowRule(rule: AllowRule): string {
   const name = nameManagers(rule.manager);
   if (BUILT_IN_RULES.includes(rule)) return `built-in rule for ${name}`;
@@ -220,7 +232,7 @@ export function nameAllowRule(rule: AllowRule): string {
   return `ownership.allow ${name}${paths}${reason}`;
 }
 
-/** A pattern of field managers as the config has it: `helm`, `flux*`, `/^gke-/`. */
+/** Formats a manager pattern as in the configuration: `helm`, `flux*` or `/^gke-/`. */
 export function nameManagers(pattern: ManagerPattern): string {
   switch (pattern.kind) {
     case "exact":

@@ -78,14 +78,20 @@ export function givesNoData(manifest: JsonObject): boolean {
   );
 }
 
-/** Base64 for nothing, a newline, and the `{}` that a registry Secret requires. */
+/**
+ * Whether a value is base64 for an empty string, a newline, or the `{}` that a registry Secret
+ * requires.
+ */
 export function isPlaceholder(value: Json): boolean {
   return (
     value === null || (typeof value === "string" && ["", "Cg==", "e30=", "e30K"].includes(value))
   );
 }
 
-/** Programs note in annotations what they have written, and write it again if those are removed. */
+/**
+ * Annotations count too, because programs record there what they wrote, and write it again if those
+ * are removed.
+ */
 function isFilledData(entry: ManagerEntry, pointer: string): boolean {
   const isNote = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
   return (
@@ -95,7 +101,7 @@ function isFilledData(entry: ManagerEntry, pointer: string): boolean {
 
 type ControllerRole = "writes its status" | "holds a finalizer";
 
-/** What shows that a program is the object's controller. */
+/** The evidence that a program is the object's controller, if there is any. */
 export function findControllerRole(
   entry: ManagerEntry,
   { live, git }: ManagedObject,
@@ -113,7 +119,10 @@ export function findControllerRole(
   return holdsFinalizer ? "holds a finalizer" : undefined;
 }
 
-/** Anyone who may edit an object may add a finalizer, and labels of built-in kinds can grant rights. */
+/**
+ * The metadata that a controller may add to a built-in kind. Labels can grant rights, and any
+ * editor can add a finalizer, so labels require writing the status.
+ */
 function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
   return (
     matchesPattern("/metadata/annotations", pointer) ||
@@ -121,7 +130,10 @@ function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
   );
 }
 
-/** An empty selector selects everything, and an empty label is a label. */
+/**
+ * Fields that matter even when empty. An empty selector selects everything, and a label may have an
+ * empty value.
+ */
 const MEANINGFUL_WHEN_EMPTY = /selector$|^labels$|^annotations$/i;
 
 /** Go clients serialize unset struct fields, so an update of the whole object adds members such as `auth: {}`. */

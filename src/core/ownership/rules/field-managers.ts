@@ -1,6 +1,6 @@
 import type { ManagerEntry } from "../fields/manager-entry.ts";
 
-/** How a rule names field managers. A regular expression is anchored only if it says so. */
+/** A pattern of field manager names. A regular expression is not anchored implicitly. */
 export type ManagerPattern =
   | { readonly kind: "exact" | "prefix"; readonly text: string }
   | { readonly kind: "regex"; readonly pattern: RegExp };
@@ -64,16 +64,19 @@ export function isDeployTool({ manager }: ManagerEntry): boolean {
 /** The API server merges the fields of several managers into these entries. */
 const MERGED_MANAGERS: readonly string[] = ["before-first-apply", "ancient-changes"];
 
-/** Whether the entry's name says who wrote its fields. */
+/** Whether the entry's name identifies the writer of its fields. */
 export function isAttributable(entry: ManagerEntry): boolean {
   return !MERGED_MANAGERS.includes(entry.manager);
 }
 
-/** What tells Lockstep and people from other programs. */
+/** The names that distinguish Lockstep and interactive users from other programs. */
 export interface KnownManagers {
-  /** Our field manager. */
+  /** Lockstep's field manager. */
   readonly manager: string;
-  /** Our earlier names. If it holds our present name, our own Update entries are migrated too. */
+  /**
+   * Lockstep's earlier manager names. If this includes the current name, its Update entries are
+   * migrated too.
+   */
   readonly renamedFrom: readonly string[];
   /** `reports.people`. */
   readonly people?: readonly ManagerPattern[];

@@ -4,17 +4,17 @@ import { groupBy } from "../../base/group-by.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 
-/** What the user changes about the never-touched list. */
+/** The user's adjustments to the list of paths that are never reverted. */
 export interface NeverTouchedOptions {
-  /** `ownership.revert`: patterns of paths that are reverted although the list names them. */
+  /** `ownership.revert`: path patterns that are reverted even though they are in the list. */
   readonly revert: readonly string[];
-  /** `skipLabels`: further labels that people set on live objects to speak to us. */
+  /** `skipLabels`: extra labels that users set on live objects to pause reconciliation. */
   readonly labels: readonly string[];
 }
 
 /**
- * Whether a path (text of `formatPath`) stays as it is where Git does not set it: the server allocates it, a controller
- * lives by it, or taking it back would itself break something.
+ * Whether a path is preserved when Git does not set it. The server allocates such a field, a
+ * controller depends on it, or reverting it would break something.
  */
 export function isNeverTouched(id: ObjectId, path: string, options: NeverTouchedOptions): boolean {
   if (options.revert.some((pattern) => matchesPattern(pattern, path))) return false;
@@ -25,19 +25,19 @@ export function isNeverTouched(id: ObjectId, path: string, options: NeverTouched
   );
 }
 
-/** The first segment of a path: `spec`. That of a pattern of the list holds no star. */
+/** The first segment of a path, such as `spec`. No pattern in the list has a wildcard there. */
 function rootOf(path: string): string {
   const end = path.indexOf("/", 1);
   return path.slice(1, end < 0 ? path.length : end);
 }
 
 interface NeverTouched {
-  /** Kind keys; without them, every kind. */
+  /** The default is every kind. */
   readonly kinds?: readonly string[];
   readonly paths: readonly string[];
 }
 
-/** By kind key, where the CA bundle is. */
+/** The path of the CA bundle, by kind. */
 export const BUNDLES: ReadonlyMap<string, string> = new Map([
   ["APIService.apiregistration.k8s.io", "/spec/caBundle"],
   [
@@ -54,22 +54,22 @@ export const BUNDLES: ReadonlyMap<string, string> = new Map([
   ],
 ]);
 
-/** Where a pod template stands: in workloads, and in a CronJob. */
+/** The paths of the pod template in workloads and in a CronJob. */
 const TEMPLATES = ["/spec/template", "/spec/jobTemplate/spec/template"];
 
 /**
- * Not in the list: the marks by which Argo CD and Flux know what they sync (`argocd.argoproj.io/tracking-id`, the label
- * `app.kubernetes.io/instance`). Two agents would own one object, and the other one deletes what bears its mark and is not in its
- * Git: the first sync takes the marks away, and the status names the other agent (`findOtherAgent`).
+ * The tracking keys of Argo CD and Flux, such as `argocd.argoproj.io/tracking-id` and
+ * `app.kubernetes.io/instance`, are left out on purpose. Those tools delete objects that have their
+ * keys and are not in their Git. So the first sync removes the keys, and the status names the other
+ * tool.
  *
- * Nor, because nothing of it is an owned field of an object in Git: sidecars of service meshes (injected by a webhook
- * into pods, and where it is a workload the field has no owner), and resources by a VerticalPodAutoscaler (of pods; its own
- * recommendation is status).
- * https://istio.io/latest/docs/setup/additional-setup/sidecar-injection/
- * https://kubernetes.io/docs/concepts/workloads/autoscaling/vertical-pod-autoscale/
+ * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
+ * by a webhook and so without an owner.
+ * @see https://istio.io/latest/docs/setup/additional-setup/sidecar-injection/
+ * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/vertical-pod-autoscale/
  */
 const NEVER_TOUCHED: readonly NeverTouched[] = [
-  // What no entry tracks, unless somebody forges one: it makes the object what it is.
+  // Identity fields. The server never tracks them, so only a forged entry can own one.
   // https://github.com/kubernetes/apimachinery/blob/master/pkg/util/managedfields/internal/stripmeta.go
   {
     paths: [
@@ -97,22 +97,22 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       "/metadata/deletionGracePeriodSeconds",
     ],
   },
-  // Removing a finalizer skips somebody's clean-up; removing an owner turns garbage collection loose. Controllers of clouds
-  // hold a Service by one until its load balancer is gone (service.kubernetes.io/load-balancer-cleanup,
-  // service.k8s.aws/resources), KEDA a ScaledObject (finalizer.keda.sh).
+  // Removing a finalizer skips a controller's cleanup, and removing an owner changes garbage
+  // collection. Examples are service.kubernetes.io/load-balancer-cleanup, service.k8s.aws/resources
+  // and finalizer.keda.sh.
   // https://kubernetes.io/docs/concepts/overview/working-with-objects/finalizers/
   // https://github.com/kubernetes/enhancements/tree/master/keps/sig-network/980-load-balancer-finalizers
   { paths: ["/metadata/finalizers", "/metadata/ownerReferences"] },
-  // What people and we ourselves write on live objects to steer Lockstep.
+  // Lockstep's control keys, which users and Lockstep set on live objects.
   {
     paths: Object.values(CONTROL_KEYS).flatMap((key) => [
       `/metadata/labels/${escapePathComponent(key)}`,
       `/metadata/annotations/${escapePathComponent(key)}`,
     ]),
   },
-  // What a workload that was let go was given for its Secrets and ConfigMaps: taking it back would roll its pods.
+  // Restart annotations left on a released workload. Removing them would restart its pods.
   { paths: inTemplates(`/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`) },
-  // `kubectl rollout restart`: taking it back in the middle repeats the rollout (k9s#3285).
+  // Set by `kubectl rollout restart`. Reverting it would start another rollout (k9s#3285).
   { paths: inTemplates("/metadata/annotations/kubectl.kubernetes.io~1restartedAt") },
   // The rollout history of the Deployment controller, and the DaemonSet's old template generation.
   {
@@ -121,7 +121,8 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       "/metadata/annotations/deprecated.daemonset.template.generation",
     ],
   },
-  // Reloader's marks: without them every pod restarts. https://github.com/stakater/Reloader
+  // Reloader's restart markers. Removing them would restart every pod.
+  // https://github.com/stakater/Reloader
   {
     paths: [
       "/metadata/annotations/reloader.stakater.com~1last-reloaded-from",
@@ -129,9 +130,10 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       ...inTemplates("/spec/*/*/env/[name=STAKATER_*]"),
     ],
   },
-  // And that of Wave. https://github.com/wave-k8s/wave
+  // Wave's restart marker. https://github.com/wave-k8s/wave
   { paths: inTemplates("/metadata/annotations/wave.pusher.com~1config-hash") },
-  // Allocated once and immutable, or of other Services. https://kubernetes.io/docs/concepts/services-networking/service/
+  // Allocated by the server. They are immutable, or could be given to another Service if removed.
+  // https://kubernetes.io/docs/concepts/services-networking/service/
   {
     kinds: ["Service"],
     paths: [
@@ -143,20 +145,22 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       "/spec/ports/*/nodePort",
     ],
   },
-  // What the controller of network endpoint groups tells about a Service.
+  // The status that GKE's network endpoint group controller writes.
   // https://cloud.google.com/kubernetes-engine/docs/how-to/standalone-neg
   { kinds: ["Service"], paths: ["/metadata/annotations/cloud.google.com~1neg-status"] },
-  // By it the metrics of a ScaledObject are found; the operator writes it again whenever it is missing.
-  // https://github.com/kedacore/keda/blob/main/controllers/keda/scaledobject_controller.go (ensureScaledObjectLabel)
-  // Labels of a ScaledObject go to its autoscaler, which may be in Git where it was handed over to KEDA: written again whenever one
-  // is missing. https://github.com/kedacore/keda/blob/main/controllers/keda/hpa.go (updateHPAIfNeeded)
+  // KEDA finds a ScaledObject's metrics by this label, and restores it whenever it is missing.
+  // https://github.com/kedacore/keda/blob/main/controllers/keda/scaledobject_controller.go
+  // (ensureScaledObjectLabel)
+  // It also copies the label to the autoscaler, which may be in Git if it was handed over to KEDA.
+  // https://github.com/kedacore/keda/blob/main/controllers/keda/hpa.go (updateHPAIfNeeded)
   {
     kinds: ["ScaledObject.keda.sh", "HorizontalPodAutoscaler.autoscaling"],
     paths: ["/metadata/labels/scaledobject.keda.sh~1name"],
   },
-  // What somebody asked of Argo CD: its controller takes it away when it is done, and taken back before, it never happens.
+  // Requests to Argo CD, which removes them when it is done. Reverting one would cancel it.
   // https://argo-cd.readthedocs.io/en/stable/user-guide/annotations-and-labels/
-  // https://github.com/argoproj/argo-cd/blob/master/pkg/apis/application/v1alpha1/types.go (Application.Operation)
+  // https://github.com/argoproj/argo-cd/blob/master/pkg/apis/application/v1alpha1/types.go
+  // (Application.Operation)
   {
     kinds: ["Application.argoproj.io"],
     paths: ["/operation", "/metadata/annotations/argocd.argoproj.io~1refresh"],
@@ -177,8 +181,8 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       "/spec/restartAt",
     ],
   },
-  // The node that was chosen through the subresource binding, what `kubectl debug` added through its own, and the token that the server
-  // mounts under a name of its own: none of it can be changed or taken away.
+  // The scheduled node, containers from `kubectl debug`, and the injected service account token.
+  // None can be changed or removed.
   // https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#bound-service-account-token-volume
   {
     kinds: ["Pod"],
@@ -189,7 +193,8 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       "/spec/*/*/volumeMounts/[mountPath=~1var~1run~1secrets~1kubernetes.io~1serviceaccount]",
     ],
   },
-  // Set by the server on every Namespace; the label holds its name, so no probe under another name has the same.
+  // Set by the server on every Namespace. The label holds the name, so a dry-run probe under
+  // another name would not reveal it as a default.
   // https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/#automatic-labelling
   {
     kinds: ["Namespace"],
@@ -220,8 +225,9 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       ),
     ],
   },
-  // Injected by cert-manager, service meshes and others; without it the webhook or API stops answering. Under whatever name:
-  // a path is harder to forge than a manager.
+  // CA bundles, injected by cert-manager, service meshes and others. Without one, the webhook or
+  // API is unreachable. They are matched by path, because the injector's manager name varies and
+  // can be forged.
   // https://cert-manager.io/docs/concepts/ca-injector/
   ...[...BUNDLES].map(([kind, path]) => ({ kinds: [kind], paths: [path] })),
 ];
