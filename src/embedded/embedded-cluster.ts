@@ -14,38 +14,45 @@ import { answerCall } from "./requests/dispatch.ts";
 import { openStore } from "./store/memory-store.ts";
 import type { ObjectStore } from "./store/object-store.ts";
 
-/** What an embedded cluster is started with. */
 interface EmbeddedClusterOptions {
-  /** Where its objects, its certificate and its token are kept; made when it is not there. `undefined`: in memory only. */
+  /**
+   * The folder for the state, certificate and token. It is created if missing. `undefined` keeps
+   * everything in memory.
+   */
   readonly folder: string | undefined;
   /** A loopback address; port 0 lets the system choose. */
   readonly listen: { readonly host: string; readonly port: number };
   /** Path of the kubeconfig to write. */
   readonly kubeconfig?: string;
-  /** A speed that a person can follow, when left out. */
+  /** The default is `HUMAN_PACE`. */
   readonly pace?: Pace;
-  /** `api-server`: only what a kube-apiserver does itself. All when left out. */
+  /**
+   * `api-server` runs only the controllers that are part of kube-apiserver. The default is all of
+   * them.
+   */
   readonly controllers?: "api-server" | "cluster";
-  /** Takes an error that is a defect of the embedded cluster, which goes on. Thrown to the process when left out. */
+  /**
+   * Receives internal errors, after which the cluster keeps running. By default they are thrown as
+   * uncaught exceptions.
+   */
   readonly onDefect?: (error: unknown) => void;
-  /** Told in one sentence what was mended at the start. */
+  /** Receives one sentence for each repair made at startup. */
   readonly report?: (message: string) => void;
 }
 
-/** An embedded cluster that runs. */
+/** A running embedded cluster. */
 export interface EmbeddedCluster extends ClusterAddress {
-  /** Ends watches and controllers and writes what is still to be written. Resolves within a second. */
+  /** Stops watches and controllers, and flushes the state. It resolves within a second. */
   close(): Promise<void>;
 }
 
-/** Changes of one collection that are kept for watches and the next pages of lists. */
+/** The number of changes kept per collection, for watches and paginated lists. */
 const HISTORY_MAX = 2000;
 const LETTERS = "bcdfghjklmnpqrstvwxz2456789";
 
 /**
- * Starts a small Kubernetes cluster in this process: the API over HTTPS, and controllers that play what nodes and the
- * controller manager do.
- * @throws {EmbeddedError} when the folder or the port cannot be used.
+ * Starts a simulated Kubernetes cluster in this process, with an HTTPS API server and controllers.
+ * @throws {EmbeddedError} If the folder or the port cannot be used.
  */
 export async function startEmbeddedCluster(
   options: EmbeddedClusterOptions,
@@ -108,19 +115,19 @@ function urlOf(host: string, port: number): string {
   return `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/** As an error that nobody catches: it ends the process. */
+/** Throws an uncaught exception, which ends the process. */
 function throwLater(error: unknown): void {
   setImmediate(() => {
     throw error;
   });
 }
 
-/** As Kubernetes writes generated names: no vowels, so that no words come about. */
+/** Uses the alphabet of Kubernetes' generated names, which has no vowels and so spells no words. */
 function randomText(length: number): string {
   return Array.from({ length }, () => LETTERS[randomInt(LETTERS.length)] ?? "").join("");
 }
 
-/** As which field manager the server writes its own objects. */
+/** The field manager of the server's own objects. */
 const USER_AGENT = "kube-apiserver";
 
 const NAMESPACES = ["kube-system", "kube-public", "kube-node-lease", "default"];
@@ -136,7 +143,7 @@ const PRIORITY_CLASSES: readonly JsonObject[] = [
   }),
 ];
 
-/** It has no endpoints: a loopback address, where the server listens, may not be one. */
+/** This Service has no endpoints, because the server's loopback address is not a valid one. */
 const API_SERVICE: JsonObject = {
   apiVersion: "v1",
   kind: "Service",
@@ -153,7 +160,7 @@ const API_SERVICE: JsonObject = {
   },
 };
 
-/** Makes what a new cluster has before anybody asks for anything. What is there already stays. */
+/** Creates the built-in objects of a new cluster, unless they exist. */
 function seedCluster(world: World): void {
   for (const name of NAMESPACES) {
     ensure({ apiVersion: "v1", kind: "Namespace", metadata: { name } }, world);

@@ -9,14 +9,14 @@ import { startEmbeddedCluster } from "./embedded-cluster.ts";
 /** The embedded cluster of a work folder. */
 export interface OpenEmbedded {
   readonly kubeconfig: string;
-  /** Whether this process runs it; else another one does. */
+  /** Whether this process runs the cluster, as opposed to having joined it. */
   readonly isOwn: boolean;
-  /** Ends it when it is our own. */
+  /** Stops the cluster if this process runs it. */
   close(): Promise<void>;
 }
 
 interface EmbeddedPlace {
-  /** Its state lies in `<workDir>/cluster`, its kubeconfig is `<workDir>/kubeconfig`. */
+  /** The state is in `<workDir>/cluster`, and the kubeconfig is `<workDir>/kubeconfig`. */
   readonly workDir: string;
   readonly listen: { readonly host: string; readonly port: number };
   readonly podStartMs: number;
@@ -24,18 +24,18 @@ interface EmbeddedPlace {
   readonly report: (message: string) => void;
 }
 
-/** Below this wait, what fails would be tried again without a pause. */
+/** With a shorter backoff, failures would be retried in a busy loop. */
 const BACK_OFF_MIN_MS = 200;
 
-/** How long another process may take from the lock of the folder to its first answer. */
+/** How long another process may take from locking the folder to accepting connections. */
 const JOIN_MS_MAX = 10_000;
 const JOIN_POLL_MS = 100;
 
 /**
- * Starts the embedded cluster of a work folder, or joins the one that another process runs there: an agent and the commands
- * beside it are to see one cluster. Waits a while for another one that is starting or ending just now.
- *
- * @throws {EmbeddedError} when it can do neither.
+ * Starts the embedded cluster of a work folder, or joins the one that another process runs there,
+ * so that an agent and CLI commands share one cluster. It waits briefly if that process is starting
+ * or stopping.
+ * @throws {EmbeddedError} If it can do neither.
  */
 export async function openEmbedded(place: EmbeddedPlace): Promise<OpenEmbedded> {
   const kubeconfig = join(place.workDir, "kubeconfig");
@@ -65,7 +65,10 @@ async function startOwn(place: EmbeddedPlace, kubeconfig: string): Promise<OpenE
   return { kubeconfig, isOwn: true, close: async () => cluster.close() };
 }
 
-/** Whether somebody listens where the kubeconfig points: that of an earlier start may still be there. */
+/**
+ * Whether the kubeconfig's server accepts connections. The file may be left over from an earlier
+ * run.
+ */
 async function answers(kubeconfig: string): Promise<boolean> {
   const url = readServer(kubeconfig);
   if (url === undefined) return false;
@@ -81,7 +84,7 @@ async function answers(kubeconfig: string): Promise<boolean> {
   });
 }
 
-/** Everything as much faster or slower as the pods. */
+/** Scales all durations in proportion to the pod start time. */
 function paceOf(podStartMs: number): Pace {
   const factor = podStartMs / HUMAN_PACE.podStartMs;
   return {

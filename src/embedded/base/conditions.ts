@@ -1,12 +1,11 @@
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../core/object/json.ts";
 import { timeText } from "./time-text.ts";
 
-/** The conditions in an object's status. */
 export function conditionsOf(object: JsonObject | undefined): readonly JsonObject[] {
   return listAt(object, "status", "conditions").filter(isJsonObject);
 }
 
-/** A condition of an object's status, `undefined` when it has none of this type. */
+/** The status condition of this type, if the object has one. */
 export function conditionOf(object: JsonObject | undefined, type: string): JsonObject | undefined {
   return findCondition(conditionsOf(object), type);
 }
@@ -18,12 +17,14 @@ export function findCondition(
   return conditions.find((each) => textAt(each, "type") === type);
 }
 
-/** Whether the status of an object says `True` for a condition. */
 export function isConditionTrue(object: JsonObject | undefined, type: string): boolean {
   return textAt(conditionOf(object, type), "status") === "True";
 }
 
-/** Puts a condition in the place of the one with its type, or at the end. Keeps `lastTransitionTime` when the status stays. */
+/**
+ * Replaces the condition of the same type, or appends it. `lastTransitionTime` is kept if the
+ * status is unchanged.
+ */
 export function setCondition(
   conditions: readonly JsonObject[],
   condition: JsonObject,
@@ -35,7 +36,7 @@ export function setCondition(
   return conditions.map((each) => (each === old ? next : each));
 }
 
-/** The condition with the transition time of the old one, unless the status changes. */
+/** Keeps the old `lastTransitionTime`, unless the status changes. */
 export function keepTransition(old: JsonObject | undefined, condition: JsonObject): JsonObject {
   const kept = old?.["lastTransitionTime"];
   if (kept === undefined || old?.["status"] !== condition["status"]) return condition;
@@ -49,7 +50,7 @@ export interface Finding {
   readonly message: string;
 }
 
-/** The conditions of an object after `findings`, which were made at `now`. */
+/** The conditions of an object after applying updates at `now`. */
 export function conditionsWith(
   object: JsonObject,
   findings: readonly Finding[],

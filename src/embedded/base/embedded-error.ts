@@ -1,22 +1,25 @@
-/** Why the embedded cluster cannot start or go on. Stable: for tests and logs. */
+/** The reasons why the embedded cluster cannot start or continue. These codes are stable. */
 export type EmbeddedErrorCode =
-  /** A line in the middle of the state file, or the whole file, is not what was written. */
+  /** The state file is corrupt, other than by an interrupted last write. */
   | "state-damaged"
-  /** Written in a format of an earlier version of this program. */
+  /** The state file has the format of an earlier version. */
   | "state-older"
-  /** Written in a format of a later version of this program. */
+  /** The state file has the format of a later version. */
   | "state-newer"
   | "folder-not-writable"
-  /** Another process that lives has the folder open. */
+  /** Another running process has locked the folder. */
   | "in-use"
   /** Another program listens on the port. */
   | "port-in-use"
-  /** A port under 1024 without the right to it. */
+  /** The process may not bind a port below 1024. */
   | "port-forbidden"
-  /** The machine has no such address, or it is not a loopback one. */
+  /** The address does not exist on this machine, or is not a loopback address. */
   | "no-such-address";
 
-/** The machine does not give the embedded cluster what it needs. `message` is one sentence that says what to do. */
+/**
+ * A failure of the embedded cluster's environment. `message` is one sentence with the user's next
+ * step.
+ */
 export class EmbeddedError extends Error {
   override readonly name = "EmbeddedError";
   readonly code: EmbeddedErrorCode;

@@ -2,7 +2,7 @@ import type { Json } from "../../core/object/json.ts";
 import { quotedText } from "./quoted-text.ts";
 import { detailsOf, groupKind, StatusError } from "./status-error.ts";
 
-/** One thing that is wrong with an object, as the API server says it in a 422. */
+/** One validation error in a 422 response, like apimachinery's `field.Error`. */
 export interface Fault {
   readonly kind:
     | "required"
@@ -18,23 +18,21 @@ export interface Fault {
   /** Such as `spec.template.spec.containers[0].name`. */
   readonly field: string;
   readonly value?: Json;
-  /** Empty when the kind says it all. */
+  /** It is empty if `kind` is explanation enough. */
   readonly detail: string;
   /** For `not-supported`. */
   readonly supported?: readonly string[];
 }
 
-/** A field is missing. */
 export function required(field: string, detail = ""): Fault {
   return { kind: "required", field, detail };
 }
 
-/** A value is wrong, and why in the server's words. */
+/** @param detail The API server's wording. */
 export function invalid(field: string, value: Json, detail: string): Fault {
   return { kind: "invalid", field, value, detail };
 }
 
-/** A value is none of those that are known. */
 export function notSupported(field: string, value: Json, supported: readonly string[]): Fault {
   return { kind: "not-supported", field, value, detail: "", supported };
 }
@@ -55,7 +53,7 @@ export function tooManyBytes(field: string, max: number): Fault {
   return { kind: "too-long", field, detail: `may not be more than ${max} bytes` };
 }
 
-/** A wrong value that may be absent: the server then shows `null`. */
+/** Like `invalid`, for a value that may be absent. The server prints that as `null`. */
 export function invalidOrAbsent(field: string, value: Json | undefined, detail: string): Fault {
   return value === undefined ? { kind: "invalid", field, detail } : invalid(field, value, detail);
 }
@@ -92,7 +90,7 @@ const HEADS: Readonly<Record<Fault["kind"], string>> = {
   immutable: "Invalid value",
 };
 
-/** Kinds of faults that show their value, null when there is none. */
+/** The error kinds that print `null` for a missing value. */
 const NULL_SHOWN: ReadonlySet<Fault["kind"]> = new Set([
   "invalid",
   "not-supported",
@@ -101,10 +99,13 @@ const NULL_SHOWN: ReadonlySet<Fault["kind"]> = new Set([
   "not-found",
   "immutable",
 ]);
-/** Kinds of faults that never show one. */
+/** The error kinds that never print their value. */
 const VALUE_HIDDEN: ReadonlySet<Fault["kind"]> = new Set(["required", "forbidden", "too-long"]);
 
-/** The 422 that tells all faults of an object at once; a fault that is found twice is said once but listed twice. */
+/**
+ * The 422 response for all errors of an object. A duplicate appears once in the message, but twice
+ * in the causes.
+ */
 export function invalidObject(object: InvalidObject, faults: readonly Fault[]): StatusError {
   const told = [...new Set(faults.map((fault) => `${fault.field}: ${faultText(fault)}`))];
   const all = told.length === 1 ? (told[0] ?? "") : `[${told.join(", ")}]`;
@@ -119,7 +120,7 @@ function causeOf(fault: Fault): { reason: string; message: string; field: string
   return { reason: REASONS[fault.kind], message: faultText(fault), field: fault.field };
 }
 
-/** One fault without its field, as the server words it. */
+/** The API server's text for an error, without the field path. */
 export function faultText(fault: Fault): string {
   return fault.detail === "" ? headOf(fault) : `${headOf(fault)}: ${fault.detail}`;
 }

@@ -9,12 +9,12 @@ export function withAnnotations(object: JsonObject, more: JsonObject): JsonObjec
   return withMetadata(object, { annotations });
 }
 
-/** Those of the named fields that the object has, in the order of `fields`. */
+/** Picks the named fields that the object has, in the order of `fields`. */
 export function onlyFields(object: JsonObject, fields: readonly string[]): JsonObject {
   return definedOnly(Object.fromEntries(fields.map((field) => [field, object[field]])));
 }
 
-/** A copy with each value changed. A field that becomes `undefined` is left out. */
+/** Maps the values of an object. A field that becomes `undefined` is omitted. */
 export function mapFields(
   object: JsonObject,
   change: (value: Json, name: string) => Json | undefined,
@@ -27,7 +27,7 @@ export function mapFields(
   );
 }
 
-/** Without the fields that are `undefined`. */
+/** Omits the fields that are `undefined`. */
 export function definedOnly(
   fields: Readonly<Record<string, JsonObject[string] | undefined>>,
 ): JsonObject {
@@ -36,7 +36,7 @@ export function definedOnly(
   );
 }
 
-/** New objects have no status yet, whatever was sent. */
+/** The server ignores the status sent with a new object. */
 export function withoutStatus(object: JsonObject): JsonObject {
   const { status: _, ...rest } = object;
   return rest;

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 
-/** Bytes. */
+/** In bytes. */
 const SUBDOMAIN_MAX = 253;
 
 const SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
@@ -12,17 +12,16 @@ function isSubdomain(text: string): boolean {
   return SUBDOMAIN.test(text);
 }
 
-/** What is wrong with the name of most objects, and the prefix of a label, in the server's words; empty when nothing is. */
+/** Validates a DNS subdomain, which is the form of most object names and of label prefixes. */
 export function subdomainName(text: string): readonly string[] {
   return [...tooLong(text, SUBDOMAIN_MAX), ...(isSubdomain(text) ? [] : [SUBDOMAIN_TEXT])];
 }
 
-/** Length in bytes. */
 function tooLong(text: string, max: number): readonly string[] {
   return Buffer.byteLength(text) > max ? [`must be no more than ${String(max)} characters`] : [];
 }
 
-/** Longest name part of a label key, and longest value, in bytes. */
+/** The maximum length of a label's name part and of its value, in bytes. */
 const LENGTH_MAX = 63;
 
 const NAME = /^(?:[A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$/;
@@ -34,8 +33,10 @@ const VALUE_TEXT =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
 /**
- * What is wrong with the key of a label, in the API server's words; empty when nothing is.
- * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
+ * Validates a label key. Like all validators here, it returns the API server's messages, or none
+ * for valid input.
+ * @see
+ * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
  */
 export function labelKeyFaults(key: string): readonly string[] {
   const parts = key.split("/");
@@ -49,7 +50,6 @@ export function labelKeyFaults(key: string): readonly string[] {
   return [...prefixFaults(prefix), ...nameFaults(name)];
 }
 
-/** What is wrong with the value of a label; empty when nothing is. */
 export function labelValueFaults(value: string): readonly string[] {
   return [...tooLong(value, LENGTH_MAX), ...(VALUE.test(value) ? [] : [VALUE_TEXT])];
 }
@@ -65,8 +65,6 @@ function nameFaults(name: string): string[] {
   const all = NAME.test(name) ? faults : [...faults, NAME_TEXT];
   return all.map((fault) => `name part ${fault}`);
 }
-
-/** Each function says what is wrong with a text, in the server's words; empty when nothing is. */
 
 const LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
 const OLD_LABEL = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
@@ -95,34 +93,36 @@ const HEADER_TEXT =
 const ENVIRONMENT_NAME_TEXT =
   "a valid environment variable name must consist only of printable ASCII characters other than '='";
 
-/** Of a container, a volume, a namespace. @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
+/**
+ * Validates a DNS label, such as the name of a container, volume or namespace.
+ * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
+ */
 export function labelName(text: string): readonly string[] {
   const fault = isSubdomain(text) ? "must not contain dots" : LABEL_TEXT;
   return [...tooLong(text, LABEL_MAX), ...unless(LABEL.test(text), fault)];
 }
 
-/** Of a Service: it begins with a letter. */
+/** Validates a Service name, which must start with a letter. */
 export function oldLabelName(text: string): readonly string[] {
   return [...tooLong(text, LABEL_MAX), ...unless(OLD_LABEL.test(text), OLD_LABEL_TEXT)];
 }
 
-/** What every name must be at least, being a part of a path. */
+/** The minimum rule for every object name, because a name is a segment of a URL path. */
 export function pathSegment(text: string): readonly string[] {
   if (text === "." || text === "..") return [`may not be '${text}'`];
   return ["/", "%"].flatMap((part) => (text.includes(part) ? [`may not contain '${part}'`] : []));
 }
 
-/** Underscores are allowed where resolvers look. */
+/** Validates a DNS search domain, which may contain underscores. */
 export function searchDomain(text: string): readonly string[] {
   return [...tooLong(text, SUBDOMAIN_MAX), ...unless(SEARCH_DOMAIN.test(text), SEARCH_DOMAIN_TEXT)];
 }
 
-/** `*.example.com`. */
+/** Validates a wildcard host such as `*.example.com`. */
 export function wildcardName(text: string): readonly string[] {
   return [...tooLong(text, SUBDOMAIN_MAX), ...unless(WILDCARD.test(text), WILDCARD_TEXT)];
 }
 
-/** Of a port. */
 export function portName(text: string): readonly string[] {
   return [
     ...(text.length > PORT_NAME_MAX ? [`must be no more than ${PORT_NAME_MAX} characters`] : []),
@@ -136,7 +136,7 @@ export function portName(text: string): readonly string[] {
   ];
 }
 
-/** A key in a ConfigMap or a Secret. */
+/** Validates a key of a ConfigMap or Secret. */
 export function configKey(text: string): readonly string[] {
   return [
     ...tooLong(text, SUBDOMAIN_MAX),
@@ -165,7 +165,7 @@ export function addressRange(text: string): readonly string[] {
   return unless(isRange, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
 }
 
-/** A path below a folder, as volumes are given. */
+/** Validates a path within a volume. */
 export function relativePath(text: string): readonly string[] {
   return [...unless(!text.startsWith("/"), "must be a relative path"), ...withoutBacksteps(text)];
 }

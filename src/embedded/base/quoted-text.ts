@@ -1,4 +1,4 @@
-/** A text in quotes as Go's `%q` writes it. */
+/** Quotes a string like Go's `%q`. */
 export function quotedText(text: string): string {
   // oxlint-disable-next-line no-control-regex -- control characters are what is written otherwise than in JSON
   return JSON.stringify(text).replaceAll(/\\u00([01][0-9a-f])|\u007f/g, (match, hex?: string) =>

@@ -1,26 +1,26 @@
 import { type Json, type JsonObject, textAt } from "../../core/object/json.ts";
 import { isTerminating } from "../../core/object/live-object.ts";
 
-/** What a refused request says, but for its code. */
+/** The content of an error response, without its status code. */
 interface StatusText {
   /** Such as `NotFound`, `Conflict`, `Invalid`. */
   readonly reason: string;
   readonly message: string;
   /** `name`, `group`, `kind`, `uid`, `causes`, `retryAfterSeconds`. */
   readonly details?: JsonObject;
-  /** `continue` of an expired list. */
+  /** Holds the `continue` token of an expired list. */
   readonly metadata?: JsonObject;
-  /** What the caller was warned of before it was refused: texts of `Warning` headers. */
+  /** The `Warning` headers collected before the request failed. */
   readonly warnings?: readonly string[];
 }
 
 /**
- * The server says no to a request. It is rendered as a `Status` object.
+ * An API error, which is sent as a `Status` object.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/status/
  */
 export class StatusError extends Error {
   override readonly name = "StatusError";
-  /** HTTP status code, 400 and more. */
+  /** The HTTP status code. */
   readonly code: number;
   readonly reason: string;
   readonly details: JsonObject | undefined;
@@ -37,7 +37,7 @@ export class StatusError extends Error {
     this.warnings = warnings;
   }
 
-  /** The same refusal after more warnings. */
+  /** A copy of this error with more warnings. */
   withWarnings(warnings: readonly string[]): StatusError {
     const { code, reason, message, details, metadata } = this;
     return new StatusError(code, {
@@ -50,7 +50,6 @@ export class StatusError extends Error {
   }
 }
 
-/** The `Status` object of a refusal. */
 export function statusOf(error: StatusError): JsonObject {
   const details: Json | undefined = error.details;
   return {
@@ -65,7 +64,6 @@ export function statusOf(error: StatusError): JsonObject {
   };
 }
 
-/** A resource as messages and `details` name it. */
 interface NamedResource {
   readonly group: string;
   readonly plural: string;
@@ -81,7 +79,7 @@ export function groupKind({ group, kind }: { group: string; kind: string }): str
   return group === "" ? kind : `${kind}.${group}`;
 }
 
-/** `details` of a `Status`; what is empty is left out, as the server does it. */
+/** The `details` of a `Status`. As on the real server, empty fields are omitted. */
 export function detailsOf(
   { group, kind, name }: { group: string; kind: string; name: string },
   more: JsonObject = {},
@@ -98,17 +96,17 @@ export function badRequest(message: string): StatusError {
   return new StatusError(400, { reason: "BadRequest", message });
 }
 
-/** The server's answer to an error it has no name for. */
+/** A 500 without a reason, which the server sends for unclassified errors. */
 export function internalError(message: string): StatusError {
   return new StatusError(500, { reason: "", message });
 }
 
-/** An object that etcd would not take. */
+/** The error for an object above etcd's size limit. */
 export function tooLargeToStore(): StatusError {
   return internalError("etcdserver: request is too large");
 }
 
-/** The server's answer to an error of its own. */
+/** A 500 with the reason `InternalError`. */
 export function serverFault(message: string): StatusError {
   return new StatusError(500, {
     reason: "InternalError",
@@ -125,7 +123,7 @@ export function notFound(resource: NamedResource, name: string): StatusError {
   });
 }
 
-/** There is no such path. */
+/** The 404 for an unknown URL path. */
 export function noSuchResource(): StatusError {
   return new StatusError(404, {
     reason: "NotFound",
@@ -142,7 +140,7 @@ export function methodNotAllowed(): StatusError {
   });
 }
 
-/** @param other - What is in the way. */
+/** @param other The existing object. */
 export function alreadyExists(resource: NamedResource, other: JsonObject): StatusError {
   const name = textAt(other, "metadata", "name") ?? "";
   const prefix = isTerminating(other) ? "object is being deleted: " : "";
@@ -164,7 +162,7 @@ export function conflict(
   });
 }
 
-/** The object carries a resourceVersion that is not the live one. */
+/** The 409 for a stale resourceVersion. */
 export function outdated(resource: NamedResource, name: string): StatusError {
   return conflict(resource, {
     name,
@@ -186,7 +184,7 @@ export function forbidden(
   });
 }
 
-/** A body that is none of the media types that are taken. */
+/** The 415 for an unsupported content type. */
 export function unknownFormat(taken: readonly string[]): StatusError {
   return new StatusError(415, {
     reason: "UnsupportedMediaType",

@@ -32,17 +32,20 @@ export interface ControllerOptions {
   readonly world: World;
   readonly timers: Timers;
   readonly pace: Pace;
-  /** Told of a defect in a controller, which is tried again later. */
+  /** Called when a controller throws. The task is retried later. */
   readonly onDefect?: (error: unknown) => void;
-  /** PEM text of the certificate by which pods would know the API server; for `kube-root-ca.crt`. */
+  /** The API server's CA certificate as PEM, for `kube-root-ca.crt`. */
   readonly rootCa?: string;
-  /** `api-server`: only those that are part of a kube-apiserver, which establish CRDs. All when left out. */
+  /**
+   * `api-server` runs only the CRD controller, which is part of kube-apiserver. The default is all
+   * controllers.
+   */
   readonly scope?: "api-server" | "cluster";
 }
 
 /**
- * Brings the cluster to life: from now on objects are acted upon as controller manager, scheduler, kubelet and the Elastic
- * operator do it. Goes on from whatever state the objects are in.
+ * Starts the simulated controller manager, scheduler, kubelet and Elastic operator. They resume
+ * from the stored objects.
  */
 export function startControllers(options: ControllerOptions): { stop(): void } {
   const { world, timers, onDefect } = options;
@@ -55,7 +58,7 @@ export function startControllers(options: ControllerOptions): { stop(): void } {
   });
 }
 
-/** A cluster without nodes is a new one. */
+/** Seeds a new cluster, which is one without nodes. */
 function seed(world: World): void {
   if (world.store.list(NODES).items.length > 0) return;
   const api = { world, answer: answerCall };
@@ -97,7 +100,7 @@ function allControllers({ world, scope, pace, rootCa }: ControllerOptions): read
 
 const NODE_NAME = "embedded";
 
-/** The objects of a new cluster that belong to its controllers: its one node, without status, and its storage class. */
+/** The initial objects of a new cluster: one node and a default storage class. */
 const SEED_OBJECTS: readonly JsonObject[] = [
   {
     apiVersion: "v1",

@@ -32,24 +32,24 @@ import { fieldPathOf, fitSet, ownedSet } from "./values/field-sets.ts";
 import { mergeValues } from "./values/merge.ts";
 import { pruneDropped } from "./values/pruning.ts";
 
-/** A configuration that somebody applies. */
+/** The inputs of an apply. */
 interface ApplyRecord extends Writer {
   readonly live: JsonObject;
   readonly config: JsonObject;
 }
 
-/** What an apply makes of an object, and of whom it takes fields. */
+/** The result of an apply, as if it were forced. */
 interface Applied {
   readonly object: JsonObject;
-  /** After everybody gave way. */
+  /** The managers after conflicting fields were taken from their owners. */
   readonly managers: Managers;
-  /** By identity of the managers. Not empty: carried out only when forced. */
+  /** Sorted by manager identity. If there are any, the apply needs `force`. */
   readonly conflicts: readonly Conflict[];
 }
 
 /**
- * Merges a configuration and says who owns what afterwards.
- * @throws {StatusError} 500 when a custom kind has an entry of a version that it does not know.
+ * Merges an applied configuration and computes the new ownership.
+ * @throws {StatusError} 500 if a custom resource has an entry of an unknown version.
  */
 export function recordApply(before: Managers, apply: ApplyRecord): Applied {
   const { live, config, resource, now } = apply;
@@ -100,15 +100,17 @@ function findConflicts(
     .filter(({ fields }) => !isEmptySet(fields));
 }
 
-/** A write by someone who does not apply. */
+/** The inputs of any write other than an apply. */
 interface UpdateRecord extends Writer {
   readonly live: JsonObject;
   readonly next: JsonObject;
 }
 
 /**
- * Who owns what after an update: the updater takes what it added or changed, and everybody loses what it touched. Its time
- * is the last time at which it took something. Nobody owns anything when a custom kind has an entry of a version that it does not know.
+ * Computes ownership after an update. The updater gains the fields that it added or changed, and
+ * all other managers lose the fields that it touched. Its time changes only if it gained a field.
+ *
+ * All ownership is dropped if a custom resource has an entry of an unknown version.
  */
 export function recordUpdate(managers: Managers, update: UpdateRecord): Managers {
   const { live, next, resource, now } = update;
@@ -126,7 +128,7 @@ export function recordUpdate(managers: Managers, update: UpdateRecord): Managers
   return limitUpdaters(new Map([...left, [identity, { ...self, seconds, fields }]]));
 }
 
-/** The part of a comparison that a write through this endpoint can bring about. */
+/** Limits a comparison to the fields that this endpoint can write. */
 function trackedChanges(changes: Comparison, endpoint: Endpoint): Comparison {
   return {
     added: trackedPart(changes.added, endpoint),
@@ -135,14 +137,14 @@ function trackedChanges(changes: Comparison, endpoint: Endpoint): Comparison {
   };
 }
 
-/** The managers of an object as its kind is now, or the version of which a custom kind knows nothing any more. */
+/** The managers under the current schema, or the unknown version that prevents computing them. */
 type Current =
   | { readonly kind: "managers"; readonly managers: Managers }
   | { readonly kind: "unknown"; readonly apiVersion: string };
 
 /**
- * The managers with their sets as the present schema sees them. Of a built-in kind entries of a version that is not served are
- * dropped; an object of a custom kind cannot be seen in a version that its definition does not name.
+ * Adapts the managers' field sets to the current schema. For a built-in kind, entries of an
+ * unserved version are dropped. For a custom kind, a version that the CRD lacks is an error.
  */
 function currentManagers(managers: Managers, resource: TrackedResource): Current {
   const current = new Map<string, Manager>();
@@ -156,7 +158,7 @@ function currentManagers(managers: Managers, resource: TrackedResource): Current
   return { kind: "managers", managers: current };
 }
 
-/** Whether an entry of the version can be there. */
+/** Whether an entry may have this API version. */
 export function isKnownVersion(
   apiVersion: string,
   { group, version, versions, isCustom }: TrackedResource,
@@ -178,13 +180,13 @@ const OF_METADATA = [
   "resourceVersion",
 ];
 
-/** What an entry never holds: what the server sets itself, and who the object is. */
+/** Identity fields and server-set metadata, which no entry ever owns. */
 const NEVER_OWNED = fieldSetOf([
   ...["apiVersion", "kind", "metadata"].map((name) => fieldPathOf(name)),
   ...OF_METADATA.map((name) => fieldPathOf("metadata", name)),
 ]);
 
-/** The set without paths that nobody owns. Below `metadata` the rest stays. */
+/** Removes the paths that are never owned. Other children of `metadata` are kept. */
 function withoutNeverOwned(set: FieldSet): FieldSet {
   return differenceSets(set, NEVER_OWNED);
 }

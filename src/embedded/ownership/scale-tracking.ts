@@ -39,7 +39,7 @@ interface ScaleUpdate extends ScaleWrite {
 }
 
 interface ScaleApply extends ScaleWrite {
-  /** An applied configuration of the object with nothing but the number of replicas. */
+  /** An apply configuration that has only the replica count. */
   readonly config: JsonObject;
   readonly force: boolean;
 }
@@ -65,8 +65,8 @@ const SCALE: TrackedResource = {
 };
 
 /**
- * `next` with its owners after an update of the scale, which the server tracks as one of the `Scale`: when nobody owns the replicas,
- * nobody does afterwards either, and a 0 is nothing that could be owned.
+ * Sets the `managedFields` of `next` after an update of `scale`, which the server tracks on the
+ * `Scale` object. Unowned replicas stay unowned, and a count of 0 cannot be owned.
  */
 export function trackScaleUpdate(update: ScaleUpdate): JsonObject {
   const { live, next, resource } = update;
@@ -84,8 +84,9 @@ export function trackScaleUpdate(update: ScaleUpdate): JsonObject {
 }
 
 /**
- * The live object with the applied number of replicas, 0 when nobody wants one.
- * @throws {StatusError} 409 for conflicts; 500 where the server itself fails, which is whenever a custom object would change.
+ * Applies a replica count through `scale`. The count becomes 0 if no manager sets it.
+ * @throws {StatusError} 409 for conflicts. Like the real server, it throws 500 whenever a custom
+ * resource would change.
  */
 export function trackScaleApply(apply: ScaleApply): JsonObject {
   const { live, config, resource, subresource, manager, now, force } = apply;
@@ -148,7 +149,7 @@ function refuseCustom({ isCustom }: TrackedResource, failure: string): void {
 const SCALE_VERSION = "autoscaling/v1";
 const IN_SCALE = fieldPathOf("spec", "replicas");
 
-/** Who owns the number of replicas of an object, as owners of its `Scale`. */
+/** The owners of an object's replica count, as managers of its `Scale`. */
 function scaleOwners(parent: Managers, resource: TrackedResource): Managers {
   const path = replicasPath(resource);
   const owners = knownOf(parent, resource)
@@ -160,9 +161,9 @@ function scaleOwners(parent: Managers, resource: TrackedResource): Managers {
 }
 
 /**
- * The owners of an object after a write to its scale. Who does not own the replicas of the scale any more loses them; who owns
- * them newly has an entry of the subresource. As the server does it, such entries carry no time, and the entry of an
- * update that keeps the replicas is split in two.
+ * Maps the managers of a `Scale` back to its object. Those that lost the replicas lose that field,
+ * and new owners get a subresource entry. As on the real server, such entries have no time, and an
+ * Update entry that keeps the replicas is split in two.
  */
 function ownersAfterScale(
   { parent, scale }: { readonly parent: Managers; readonly scale: Managers },
@@ -173,7 +174,8 @@ function ownersAfterScale(
   const scalers = new Map(scale);
   const kept = knownOf(parent, resource).flatMap((manager) => {
     if (!hasPath(manager.fields, path)) return [manager];
-    // The identity of an update names its version, which is another one here: only appliers are found again.
+    // An Update's identity includes its API version, which differs for `Scale`, so only Apply
+    // entries match.
     if (scalers.delete(managerIdentity(manager))) return [manager];
     const fields = differenceSets(manager.fields, replicas);
     return isEmptySet(fields) ? [] : [{ ...manager, fields }];
@@ -195,7 +197,7 @@ function replicasPath(resource: TrackedResource): FieldPath {
   return fieldPathOf(...(resource.scale?.specReplicas ?? []));
 }
 
-/** The object with another number of replicas, where its kind has it. */
+/** Sets the replica count at the kind's scale path. */
 export function withReplicas(
   object: JsonObject,
   { scale }: Pick<TrackedResource, "scale">,

@@ -2,22 +2,22 @@ import { EMPTY_SET, type FieldSet, fieldSetOf } from "../../core/ownership/field
 import type { Schema } from "../schema/schema.ts";
 import { excludePaths, fieldPathOf } from "./values/field-sets.ts";
 
-/** What ownership has to know of a kind. Every `Resource` is one. */
+/** The part of a `Resource` that ownership tracking needs. */
 export interface TrackedResource {
   /** Empty for the core group. */
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  /** Of the whole object. */
+  /** The schema of the whole object. */
   readonly schema: Schema;
   readonly isCustom: boolean;
   readonly subresources: readonly { readonly name: string }[];
   /**
-   * All versions in which entries may be: those of a built-in kind that are served, those that a CRD names. When it is left
-   * out, only `version` of a built-in kind, and any of a custom one.
+   * The versions that entries may have: the served ones of a built-in kind, or those that a CRD
+   * lists. The default is only `version` for a built-in kind, and any version for a custom one.
    */
   readonly versions?: readonly string[];
-  /** Where the number of replicas is, for a kind that can be scaled. */
+  /** The path of the replica count, if the kind has a scale subresource. */
   readonly scale?: { readonly specReplicas: readonly string[] } | undefined;
 }
 
@@ -31,7 +31,10 @@ export interface Endpoint {
 const STATUS = fieldSetOf([fieldPathOf("status")]);
 const SPEC = fieldSetOf([fieldPathOf("spec")]);
 
-/** What some kinds besides `spec` do not take from a write through their status. By group and kind. */
+/**
+ * The fields that a status write cannot change, for kinds where that is more than `spec`. Keyed by
+ * group and kind.
+ */
 const OF_STATUS: ReadonlyMap<string, FieldSet> = new Map([
   ["apps/Deployment", fieldSetOf([fieldPathOf("spec"), fieldPathOf("metadata", "labels")])],
   [
@@ -62,7 +65,7 @@ function resetPaths({ resource, subresource }: Endpoint): FieldSet {
   return hasStatus && subresource === "" ? STATUS : EMPTY_SET;
 }
 
-/** Who writes through an endpoint, and when. */
+/** The manager, endpoint and time of a write. */
 export interface Writer extends Endpoint {
   /** Name of the field manager. */
   readonly manager: string;

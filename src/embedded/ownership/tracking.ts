@@ -37,18 +37,18 @@ import { findTypeFaults } from "./values/type-faults.ts";
 interface Apply extends Writer {
   /** `undefined` for a create. */
   readonly live: JsonObject | undefined;
-  /** As it was sent, without defaults. */
+  /** The configuration as sent, without defaults. */
   readonly config: JsonObject;
   readonly force: boolean;
 }
 
 /**
- * The live object with a configuration applied to it, and `metadata.managedFields` as the server stores them. Defaults
- * are not filled in; a list or a map of which nothing is left is null. Through the subresource `scale`, `live` is the object that
- * is scaled and `config` holds nothing but its number of replicas.
- *
- * @throws {StatusError} 409 with one cause for each field that another manager owns, unless forced; 400 when the configuration
- * carries managedFields or another version; 500 when it does not fit the schema, as the server answers.
+ * Performs a server-side apply, and returns the merged object with its `managedFields`. Defaults
+ * are not filled in, and an emptied list or map becomes null. For `scale`, `live` is the scaled
+ * object and `config` has only its replica count.
+ * @throws {StatusError} 409 for conflicts, unless forced. 400 if the configuration has
+ * `managedFields` or another API version. 500, like the real server, if it does not match the
+ * schema.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
 export function trackApply(apply: Apply): JsonObject {
@@ -91,13 +91,13 @@ function checkTypes(
   const name = textAt(object, "metadata", "name") ?? "";
   const kind = `${resource.group}/${resource.version}, Kind=${resource.kind}`;
   const what = faults.length === 1 ? faults.join("") : ["errors:", ...faults].join("\n  ");
-  // The server takes it for its own failure and gives no reason.
+  // The real server reports this as an internal error without a reason.
   throw internalError(
     `failed to create typed ${which} object (${namespace}/${name}; ${kind}): ${what}`,
   );
 }
 
-/** Who owns the live object. What is live of an object without owners belongs to a manager that stands for all before. */
+/** The managers of the live object. If it has none, `before-first-apply` gets all its fields. */
 function ownersBefore({ live, resource, subresource, now }: Apply, body: JsonObject): Managers {
   const managers = managersOf(live);
   if (managers.size > 0 || live === undefined) return managers;
@@ -111,7 +111,7 @@ function ownersBefore({ live, resource, subresource, now }: Apply, body: JsonObj
   });
 }
 
-/** `kubectl` may take what its own client-side applies left behind. */
+/** `kubectl` may take over the fields of its own client-side applies without a conflict. */
 function seriousConflicts(
   { live, manager, resource }: Apply,
   conflicts: readonly Conflict[],
@@ -127,14 +127,14 @@ function seriousConflicts(
 interface Update extends Writer {
   /** `undefined` for a create. */
   readonly live: JsonObject | undefined;
-  /** With its defaults. */
+  /** The new object, with defaults. */
   readonly next: JsonObject;
 }
 
 /**
- * `next` with `metadata.managedFields` as the server stores them after a create, an update or a patch other than apply.
- * An object whose ownership was reset stays without until the first apply. Through the subresource `scale`, `live` and `next` are
- * the object that is scaled.
+ * Sets the `managedFields` of `next` after a create, an update or a patch other than apply. An
+ * object whose ownership was reset stays untracked until its next apply. For `scale`, `live` and
+ * `next` are the scaled object.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function trackUpdate(update: Update): JsonObject {
@@ -148,7 +148,10 @@ export function trackUpdate(update: Update): JsonObject {
   return withManagers(next, [...owners.values()]);
 }
 
-/** The list of the body counts, unless it is missing or not understood, or came through a subresource. */
+/**
+ * Uses the request's `managedFields`, unless they are missing or invalid, or the request is for a
+ * subresource.
+ */
 function chooseManagers({ live, next, subresource, resource }: Update): Managers {
   const given = valueAt(next, "metadata", "managedFields");
   if (subresource === "") {
@@ -160,7 +163,7 @@ function chooseManagers({ live, next, subresource, resource }: Update): Managers
 }
 
 /**
- * An empty list resets a built-in kind only: of a custom object it is not told from none.
+ * An empty list resets only a built-in kind. For a custom resource it is the same as no list.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
 function isReset(given: Json | undefined, { isCustom }: TrackedResource): boolean {
@@ -171,8 +174,8 @@ function isReset(given: Json | undefined, { isCustom }: TrackedResource): boolea
 }
 
 /**
- * What a new object is compared with. A built-in kind is a Go struct, whose inner structs are there before anybody fills
- * them; of a custom one there is nothing.
+ * The baseline for a create. A built-in kind is a Go struct, whose nested structs always exist. A
+ * custom resource starts empty.
  */
 function zeroObject({ isCustom, schema }: TrackedResource): JsonObject {
   const zero = isCustom ? {} : zeroOf(schema);
@@ -183,13 +186,17 @@ function zeroObject({ isCustom, schema }: TrackedResource): JsonObject {
 const ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
 const ANNOTATIONS_MAX_BYTES = 256 * 1024;
 
-/** What only `kubectl apply --server-side` names itself. For it the server keeps the annotation up to date. */
+/**
+ * The field manager of `kubectl apply --server-side`, for which the server keeps the annotation
+ * current.
+ */
 const KUBECTL_APPLIER = "kubectl";
 
 /**
- * What a client-side apply owns of the live object: what it applied last, as far as that is still so. An apply as `kubectl`
- * may take it without force. `undefined` when there is no such annotation, or none that can be read.
- * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply
+ * The fields of the last client-side apply that still have their values. `kubectl` may take them
+ * without force. Returns `undefined` if the annotation is missing or invalid.
+ * @see
+ * https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply
  */
 function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet | undefined {
   const last = objectAt(parseJson(annotationOf(live)));
@@ -201,7 +208,7 @@ function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet |
   return differenceSets(ownedSet(last, schema), differing);
 }
 
-/** The object with the annotation as if the configuration had been applied by the client, when it has one. */
+/** Updates the last-applied annotation as a client-side apply would, if the object has one. */
 function keepLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   if (annotationOf(object) === "") return object;
   const text = `${goJsonText(withoutAnnotation(config))}\n`;

@@ -1,35 +1,41 @@
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
 import { badRequest, StatusError } from "../base/status-error.ts";
 
-/** Says of a token which layout it has. */
+/** The version of the token format. */
 const TOKEN_VERSION = "meta.k8s.io/v1";
 
-/** Revision of a token that goes on with what there is now, at the cost of a consistent list. */
+/**
+ * The revision in a token that continues from the latest state, which gives up consistency between
+ * pages.
+ */
 const LATEST = -1;
 
 /** Where the next page of a list begins. */
 export interface ListPosition {
-  /** Of the first page, whose objects the other pages show; `undefined` to go on with what there is now. */
+  /**
+   * The revision of the first page, which later pages share. `undefined` continues from the latest
+   * state.
+   */
   readonly revision: number | undefined;
-  /** The first possible key of the page, relative to the namespace of the list, with a `/` before it. */
+  /** The lowest key of the page. It is relative to the list's namespace, and starts with `/`. */
   readonly start: string;
 }
 
-/** The place of an object within a list. */
+/** Identifies an object within a list. */
 interface Listed {
-  /** Of the list; empty for all namespaces and for cluster-scoped kinds. */
+  /** The namespace of the list. It is empty for all namespaces, and for cluster-scoped kinds. */
   readonly within: string;
-  /** Of the object; empty for a cluster-scoped one. */
+  /** The namespace of the object. It is empty for a cluster-scoped one. */
   readonly namespace: string;
   readonly name: string;
 }
 
-/** The position right behind an object of a list. */
+/** The position just after an object. */
 export function positionAfter(revision: number | undefined, last: Listed): ListPosition {
   return { revision, start: `${listedKey(last)}\0` };
 }
 
-/** True for objects that belong to the page that begins at `start`, or to a later one. Keys order as the store's lists do. */
+/** Whether an object sorts at or after `start`, in the store's key order. */
 export function isFrom({ start }: ListPosition, item: Listed): boolean {
   return Buffer.compare(Buffer.from(listedKey(item)), Buffer.from(start)) >= 0;
 }
@@ -40,7 +46,7 @@ export function encodeContinueToken({ revision = LATEST, start }: ListPosition):
   return Buffer.from(text, "utf8").toString("base64url");
 }
 
-/** @throws {StatusError} 400 in the API server's words. */
+/** @throws {StatusError} 400 with the API server's message. */
 export function decodeContinueToken(token: string): ListPosition {
   const value = parseToken(token);
   const version = textAt(value, "v") ?? "";
@@ -60,7 +66,10 @@ export function decodeContinueToken(token: string): ListPosition {
   };
 }
 
-/** The refusal of a token whose revision is not kept any more. It carries a token that goes on without consistency. */
+/**
+ * The 410 for a token whose revision was compacted. It includes a token for continuing
+ * inconsistently.
+ */
 export function expiredToken({ start }: ListPosition): StatusError {
   return new StatusError(410, {
     reason: "Expired",
@@ -82,7 +91,7 @@ function parseToken(token: string): Json {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
     return JSON.parse(bytes.toString("utf8")) as Json;
   } catch {
-    // The words of the decoder for the usual case, that it is no JSON at all.
+    // Imitate Go's JSON decoder for the common case of text that is not JSON at all.
     const first = bytes.toString("latin1").trimStart().slice(0, 1);
     if (first === "" || first === "{") throw notValid("unexpected end of JSON input");
     throw notValid(`invalid character '${goEscape(first)}' looking for beginning of value`);
@@ -96,7 +105,7 @@ function goEscape(character: string): string {
   return isShown ? character : `\\u${code.toString(16).padStart(4, "0")}`;
 }
 
-/** No parts such as `..` that lead out of the list. */
+/** Rejects segments such as `..`, which would escape the list's key range. */
 function isClean(start: string): boolean {
   const parts = start.replace(/^\//, "").split("/");
   return parts.every((part) => part !== "" && part !== "." && part !== "..");

@@ -1,14 +1,17 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync } from "node:fs";
 import { EmbeddedError } from "../base/embedded-error.ts";
 
-/** What stands at a path. */
+/** The result of reading a path. */
 export type FoundFile =
   | { readonly kind: "absent" }
-  /** A folder, a pipe, a socket, a device, or a file that is larger than it can be. */
+  /** A folder, pipe, socket or device, or a file above the size limit. */
   | { readonly kind: "odd" }
   | { readonly kind: "file"; readonly bytes: Buffer; readonly changedMs: number };
 
-/** Reads a file whole once it is known to be one and not too large: a pipe would never end. Errors of the file system as they come. */
+/**
+ * Reads a file after checking its type and size, because reading a pipe would never end. File
+ * system errors are thrown unchanged.
+ */
 export function readRegularFile(path: string, bytesMax: number): FoundFile {
   const file = openToRead(path);
   if (typeof file !== "number") return file;
@@ -23,7 +26,7 @@ export function readRegularFile(path: string, bytesMax: number): FoundFile {
 
 function openToRead(path: string): number | FoundFile {
   try {
-    // Without the second flag this would wait for somebody to write into a pipe.
+    // Without O_NONBLOCK, opening a pipe would block until it has a writer.
     return openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (error) {
     const code = systemCode(error);
@@ -33,7 +36,7 @@ function openToRead(path: string): number | FoundFile {
   }
 }
 
-/** What the system says when a place is not ours to write. */
+/** The system error codes that mean a path is not writable. */
 const CODES = [
   "EACCES",
   "EPERM",
@@ -48,7 +51,10 @@ const CODES = [
   "ENAMETOOLONG",
 ];
 
-/** The refusal that an error of the file system stands for; the error itself when it means something else. `where`: `into its folder /x`. */
+/**
+ * Converts such a system error to an `EmbeddedError`, and returns other errors unchanged.
+ * @param where A phrase such as `into its folder /x`.
+ */
 export function notWritable(error: unknown, where: string): unknown {
   const code = systemCode(error);
   if (code === undefined || !CODES.includes(code)) return error;
@@ -59,7 +65,7 @@ export function notWritable(error: unknown, where: string): unknown {
   );
 }
 
-/** The refusal of something that stands where a small file of ours should. */
+/** The error for a path that should be a small regular file and is not. */
 export function noFile(path: string): EmbeddedError {
   return new EmbeddedError(
     "folder-not-writable",
@@ -67,7 +73,7 @@ export function noFile(path: string): EmbeddedError {
   );
 }
 
-/** The code that the system gave an error, such as `ENOSPC`; `undefined` for an error of ours. */
+/** The code of a system error, such as `ENOSPC`. Returns `undefined` for other errors. */
 export function systemCode(error: unknown): string | undefined {
   if (!(error instanceof Error) || !("code" in error) || !("syscall" in error)) return undefined;
   return typeof error.code === "string" ? error.code : undefined;

@@ -6,24 +6,27 @@ import { isJsonObject, numberAt, parseJson, textAt } from "../../core/object/jso
 import { EmbeddedError } from "../base/embedded-error.ts";
 import { noFile, readRegularFile, systemCode } from "./file-access.ts";
 
-/** How often a lock is tried that goes away while we look at it. */
+/** The number of attempts to take a lock that keeps changing. */
 const TRIES_MAX = 5;
 
-/** A lock without content is being written just now, or its writer was killed between two system calls. The clock may be set back. */
+/**
+ * How long an empty lock counts as being written. After that, its writer is assumed to have been
+ * killed. The age is absolute, because the clock may be set back.
+ */
 const WRITING_MS_MAX = 5000;
 
 const LOCK_BYTES_MAX = 64 * 1024;
 
-/** Who holds a lock. */
+/** The process that holds a lock. `birth` is its start time. */
 interface Holder {
   readonly pid: number;
   readonly birth: string;
 }
 
 /**
- * Makes this process the only one that writes into a folder, until the returned function is called. The lock of a process
- * that has died is taken over. Processes of other machines or containers that share the folder are not seen.
- * @throws {EmbeddedError} `in-use`; errors of the file system as they come.
+ * Locks a folder for this process, and returns the function that unlocks it. The lock of a dead
+ * process is taken over. Processes on other machines or in other containers are not detected.
+ * @throws {EmbeddedError} `in-use`. File system errors are thrown unchanged.
  */
 export function lockFolder(folder: string): () => void {
   const path = join(folder, "lock");
@@ -36,7 +39,7 @@ export function lockFolder(folder: string): () => void {
   throw inUse(path, undefined);
 }
 
-/** @returns false when there is a lock already. */
+/** @returns `false` if a lock already exists. */
 function createLock(path: string, text: string): boolean {
   try {
     const file = openSync(path, "wx", 0o600);
@@ -49,7 +52,7 @@ function createLock(path: string, text: string): boolean {
   }
 }
 
-/** @throws {EmbeddedError} when the holder lives. */
+/** @throws {EmbeddedError} If the holder is still running. */
 function clearDeadLock(path: string, token: string): void {
   const found = readLock(path);
   if (found === undefined) return;
@@ -62,7 +65,10 @@ function clearDeadLock(path: string, token: string): void {
   moveAway(path, { aside: `${path}.${token}`, text: found.text });
 }
 
-/** Another process may have taken the dead lock over in the meantime: then its own, living one goes back. */
+/**
+ * Removes a stale lock by renaming it first. If another process has just replaced it, that live
+ * lock is put back.
+ */
 function moveAway(path: string, dead: { aside: string; text: string }): void {
   try {
     renameSync(path, dead.aside);
@@ -74,7 +80,7 @@ function moveAway(path: string, dead: { aside: string; text: string }): void {
   else renameSync(dead.aside, path);
 }
 
-/** @throws {EmbeddedError} for what is no lock and never was one. */
+/** @throws {EmbeddedError} If the path is not a small regular file. */
 function readLock(path: string): { text: string; changedMs: number } | undefined {
   const found = readRegularFile(path, LOCK_BYTES_MAX);
   if (found.kind === "odd") throw noFile(path);
@@ -106,9 +112,9 @@ function inUse(path: string, holder: Holder | undefined): EmbeddedError {
 const PS_MS_MAX = 2000;
 
 /**
- * Tells the process that has a pid now from an earlier one with the same: when it was started, in whatever words the system
- * has for it; empty where the system does not say.
- * @returns `undefined` when no process with this pid lives.
+ * The start time of a process, in a system-specific format, which distinguishes it from an earlier
+ * one with the same pid. It is empty if the system does not provide one.
+ * @returns `undefined` if no process with this pid is running.
  */
 export function processBirth(pid: number): string | undefined {
   if (!isAlive(pid)) return undefined;
@@ -121,16 +127,19 @@ function isAlive(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    // EPERM: it lives and belongs to somebody else.
+    // EPERM means that the process exists and belongs to another user.
     return error instanceof Error && "code" in error && error.code === "EPERM";
   }
 }
 
-/** Boot and clock ticks since then. @see https://man7.org/linux/man-pages/man5/proc_pid_stat.5.html */
+/**
+ * The boot id, and the process's start time in clock ticks since boot.
+ * @see https://man7.org/linux/man-pages/man5/proc_pid_stat.5.html
+ */
 function linuxBirth(pid: number): string | undefined {
   const stat = textOf(`/proc/${String(pid)}/stat`);
   if (stat === undefined) return undefined;
-  // The name of the program in parentheses may hold blanks and parentheses.
+  // The program name is in parentheses, and may itself contain spaces and parentheses.
   const [state, ...fields] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   if (state === "Z" || state === "X") return undefined;
   const boot = textOf("/proc/sys/kernel/random/boot_id") ?? "";
@@ -141,7 +150,7 @@ function textOf(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
   } catch {
-    // The process has ended since, or the system hides it: as good as dead and as good as unknown.
+    // The process has exited, or the system hides it.
     return undefined;
   }
 }
@@ -155,7 +164,7 @@ function unixBirth(pid: number): string | undefined {
     });
     return said.trim();
   } catch {
-    // It has ended since, there is no `ps`, or it hangs.
+    // The process has exited, or `ps` is missing or timed out.
     return isAlive(pid) ? "" : undefined;
   }
 }

@@ -12,7 +12,9 @@ import { StateFile } from "./state-file.ts";
 import { stateChange, stateHeader, stateObject } from "./state-format.ts";
 import { type HistoryLimits, StoredCollection } from "./stored-collection.ts";
 
-/** Revision of an empty store. Objects begin above it: version 0 means "any" in requests. */
+/**
+ * The revision of an empty store. It is not 0, because resourceVersion 0 means "any" in requests.
+ */
 const FIRST_REVISION = 1;
 
 const LIMITS: StoreLimits = {
@@ -22,23 +24,23 @@ const LIMITS: StoreLimits = {
   historyBytesMax: 16 * 1024 * 1024,
 };
 
-/** Where and how much to store. */
 export interface StoreOptions {
-  /** It is made when it is not there. `undefined`: in memory only. */
+  /** The folder is created if missing. `undefined` keeps everything in memory. */
   readonly folder: string | undefined;
-  /** How many changes of one collection are kept for watches and the next pages of lists. */
+  /** The number of changes kept per collection, for watches and paginated lists. */
   readonly historyMax: number;
   readonly limits?: Partial<StoreLimits>;
-  /** Bytes of changes on disk before the file is written anew; 8 MiB when left out. */
+  /** The size that the change log may reach before it is compacted. The default is 8 MiB. */
   readonly logBytesMin?: number;
-  /** Told in one sentence what was mended at the start. */
+  /** Receives one sentence for each repair made at startup. */
   readonly report?: (message: string) => void;
 }
 
 /**
- * Opens the store of a cluster where it was left. After a start no earlier change is known, so `changesSince` an older
- * revision is `undefined`.
- * @throws {EmbeddedError} when the folder cannot be used: not writable, in use, damaged, of another version.
+ * Opens a cluster's store with its saved state. Change history does not survive a restart, so
+ * `changesSince` returns `undefined` for earlier revisions.
+ * @throws {EmbeddedError} If the folder is unwritable or in use, or its state is corrupt or of
+ * another version.
  */
 export function openStore(options: StoreOptions): ObjectStore {
   return new Store(options);
@@ -49,7 +51,7 @@ class Store implements ObjectStore {
   readonly #limits: StoreLimits & { readonly historyMax: number };
   readonly #collections = new Map<string, StoredCollection>();
   readonly #feed = new ChangeFeed();
-  /** From here on all changes are known. */
+  /** The revision at which the store was opened. Earlier changes are unknown. */
   readonly #openedAt: number;
   #revision = FIRST_REVISION;
   #objects = 0;
@@ -181,12 +183,11 @@ class Store implements ObjectStore {
 
 function ignore(): void {}
 
-/** How much a store takes. */
 interface StoreLimits extends Omit<HistoryLimits, "historyMax"> {
   readonly objectsMax: number;
-  /** Of one object in the state file. */
+  /** The size of one object in the state file. */
   readonly objectBytesMax: number;
-  /** Of all objects in the state file. */
+  /** The size of all objects in the state file. */
   readonly bytesMax: number;
 }
 
@@ -213,8 +214,8 @@ interface Follower {
 }
 
 /**
- * Tells followers about changes in the order of their revisions: a change that a listener makes is told to all after the
- * one that it hears just now.
+ * Delivers changes to watchers in revision order. A change made by a listener is queued until all
+ * watchers have received the current one.
  */
 class ChangeFeed {
   readonly #followers = new Set<Follower>();
@@ -229,9 +230,12 @@ class ChangeFeed {
     };
   }
 
-  /** An error of a listener is a defect of it: it goes to the caller, and the changes that still waited are told at the next call. */
+  /**
+   * An exception from a listener is thrown to the caller. The changes still queued are delivered by
+   * the next call.
+   */
   tell(change: Change): void {
-    // Who follows from now on has seen the change in the store already.
+    // Copy the watchers, because one that subscribes later already sees this change in the store.
     this.#waiting.push({ change, followers: [...this.#followers] });
     if (this.#isTelling) return;
     this.#isTelling = true;

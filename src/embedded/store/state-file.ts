@@ -15,30 +15,31 @@ import { notWritable, readRegularFile, systemCode } from "./file-access.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { type ReadState, readState, stateHeader } from "./state-format.ts";
 
-/** What the system says when there is no room. */
+/** The system error codes for a full disk or quota. */
 const FULL = ["ENOSPC", "EDQUOT", "EFBIG"];
 
-/** Changes are written behind the snapshot until they take as many bytes as it, and at least this many. */
+/** The change log is compacted once it is larger than both the snapshot and this size. */
 const LOG_BYTES_MIN = 8 * 1024 * 1024;
 
-/** How many times as long as they should be the changes may become while no snapshot can be written. */
+/** While compaction keeps failing, the log may grow to this multiple of its normal limit. */
 const GRACE_MAX = 4;
 
-/** More than a snapshot and the longest changes behind it, and less than the system can read at once. */
+/** Larger than a snapshot with the longest log, and smaller than Node's limit for one read. */
 const FILE_BYTES_MAX = 1024 * 1024 * 1024;
 
-/** How to open a state file. */
 interface StateFileOptions {
   readonly folder: string;
-  /** Of the state when there is none yet. */
+  /** The revision of a new, empty state. */
   readonly firstRevision: number;
-  /** Changes are kept in this many bytes before the snapshot is written anew; 8 MiB when left out. */
+  /** The size that the change log may reach before it is compacted. The default is 8 MiB. */
   readonly logBytesMin?: number;
-  /** Told in one sentence what was mended. */
+  /** Receives one sentence for each repair. */
   readonly report: (message: string) => void;
 }
 
-/** The state on disk: a snapshot and the changes since, in one file that only this process writes. */
+/**
+ * The saved state: one file with a snapshot followed by a change log. Only this process writes it.
+ */
 export class StateFile {
   readonly #path: string;
   readonly #logBytesMin: number;
@@ -46,9 +47,12 @@ export class StateFile {
   /** `undefined` when it is closed. */
   #file: number | undefined;
   #snapshotBytes: number;
-  /** Of the intact lines. Bytes behind them are of a write that failed: the next one goes over them. */
+  /**
+   * The size of the intact lines. Any bytes after them are from a failed write, and the next write
+   * overwrites them.
+   */
   #sizeBytes: number;
-  /** How much longer the changes may be, after a snapshot that was not written. */
+  /** The extra log size allowed after a failed compaction. */
   #graceBytes = 0;
   readonly found: ReadState;
 
@@ -67,7 +71,7 @@ export class StateFile {
     this.#sizeBytes = this.found.intactBytes;
   }
 
-  /** True when the changes take so much room that a new snapshot should be written before the next one. */
+  /** Whether a new snapshot should be written before the next change. */
   get isLong(): boolean {
     return this.#logBytes > Math.max(this.#logBytesMin, this.#snapshotBytes) + this.#graceBytes;
   }
@@ -76,7 +80,7 @@ export class StateFile {
     return this.#sizeBytes - this.#snapshotBytes;
   }
 
-  /** @throws {StatusError} when the system does not write it. The file is as before then. */
+  /** @throws {StatusError} If the write fails. The saved state is then unchanged. */
   append(line: Buffer): void {
     try {
       writeWhole(this.#openFile(), line, this.#sizeBytes);
@@ -87,9 +91,9 @@ export class StateFile {
   }
 
   /**
-   * Puts a new snapshot in the place of the file. When the system does not write it, changes still go behind the old one for
-   * a while: on a full disk, removals have to come through.
-   * @throws {StatusError} when that has gone on for too long.
+   * Replaces the file with a new snapshot. If that fails, changes are still appended to the old
+   * file for a while, so that deletions can succeed on a full disk.
+   * @throws {StatusError} Once the log has outgrown that allowance.
    */
   replace(lines: Iterable<Buffer>): void {
     const old = this.#openFile();
@@ -159,7 +163,9 @@ function refused(error: unknown, path: string): unknown {
     : new StatusError(500, { reason: "InternalError", message });
 }
 
-/** @throws {EmbeddedError} `state-damaged` for what is no file that this program has written. */
+/**
+ * @throws {EmbeddedError} `state-damaged` if the path is not a regular file within the size limit.
+ */
 function readBytes(path: string): Buffer | undefined {
   const found = readRegularFile(path, FILE_BYTES_MAX);
   switch (found.kind) {
@@ -175,7 +181,10 @@ function readBytes(path: string): Buffer | undefined {
   }
 }
 
-/** Writes beside the file first, so that a kill leaves the old one or the new one. */
+/**
+ * Writes a temporary file and renames it, so that a crash leaves either the old or the new
+ * snapshot.
+ */
 function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; sizeBytes: number } {
   const beside = `${path}.new`;
   rmSync(beside, { force: true });
@@ -196,7 +205,7 @@ function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; s
   }
 }
 
-/** One write may take only a part. */
+/** Loops, because one system call may write only part of the buffer. */
 function writeWhole(file: number, bytes: Buffer, position: number): void {
   let written = 0;
   while (written < bytes.length) {

@@ -11,23 +11,26 @@ import {
 import { EmbeddedError } from "../base/embedded-error.ts";
 import type { Place } from "./object-store.ts";
 
-/** Says in the first line of a state file whose file it is. */
+/** Identifies a state file in its first line. */
 const STATE_FORMAT = "lockstep-embedded-state";
 
-/** Of the format of the state file. A change that older programs cannot read raises it. */
+/** The version of the file format. Raise it for any change that older releases cannot read. */
 const STATE_VERSION = 1;
 
-/** The first line of a state file: the state at `revision` follows in as many lines as it has objects, then the changes. */
+/**
+ * The first line of a state file. It is followed by one line for each object at `revision`, and
+ * then by the change log.
+ */
 export function stateHeader(state: { revision: number; objects: number }): Buffer {
   return encodeStateLine({ format: STATE_FORMAT, version: STATE_VERSION, ...state });
 }
 
-/** An object of the state that follows the first line. */
+/** One object of the snapshot. */
 export function stateObject(place: Place, object: JsonObject): Buffer {
   return encodeStateLine({ place: placeRecord(place), object });
 }
 
-/** A change; a removal when `object` is `undefined`. */
+/** One entry of the change log. An `undefined` object is a deletion. */
 export function stateChange(
   revision: number,
   place: Place,
@@ -41,16 +44,19 @@ function placeRecord({ group, plural, namespace, name }: Place): Json {
   return [group, plural, namespace, name];
 }
 
-/** Length of the checksum and the blank behind it. */
+/** The length of the checksum and the space after it. */
 const PREFIX_LENGTH = 9;
 
-/** A value as one line of the state file: CRC-32 of the JSON text in eight hexadecimal digits, a blank, the text. */
+/**
+ * Encodes one line of the state file: the CRC-32 of the JSON in eight hex digits, a space, and the
+ * JSON.
+ */
 export function encodeStateLine(value: Json): Buffer {
   const text = JSON.stringify(value);
   return Buffer.from(`${checksumOf(text)} ${text}\n`, "utf8");
 }
 
-/** The value of a line (without the line end), or `undefined` when the line is not as it was written. */
+/** Decodes a line without its line break. Returns `undefined` if the checksum does not match. */
 function decodeStateLine(line: Buffer): Json | undefined {
   const checksum = line.toString("latin1", 0, PREFIX_LENGTH);
   const text = line.subarray(PREFIX_LENGTH);
@@ -67,18 +73,18 @@ function checksumOf(text: string | Buffer): string {
 interface StoredChange {
   readonly place: Place;
   readonly object: JsonObject | undefined;
-  /** Of the line. */
+  /** The size of its line. */
   readonly sizeBytes: number;
 }
 
-/** What a state file says. */
+/** A parsed state file. */
 export interface ReadState {
   readonly revision: number;
   /** The objects of the snapshot, then the changes, in order. */
   readonly changes: readonly StoredChange[];
-  /** Length of the part that the snapshot takes. */
+  /** The size of the header and snapshot. */
   readonly snapshotBytes: number;
-  /** Length of the intact part. What stands behind it is a write that did not end. */
+  /** The size of the intact lines. Anything after them is from an interrupted write. */
   readonly intactBytes: number;
 }
 
@@ -87,17 +93,17 @@ interface Header {
   readonly objects: number;
 }
 
-/** One line without its end. */
+/** One line, without its line break. */
 interface Line {
   readonly bytes: Buffer;
   readonly start: number;
 }
 
 /**
- * Reads the bytes of a state file. Lines at its end that did not come through whole are left out: the write was cut off, and
- * nobody has seen it.
- * @throws {EmbeddedError} `state-damaged` when an intact line follows a damaged one, or a snapshot is not whole; `state-older`
- * and `state-newer` for formats of other versions of this program.
+ * Parses a state file. Corrupt lines at the end are dropped, because they come from an interrupted
+ * write that was never acknowledged.
+ * @throws {EmbeddedError} `state-damaged` if an intact line follows a corrupt one, or the snapshot
+ * is incomplete. `state-older` or `state-newer` for another format version.
  */
 export function readState(bytes: Buffer, path: string): ReadState {
   const written = linesOf(bytes);
@@ -119,7 +125,10 @@ export function readState(bytes: Buffer, path: string): ReadState {
   return { revision, changes, snapshotBytes, intactBytes: endOf(lines) };
 }
 
-/** The snapshot was on the disk before the file had its name, so that its lines are never left out. */
+/**
+ * Snapshot lines are never dropped, because a snapshot is synced to disk before it is renamed into
+ * place.
+ */
 function withoutBrokenEnd(lines: readonly Line[], snapshotEnd: number): readonly Line[] {
   let { length } = lines;
   while (length > snapshotEnd && isBroken(lines[length - 1])) length -= 1;
@@ -135,7 +144,7 @@ function endOf(lines: readonly Line[]): number {
   return last === undefined ? 0 : last.start + last.bytes.length + 1;
 }
 
-/** The lines that have an end. Bytes behind the last end are no line. */
+/** Splits into lines. Bytes after the last line break are ignored. */
 function linesOf(bytes: Buffer): Line[] {
   const lines: Line[] = [];
   let start = 0;
@@ -157,7 +166,7 @@ function readHeader(line: Line | undefined, path: string): Header {
   return { revision, objects };
 }
 
-/** `undefined` when the line is damaged. `revision` is that of a change, not of an object of the snapshot. */
+/** Returns `undefined` for a corrupt line. Only log entries have a `revision`. */
 function readRecord(
   line: Line,
 ): { change: StoredChange; revision: number | undefined } | undefined {

@@ -2,17 +2,20 @@ import { compareText } from "../../core/base/text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import type { Change, Place } from "./object-store.ts";
 
-/** One collection: what it holds and what happened to it lately. */
+/** The objects of one collection, and their recent changes. */
 export class StoredCollection {
   readonly table = new ObjectTable();
   readonly history: ChangeHistory;
 
-  /** @param openedAt the revision from which on its changes will be told to `history`. */
+  /** @param openedAt The revision from which `history` receives every change. */
   constructor(openedAt: number, limits: HistoryLimits) {
     this.history = new ChangeHistory(openedAt, limits);
   }
 
-  /** Takes the changes since a revision back; `undefined` when they are not known any more. */
+  /**
+   * Reconstructs an earlier revision by undoing later changes. Returns `undefined` if those were
+   * compacted.
+   */
   itemsAt(at: { namespace: string; revision: number }): readonly JsonObject[] | undefined {
     const changes = this.history.since(at.revision);
     if (changes === undefined) return undefined;
@@ -27,7 +30,7 @@ export class StoredCollection {
         items.delete(key);
         continue;
       }
-      // What is removed now comes back behind the others.
+      // Restoring a deleted object appends it to the map, which breaks the order.
       isInOrder &&= items.has(key);
       items.set(key, before);
     }
@@ -71,7 +74,7 @@ class ObjectTable {
   }
 
   #keysOf(namespace: string): readonly string[] {
-    // "0" is the character after "/": the first key behind all of the namespace.
+    // "0" follows "/" in ASCII, so this is the end of the namespace's key range.
     return this.#keys.slice(this.#firstAt(`${namespace}/`), this.#firstAt(`${namespace}0`));
   }
 
@@ -89,23 +92,23 @@ class ObjectTable {
 }
 
 /**
- * The key that orders the objects of a collection, as etcd has it: `shop-a/x` stands before `shop/x`, because `-` is before `/`.
- * A name may hold no `/`, so the key says the place.
+ * The sort key of an object, as in etcd: `shop-a/x` precedes `shop/x`, because `-` sorts before
+ * `/`. It is unique, because a name cannot contain `/`.
  */
 function keyOf(place: { readonly namespace: string; readonly name: string }): string {
   return place.namespace === "" ? place.name : `${place.namespace}/${place.name}`;
 }
 
-/** A change and the bytes that are counted for it. */
+/** A change with its size. */
 interface Kept {
   readonly change: Change;
   readonly sizeBytes: number;
 }
 
 export interface HistoryLimits {
-  /** Changes of one collection. */
+  /** The most changes kept for one collection. */
   readonly historyMax: number;
-  /** Of all kept changes of one collection. */
+  /** The most bytes of changes kept for one collection. */
   readonly historyBytesMax: number;
 }
 
@@ -117,7 +120,7 @@ class ChangeHistory {
   /** Changes up to this revision may be missing. */
   #floor: number;
 
-  /** @param floor the revision from which on every change will be told by `add`. */
+  /** @param floor The revision from which `add` receives every change. */
   constructor(floor: number, limits: HistoryLimits) {
     this.#floor = floor;
     this.#limits = limits;
@@ -134,7 +137,7 @@ class ChangeHistory {
     }
   }
 
-  /** Oldest first; `undefined` when some of them are not kept any more. */
+  /** Oldest first. Returns `undefined` if some of them were dropped. */
   since(revision: number): readonly Change[] | undefined {
     if (revision < this.#floor) return undefined;
     return this.#kept.slice(this.#firstAfter(revision)).map(({ change }) => change);

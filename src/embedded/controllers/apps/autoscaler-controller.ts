@@ -21,7 +21,8 @@ import {
 import { orNone, tell, type Write, writeStatus } from "../runtime/writes.ts";
 
 /**
- * Holds the targets of HorizontalPodAutoscalers within their bounds. There are no metrics here, and they say so.
+ * Keeps the targets of HorizontalPodAutoscalers within their bounds. The simulator has no metrics,
+ * which the autoscaler's status reports.
  * @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/
  */
 export function autoscalerController(): Controller {

@@ -54,13 +54,13 @@ function concerns(change: Change, view: ClusterView): readonly Place[] {
   return view.list(DAEMON_SETS).map((each) => placeIn(DAEMON_SETS, each));
 }
 
-/** A DaemonSet as its controller looks at it. */
+/** The inputs for reconciling one DaemonSet. */
 interface DaemonSetFacts {
   readonly set: JsonObject;
   /** Names of the nodes that should have a pod. */
   readonly nodes: readonly string[];
   readonly pods: readonly JsonObject[];
-  /** Hash of the present revision. */
+  /** The hash of the current revision. */
   readonly hash: string;
   readonly minReadySeconds: number;
   readonly view: ClusterView;
@@ -105,7 +105,10 @@ function factsOf(set: JsonObject, hash: string, view: ClusterView): DaemonSetFac
   };
 }
 
-/** A pod for each node without one; none that failed, none too many, none on other nodes. */
+/**
+ * Creates a pod for each node without one. Deletes failed and duplicate pods, and those on other
+ * nodes.
+ */
 function placePods(facts: DaemonSetFacts): readonly Write[] {
   const { set, nodes, pods, hash, view } = facts;
   const staying = pods.filter((pod) => !isTerminating(pod));
@@ -138,7 +141,9 @@ function placePods(facts: DaemonSetFacts): readonly Write[] {
   ];
 }
 
-/** Old pods make room as long as no more than `maxUnavailable` are missing; those that are not available anyway go first. */
+/**
+ * Deletes outdated pods within `maxUnavailable`, starting with those that are already unavailable.
+ */
 function replaceOld(facts: DaemonSetFacts): readonly Write[] {
   const { set, nodes, pods, hash } = facts;
   if (textAt(set, "spec", "updateStrategy", "type") === "OnDelete") return [];
@@ -174,7 +179,7 @@ function statusOf(facts: DaemonSetFacts): JsonObject {
   });
 }
 
-/** Troubles of a node that a daemon's pod puts up with. */
+/** The node taints that every DaemonSet pod tolerates. */
 const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
   ["node.kubernetes.io/not-ready", "NoExecute"],
   ["node.kubernetes.io/unreachable", "NoExecute"],
@@ -184,7 +189,7 @@ const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
   ["node.kubernetes.io/unschedulable", "NoSchedule"],
 ];
 
-/** The pod of a DaemonSet for one node, which it asks the scheduler for by name. */
+/** The pod of a DaemonSet for one node, pinned to it by node affinity. */
 function daemonPod(
   set: JsonObject,
   { name, node, hash }: { readonly name: string; readonly node: string; readonly hash: string },
@@ -220,7 +225,7 @@ function daemonPod(
   };
 }
 
-/** The node that a daemon's pod is for, also before it is scheduled. */
+/** The node that a DaemonSet pod is meant for, even before it is scheduled. */
 function nodeOfDaemonPod(pod: JsonObject): string {
   const bound = textAt(pod, "spec", "nodeName");
   if (bound !== undefined) return bound;

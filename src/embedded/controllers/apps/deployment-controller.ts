@@ -40,9 +40,9 @@ import {
 } from "./deployment-status.ts";
 
 /**
- * Rolls Deployments out through ReplicaSets, one for each template.
+ * Rolls out Deployments through ReplicaSets, one for each template.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/
- * @param runsSince When the cluster was started, epoch milliseconds.
+ * @param clusterStartMs When the cluster started, in epoch milliseconds.
  */
 export function deploymentController(runsSince: number): Controller {
   return {
@@ -59,7 +59,10 @@ export function deploymentController(runsSince: number): Controller {
 
 const OWNER = { collection: DEPLOYMENTS, kind: "Deployment" };
 
-/** A Deployment hears of its ReplicaSets, and of pods that are gone: `Recreate` waits for the last one. */
+/**
+ * A Deployment is reconciled when its ReplicaSets change, and when a pod is deleted, because
+ * `Recreate` waits for the last one.
+ */
 function concerns(change: Change, view: ClusterView): readonly Place[] {
   if (!isOf(change.place, PODS)) return selfOrController(change, OWNER);
   if (change.kind !== "deleted") return [];
@@ -90,7 +93,10 @@ function decide(place: Place, view: ClusterView, runsSince: number): Decision {
   };
 }
 
-/** What is to be done with the ReplicaSets now; their change brings the next step. Empty when only the status is left. */
+/**
+ * The next writes to the ReplicaSets. Each change triggers the next step. It is empty when only the
+ * status needs updating.
+ */
 function nextSteps(facts: DeploymentFacts, view: ClusterView): readonly Write[] {
   const { deployment, spec, sets } = facts;
   const resized = resize(facts);
@@ -124,14 +130,17 @@ function factsOf(place: Place, view: ClusterView, runsSince: number): Deployment
   };
 }
 
-/** The name of the new ReplicaSet is taken by another one: the next try has another hash. */
+/**
+ * If the new ReplicaSet's name is taken, raises `collisionCount` so that the next attempt has
+ * another hash.
+ */
 function reportRefusal(facts: DeploymentFacts, refusal: StatusError): readonly Write[] {
   if (refusal.reason !== "AlreadyExists") return [];
   const collisionCount = (numberAt(facts.deployment, "status", "collisionCount") ?? 0) + 1;
   return writeStatus(facts.deployment, { ...deploymentStatus(facts), collisionCount });
 }
 
-/** Makes the ReplicaSet of the present template. */
+/** Creates the ReplicaSet for the current template. */
 function createCurrent(facts: DeploymentFacts): readonly Write[] {
   const { deployment, spec, sets } = facts;
   const revision = nextRevision(sets);
@@ -149,7 +158,7 @@ function createCurrent(facts: DeploymentFacts): readonly Write[] {
   ];
 }
 
-/** Gives the present ReplicaSet the annotations and the `minReadySeconds` of the Deployment. */
+/** Copies the Deployment's annotations and `minReadySeconds` to the current ReplicaSet. */
 function syncCurrent({ deployment, spec, sets }: DeploymentFacts): readonly Write[] {
   const { current } = sets;
   if (current === undefined) return [];
@@ -169,8 +178,8 @@ function syncCurrent({ deployment, spec, sets }: DeploymentFacts): readonly Writ
 }
 
 /**
- * After `kubectl scale`: the one ReplicaSet that has pods gets the new number at once. Several, in the middle of a rollout,
- * are only marked; the rollout goes on with the new number.
+ * Handles a change of `replicas`. A single active ReplicaSet is scaled at once. During a rollout,
+ * only the size annotations are updated, and the rollout continues with the new count.
  */
 function resize({ deployment, spec, sets }: DeploymentFacts): readonly Write[] {
   const active = allSets(sets).filter((each) => replicasOf(each) > 0);
@@ -187,7 +196,7 @@ function resize({ deployment, spec, sets }: DeploymentFacts): readonly Write[] {
     .map((each) => replace(withAnnotations(each, sizeAnnotations(spec))));
 }
 
-/** Another number of replicas for a ReplicaSet, with the Event that tells it. */
+/** Scales a ReplicaSet and records the Event. */
 function scaleTo(
   deployment: JsonObject,
   size: JsonObject,
@@ -216,7 +225,7 @@ function removeHistory({ spec, sets }: DeploymentFacts): readonly Write[] {
     .map((each) => remove(each));
 }
 
-/** Writes status and revision of the Deployment, when one of them is new. */
+/** Writes the Deployment's status and revision annotation, if either has changed. */
 function writeDeployment(
   { deployment }: DeploymentFacts,
   revision: string | undefined,

@@ -19,7 +19,7 @@ const DESIRED_REPLICAS = "deployment.kubernetes.io/desired-replicas";
 const MAX_REPLICAS = "deployment.kubernetes.io/max-replicas";
 const HASH = "pod-template-hash";
 
-/** Annotations of a Deployment that its ReplicaSets do not take over. */
+/** The annotations that are not copied from a Deployment to its ReplicaSets. */
 const NOT_COPIED: ReadonlySet<string> = new Set([
   "kubectl.kubernetes.io/last-applied-configuration",
   REVISION,
@@ -31,13 +31,16 @@ const NOT_COPIED: ReadonlySet<string> = new Set([
 
 /** The ReplicaSets of a Deployment. */
 export interface ReplicaSets {
-  /** Of the present template; `undefined` when it is still to be made. */
+  /** The ReplicaSet of the current template, or `undefined` if it does not exist yet. */
   readonly current: JsonObject | undefined;
   /** The others, oldest first. */
   readonly old: readonly JsonObject[];
 }
 
-/** Tells the ReplicaSet of the present template from the others: the oldest one whose template is equal but for the hash. */
+/**
+ * Separates the current ReplicaSet from the old ones. It is the oldest whose template matches,
+ * ignoring the hash label.
+ */
 export function sortReplicaSets(deployment: JsonObject, owned: readonly JsonObject[]): ReplicaSets {
   const oldestFirst = owned.toSorted(byAge);
   const template = withoutHash(podTemplateOf(deployment));
@@ -51,13 +54,13 @@ export function revisionOf(object: JsonObject): number {
   return Number.parseInt(annotationOf(object, REVISION) ?? "0", 10) || 0;
 }
 
-/** The revision that the ReplicaSet of the present template has or is to have: one more than all others. */
+/** The revision for the current ReplicaSet, which is higher than all others. */
 export function nextRevision({ current, old }: ReplicaSets): number {
   const highest = Math.max(0, ...old.map(revisionOf));
   return Math.max(highest + 1, current === undefined ? 0 : revisionOf(current));
 }
 
-/** A new ReplicaSet of the present template, without pods. */
+/** A new ReplicaSet for the current template. */
 export function newReplicaSet(
   deployment: JsonObject,
   spec: DeploymentSpec,
@@ -93,7 +96,10 @@ export function newReplicaSet(
   };
 }
 
-/** The annotations of the present ReplicaSet as they should be: the Deployment's, and its revision with those it had before. */
+/**
+ * The annotations that the current ReplicaSet should have: the Deployment's, its revision, and its
+ * revision history.
+ */
 export function currentAnnotations(
   deployment: JsonObject,
   replicaSet: JsonObject,
@@ -112,12 +118,12 @@ export function currentAnnotations(
   };
 }
 
-/** By these the next pass sees that the Deployment was scaled. */
+/** The next reconcile detects scaling by comparing these annotations. */
 export function sizeAnnotations({ replicas, maxSurge }: DeploymentSpec): JsonObject {
   return { [DESIRED_REPLICAS]: `${replicas}`, [MAX_REPLICAS]: `${replicas + maxSurge}` };
 }
 
-/** Whether the ReplicaSet was sized for another number of replicas than the Deployment has now. */
+/** Whether the ReplicaSet was last sized for this number of Deployment replicas. */
 export function isSizedFor(replicaSet: JsonObject, replicas: number): boolean {
   return annotationOf(replicaSet, DESIRED_REPLICAS) === `${replicas}`;
 }
@@ -142,7 +148,7 @@ function ageKey(object: JsonObject): string {
   return `${textAt(object, "metadata", "creationTimestamp") ?? ""} ${idOf(object).name}`;
 }
 
-/** A ReplicaSet that is to have another number of replicas. */
+/** A new replica count for a ReplicaSet. */
 export interface Scaling {
   readonly replicaSet: JsonObject;
   readonly replicas: number;
@@ -161,7 +167,8 @@ export function sum(numbers: readonly number[]): number {
 }
 
 /**
- * How many replicas the present ReplicaSet should have now: as many as fit below `replicas` and the surge.
+ * The number of replicas that the current ReplicaSet may have now, within `replicas` plus
+ * `maxSurge`.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-surge
  */
 export function currentReplicas(spec: DeploymentSpec, sets: ReplicaSets): number {
@@ -172,8 +179,8 @@ export function currentReplicas(spec: DeploymentSpec, sets: ReplicaSets): number
 }
 
 /**
- * Which older ReplicaSets give up replicas now: first those that are not available anyway, then as many available ones as
- * may be missing.
+ * Scales down old ReplicaSets: first their unavailable replicas, then as many available ones as
+ * `maxUnavailable` allows.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-unavailable
  */
 export function oldScalings(spec: DeploymentSpec, sets: ReplicaSets): readonly Scaling[] {
@@ -202,7 +209,7 @@ function oldSizes(spec: DeploymentSpec, sets: ReplicaSets): readonly number[] {
   return takeFrom(left, { most: left, count: available - needed });
 }
 
-/** Takes `count` in all, the first ones first, from each at most what `most` says. */
+/** Subtracts a total of `count` from the sizes in order, and at most `most[i]` from each. */
 function takeFrom(
   sizes: readonly number[],
   { most, count }: { readonly most: readonly number[]; readonly count: number },
@@ -215,7 +222,7 @@ function takeFrom(
   });
 }
 
-/** What a Deployment's spec asks for, with the figures worked out. */
+/** A Deployment's spec, with defaults and percentages resolved. */
 export interface DeploymentSpec {
   readonly replicas: number;
   readonly isRecreate: boolean;
@@ -230,7 +237,7 @@ export interface DeploymentSpec {
   readonly historyLimit: number | undefined;
 }
 
-/** The greatest 32-bit number stands for "none" in deadlines and limits. */
+/** Kubernetes uses the largest int32 to mean no deadline or no limit. */
 const UNLIMITED = 2_147_483_647;
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#rolling-update-deployment */
@@ -257,12 +264,12 @@ function rollingPortions(
   const rolling = valueAt(deployment, "spec", "strategy", "rollingUpdate");
   const maxSurge = portionOf(valueAt(rolling, "maxSurge"), replicas, "up");
   const unavailable = portionOf(valueAt(rolling, "maxUnavailable"), replicas, "down");
-  // Both rounded to nothing would stand still.
+  // If both round to zero, the rollout could never progress.
   const maxUnavailable = maxSurge + unavailable === 0 ? 1 : unavailable;
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) };
 }
 
-/** A number as it is, or a percentage of `whole`, rounded. */
+/** Resolves a number, or a percentage of `whole`. */
 export function portionOf(value: Json | undefined, whole: number, rounding: "up" | "down"): number {
   if (typeof value === "number") return value;
   if (typeof value !== "string" || !value.endsWith("%")) return 0;

@@ -12,20 +12,23 @@ import {
   sum,
 } from "./deployment-replica-sets.ts";
 
-/** A Deployment as its controller looks at it. */
+/** The inputs for reconciling one Deployment. */
 export interface DeploymentFacts {
   readonly deployment: JsonObject;
   readonly spec: DeploymentSpec;
   readonly sets: ReplicaSets;
   readonly now: number;
-  /** When the cluster was started: while it did not run nothing could get on, so that time does not count. */
+  /**
+   * When the cluster started. Time while it was stopped does not count towards the progress
+   * deadline.
+   */
   readonly runsSince: number;
 }
 
 type Conditions = readonly JsonObject[];
 
 /**
- * The status of a Deployment: counts of its ReplicaSets, whether enough is available, whether it gets on.
+ * Computes a Deployment's replica counts and conditions.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status
  */
 export function deploymentStatus(facts: DeploymentFacts): JsonObject {
@@ -37,7 +40,7 @@ export function deploymentStatus(facts: DeploymentFacts): JsonObject {
   return { ...counts, ...(conditions.length === 0 ? {} : { conditions }) };
 }
 
-/** Whether the whole Deployment runs the present template and is available. */
+/** Whether all replicas run the current template and are available. */
 export function isComplete({ deployment, spec, sets }: DeploymentFacts): boolean {
   const all = allSets(sets);
   return (
@@ -49,7 +52,7 @@ export function isComplete({ deployment, spec, sets }: DeploymentFacts): boolean
   );
 }
 
-/** Says that a ReplicaSet was made for the present template; the deadline counts from here. */
+/** Sets the `NewReplicaSetCreated` condition, which starts the progress deadline. */
 export function createdCondition(facts: DeploymentFacts, name: string): Conditions {
   const conditions = conditionsOf(facts.deployment);
   if (facts.spec.deadlineSeconds === undefined) return conditions;
@@ -62,7 +65,10 @@ export function createdCondition(facts: DeploymentFacts, name: string): Conditio
   );
 }
 
-/** How long until the rollout is late, if it does not get on; `undefined` when it is done, late or has no deadline. */
+/**
+ * The milliseconds until the progress deadline. Returns `undefined` if the rollout is complete,
+ * paused, already late, or has no deadline.
+ */
 export function untilDeadline(facts: DeploymentFacts): number | undefined {
   const { deployment, spec, now } = facts;
   const condition = conditionOf(deployment, "Progressing");
@@ -163,7 +169,7 @@ function progressStep(
   );
 }
 
-/** What keeps the present ReplicaSet, or else an older one, from making pods. */
+/** Copies the `ReplicaFailure` condition from the current ReplicaSet, or else from an older one. */
 function failureStep(conditions: Conditions, { sets, now }: DeploymentFacts): Conditions {
   const failure = [...(sets.current === undefined ? [] : [sets.current]), ...sets.old]
     .map((each) => conditionOf(each, "ReplicaFailure"))
@@ -174,7 +180,7 @@ function failureStep(conditions: Conditions, { sets, now }: DeploymentFacts): Co
   return putCondition(conditions, { ...failure, lastUpdateTime: timeText(now) });
 }
 
-/** Replaces a condition, at the end of the list, when its status or reason is new. */
+/** If a condition's status or reason changed, replaces it and moves it to the end. */
 function putCondition(conditions: Conditions, condition: JsonObject): Conditions {
   const old = findCondition(conditions, textAt(condition, "type") ?? "");
   if (old?.["status"] === condition["status"] && old?.["reason"] === condition["reason"]) {
@@ -229,7 +235,7 @@ function isLate(
   return since !== undefined && since + deadlineSeconds * 1000 < facts.now;
 }
 
-/** From when on the deadline counts. */
+/** The time from which the progress deadline counts. */
 function countsFrom(
   condition: JsonObject | undefined,
   { runsSince }: DeploymentFacts,

@@ -25,11 +25,11 @@ import {
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { orNone, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
-/** So many pods are made or deleted at once; the next ones follow when these are there. */
+/** The most pods created or deleted in one reconcile. */
 const BURST = 50;
 
 /**
- * Keeps the pods of a ReplicaSet at their number.
+ * Keeps the desired number of pods for each ReplicaSet.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/
  */
 export function replicaSetController(): Controller {
@@ -43,7 +43,7 @@ export function replicaSetController(): Controller {
   };
 }
 
-/** The same for the older kind, whose selector is plain labels. */
+/** The same controller for ReplicationControllers, whose selector is a plain label map. */
 export function replicationController(): Controller {
   return {
     ...replicaSetController(),
@@ -107,7 +107,7 @@ function statusOf(
   };
 }
 
-/** A pod that may not be made (quota, a policy) is told in an Event and in the status. */
+/** Reports a rejected pod creation, such as by a quota, in an Event and in the status. */
 function reportRefusal(place: Place, view: ClusterView, refusal: StatusError): readonly Write[] {
   const set = view.get(place);
   if (set === undefined || refusal.code === 409) return [];
@@ -134,8 +134,8 @@ const PHASE_RANK: ReadonlyMap<string, number> = new Map([
 ]);
 
 /**
- * Pods in the order in which they are given up: unscheduled, pending and not ready ones first, then cheap ones, then
- * those that are ready for the shortest time, restarted most, created last.
+ * Sorts pods in deletion order: unscheduled, pending and unready pods first, then by lowest
+ * deletion cost, shortest time ready, most restarts and latest creation.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/#scaling-a-replicaset
  */
 export function inScaleDownOrder(pods: readonly JsonObject[]): readonly JsonObject[] {
@@ -148,7 +148,7 @@ export function inScaleDownOrder(pods: readonly JsonObject[]): readonly JsonObje
   });
 }
 
-/** Lower goes first, the first difference decides. */
+/** The sort keys of a pod, by priority. Lower values are deleted first. */
 function ranksOf(pod: JsonObject): readonly number[] {
   return [
     nodeOf(pod) === "" ? 0 : 1,

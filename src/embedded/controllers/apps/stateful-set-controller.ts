@@ -108,7 +108,7 @@ function reportRefusal(place: Place, view: ClusterView, refusal: StatusError): r
   return [warn(set, "FailedCreate", text), ...writeStatus(set, status)];
 }
 
-/** A StatefulSet as its controller looks at it. */
+/** The inputs for reconciling one StatefulSet. */
 interface StatefulSetFacts {
   readonly set: JsonObject;
   readonly replicas: number;
@@ -116,15 +116,15 @@ interface StatefulSetFacts {
   readonly start: number;
   readonly isParallel: boolean;
   readonly isOnDelete: boolean;
-  /** Pods below `start` + this many are not updated. */
+  /** Pods with an ordinal below `start + partition` are not updated. */
   readonly partition: number;
   readonly minReadySeconds: number;
-  /** All that it owns, by ordinal. */
+  /** The pods that it controls, by ordinal. */
   readonly pods: ReadonlyMap<number, JsonObject>;
   readonly history: RevisionHistory;
   /** Name of the revision that all pods had when the last rollout ended. */
   readonly currentRevision: string;
-  /** Name of the revision of the present template. */
+  /** Name of the revision of the current template. */
   readonly updateRevision: string;
   readonly now: number;
 }
@@ -164,12 +164,14 @@ function podsByOrdinal(set: JsonObject, view: ClusterView): ReadonlyMap<number, 
   return new Map(owned.map((pod) => [Number(idOf(pod).name.slice(prefix.length)), pod]));
 }
 
-/** So many pods of a parallel set are made or deleted at once. */
+/** The most pods of a `Parallel` set created or deleted in one reconcile. */
 const BURST = 50;
 
 /**
- * What is to be done with the pods now: missing ones in order, superfluous ones from the top, then old ones from the top.
- * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
+ * The next pod writes. Missing pods are created in ascending order. Excess pods and then outdated
+ * pods are deleted in descending order.
+ * @see
+ * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
  */
 function statefulSetSteps(facts: StatefulSetFacts, view: ClusterView): readonly Write[] {
   const filled = fill(facts, view);
@@ -182,7 +184,7 @@ function statefulSetSteps(facts: StatefulSetFacts, view: ClusterView): readonly 
 
 interface Steps {
   readonly writes: readonly Write[];
-  /** Whether the next kind of step may be taken. */
+  /** Whether the next phase may run in this reconcile. */
   readonly goesOn: boolean;
 }
 
@@ -207,7 +209,7 @@ function replaceEnded({ set }: StatefulSetFacts, pod: JsonObject): readonly Writ
   return [remove(pod), warn(set, "RecreatingFailedPod", text)];
 }
 
-/** Running, ready for long enough and there to stay: the next one may be looked at. */
+/** Whether the controller may move on from this pod to the next ordinal. */
 function isSettled(facts: StatefulSetFacts, pod: JsonObject | undefined): boolean {
   return (
     pod !== undefined &&
@@ -239,7 +241,7 @@ function shrink(facts: StatefulSetFacts): Steps {
   return { writes, goesOn: condemned.length === 0 };
 }
 
-/** From the top, one at a time, down to the partition. */
+/** Replaces outdated pods one at a time, from the highest ordinal down to the partition. */
 function update(facts: StatefulSetFacts): readonly Write[] {
   const { set, replicas, start, partition, pods, updateRevision } = facts;
   for (let ordinal = start + replicas - 1; ordinal >= start + partition; ordinal -= 1) {
@@ -256,7 +258,7 @@ function deleteMember(set: JsonObject, pod: JsonObject): readonly Write[] {
   return [remove(pod), tell(set, "SuccessfulDelete", text)];
 }
 
-/** Makes one pod of a StatefulSet, and before it the claims of its volumes that are not there. */
+/** Creates one pod of a StatefulSet, after any of its claims that are missing. */
 function createMember(
   facts: StatefulSetFacts,
   ordinal: number,
@@ -301,7 +303,7 @@ function memberOf(facts: StatefulSetFacts, ordinal: number): JsonObject {
   return { ...pod, spec: memberSpec(set, objectAt(pod, "spec") ?? {}, ordinal) };
 }
 
-/** A member has its own host name, and its claims in the place of volumes of the same name. */
+/** Sets the pod's hostname, and mounts its claims in place of volumes with the same name. */
 function memberSpec(set: JsonObject, spec: JsonObject, ordinal: number): JsonObject {
   const { name } = idOf(set);
   const own = listAt(set, "spec", "volumeClaimTemplates").map((each) => {

@@ -15,11 +15,11 @@ import { create, remove, tell, type Write, writeStatus } from "../runtime/writes
 import { isJobFinished } from "./job-facts.ts";
 
 const MINUTE_MS = 60_000;
-/** Times that were missed are looked for so far back. */
+/** How far back to search for a missed schedule. */
 const LOOK_BACK_MINUTES = 1_440;
 
 /**
- * Makes Jobs on a schedule, and removes the oldest finished ones.
+ * Creates Jobs on a schedule, and deletes the oldest finished ones.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/
  */
 export function cronJobController(): Controller {
@@ -161,7 +161,6 @@ function createdAt(object: JsonObject): string {
   return textAt(object, "metadata", "creationTimestamp") ?? "";
 }
 
-/** A cron schedule: which minutes it names. */
 interface CronSchedule {
   matches(ms: number): boolean;
 }
@@ -198,8 +197,8 @@ const MACROS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Reads the five fields of a schedule, or one of the words such as `@hourly`. Times are of `timeZone`, UTC when there is none.
- * @returns `undefined` when it is no schedule.
+ * Parses a five-field schedule, or a macro such as `@hourly`, in `timeZone`.
+ * @returns `undefined` if the schedule is invalid.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax
  */
 export function parseCronSchedule(text: string, timeZone: string): CronSchedule | undefined {
@@ -240,7 +239,7 @@ function parsePart(text: string, range: readonly [number, number]): readonly num
   return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, i) => first + i * step);
 }
 
-/** First and last value; a single value with a step goes on to the end. */
+/** The first and last value of a span. A single value with a step runs to the end of the range. */
 function boundsOf(
   span: string,
   [lowest, highest]: readonly [number, number],

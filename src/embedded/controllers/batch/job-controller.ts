@@ -45,11 +45,11 @@ import {
   TRACKING,
 } from "./job-facts.ts";
 
-/** So many pods are made or deleted at once. */
+/** The most pods created or deleted in one reconcile. */
 const BURST = 50;
 
 /**
- * Runs Jobs to their end.
+ * Runs Jobs to completion.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/
  */
 export function jobController(pace: Pace): Controller {
@@ -66,7 +66,7 @@ export function jobController(pace: Pace): Controller {
   };
 }
 
-/** Pods of a Job that is gone are kept by nothing any more. */
+/** Removes the tracking finalizer from the pods of a deleted Job. */
 function releaseOrphans(place: Place, view: ClusterView): readonly Write[] {
   return view
     .list(PODS, place.namespace)
@@ -75,7 +75,10 @@ function releaseOrphans(place: Place, view: ClusterView): readonly Write[] {
     .map(release);
 }
 
-/** A finished Job goes after its time to live. @see https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/ */
+/**
+ * Deletes a finished Job after its TTL.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/
+ */
 function expire(job: JsonObject, now: number): Decision {
   const seconds = numberAt(job, "spec", "ttlSecondsAfterFinished");
   if (seconds === undefined) return SETTLED;
@@ -111,7 +114,7 @@ function advance(facts: JobFacts, view: ClusterView, pace: Pace): Decision {
   };
 }
 
-/** What was decided once stays so. */
+/** An outcome that is already recorded in the conditions is final. */
 function decidedEnding(facts: JobFacts): JobEnding | undefined {
   const decided = conditionsOf(facts.job).find((each) =>
     ["SuccessCriteriaMet", "FailureTarget"].includes(textAt(each, "type") ?? ""),
@@ -171,7 +174,7 @@ function suspension({ job, isSuspended, now }: JobFacts): readonly JsonObject[] 
   });
 }
 
-/** Makes the pods that are missing; after a failure only when some time has passed. */
+/** Deletes excess pods, or creates missing ones after any failure backoff. */
 function fill(
   facts: JobFacts,
   view: ClusterView,
@@ -205,7 +208,7 @@ function isUnnotedSuccess({ uncounted }: JobFacts): (pod: JsonObject) => boolean
     !uncounted.succeeded.includes(textAt(pod, "metadata", "uid") ?? "");
 }
 
-/** When the next pod may be made after the last one failed. */
+/** When the backoff after the last failed pod ends. */
 function retryAt(facts: JobFacts, pace: Pace): number {
   const failures = facts.pods.filter((pod) => phaseOf(pod) === "Failed");
   if (failures.length === 0) return 0;

@@ -15,22 +15,22 @@ import type { ClusterView } from "../runtime/controller.ts";
 import { controlledObjects } from "../runtime/ownership.ts";
 import { orNone } from "../runtime/writes.ts";
 
-/** Keeps a finished pod until its Job has counted it. */
+/** The finalizer that keeps a finished pod until its Job has counted it. */
 export const TRACKING = "batch.kubernetes.io/job-tracking";
 
-/** A Job as its controller looks at it. */
+/** The inputs for reconciling one Job. */
 export interface JobFacts {
   readonly job: JsonObject;
   readonly pods: readonly JsonObject[];
   readonly active: readonly JsonObject[];
-  /** `undefined`: any pod that succeeds ends the Job. */
+  /** If it is `undefined`, the first successful pod completes the Job. */
   readonly completions: number | undefined;
   readonly parallelism: number;
   readonly backoffLimit: number;
   readonly isSuspended: boolean;
   readonly succeeded: number;
   readonly failed: number;
-  /** Finished pods whose uid was noted, but which are not in the counts yet. */
+  /** The uids in `status.uncountedTerminatedPods`. */
   readonly uncounted: { readonly succeeded: readonly string[]; readonly failed: readonly string[] };
   readonly startedAt: number | undefined;
   readonly now: number;
@@ -66,7 +66,7 @@ export function isTracked(pod: JsonObject): boolean {
   return listAt(pod, "metadata", "finalizers").includes(TRACKING);
 }
 
-/** How many pods of the Job are being deleted and not over yet. */
+/** The number of pods that are being deleted and have not finished. */
 function countTerminating({ pods }: JobFacts): number {
   return pods.filter((pod) => isTerminating(pod) && !["Succeeded", "Failed"].includes(phaseOf(pod)))
     .length;
@@ -76,7 +76,10 @@ function countReady({ active }: JobFacts): number {
   return active.filter(isReady).length;
 }
 
-/** Failures that count against the limit: failed pods, and restarts of those that are restarted in place. */
+/**
+ * The failures that count against `backoffLimit`: failed pods, and container restarts in active
+ * ones.
+ */
 export function failuresOf({ failed, uncounted, active }: JobFacts): number {
   const restarts = active.map(restartsOf).reduce((sum, each) => sum + each, 0);
   return failed + uncounted.failed.length + restarts;
@@ -90,16 +93,17 @@ export function phaseOf(pod: JsonObject): string {
   return textAt(pod, "status", "phase") ?? "";
 }
 
-/** The part of a Job's status that counts pods, so that each finished pod counts once, whatever happens in between. */
+/** The pod counts of a Job's status. */
 export interface JobCounts {
   readonly status: JsonObject;
-  /** Pods that are noted now and need not be kept any more. */
+  /** The pods whose uid is recorded, so that their finalizer can be removed. */
   readonly noted: readonly JsonObject[];
   readonly uncounted: number;
 }
 
 /**
- * First the uid of a finished pod is noted, then the pod is let go, then it moves into the counts.
+ * Counts each finished pod exactly once, in three steps: record its uid, remove its finalizer, then
+ * add it to the totals.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-tracking-with-finalizers
  */
 export function countPods(facts: JobFacts): JobCounts {
@@ -155,7 +159,10 @@ export interface JobEnding {
   readonly message: string;
 }
 
-/** Whether a Job is through, and how. @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-termination-and-cleanup */
+/**
+ * The outcome of a Job, or `undefined` while it is still running.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-termination-and-cleanup
+ */
 export function jobEnding(facts: JobFacts): JobEnding | undefined {
   if (failuresOf(facts) > facts.backoffLimit) {
     return {
@@ -181,13 +188,13 @@ export function jobEnding(facts: JobFacts): JobEnding | undefined {
     : undefined;
 }
 
-/** Epoch milliseconds. */
+/** The end of `activeDeadlineSeconds`, in epoch milliseconds. */
 export function deadlineOf({ job, startedAt }: JobFacts): number | undefined {
   const seconds = numberAt(job, "spec", "activeDeadlineSeconds");
   return seconds === undefined || startedAt === undefined ? undefined : startedAt + seconds * 1000;
 }
 
-/** What the Job says at its end: first that it is decided, and, when no pod is left, that it is over. */
+/** The conditions of a finishing Job: the interim one, and the final one once no pod is left. */
 export function endingConditions(
   { isComplete, reason, message }: JobEnding,
   { now, isOver }: { readonly now: number; readonly isOver: boolean },

@@ -14,18 +14,20 @@ import {
 } from "../runtime/controller.ts";
 import { remove, type Write, writeStatus } from "../runtime/writes.ts";
 
-/** So many instances are deleted at once. */
+/** The most custom resources deleted in one reconcile. */
 const BURST = 200;
 
 /**
- * Accepts the names of CRDs and establishes them; removes their objects before they go.
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
+ * Accepts the names of CRDs and establishes them. Before a CRD is removed, it deletes its custom
+ * resources.
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
  */
 export function crdController(): Controller {
   return { name: "crd-controller", userAgent: "kube-apiserver", concerns, decide };
 }
 
-/** A CRD concerns all of its group, because one that goes may set a name free. */
+/** Deleting a CRD requeues the others in its group, because it may free a name. */
 function concerns(change: Change, view: ClusterView): readonly Place[] {
   const { place, kind, object } = change;
   if (isOf(place, CRDS)) {
@@ -48,7 +50,7 @@ function decide(place: Place, view: ClusterView): Decision {
   return { writes: isTerminating(crd) ? cleanUp(crd, view) : establish(crd, view) };
 }
 
-/** First the names, then, in a second write, that it is served. */
+/** Accepts the names first, and sets `Established` in a second write. */
 function establish(crd: JsonObject, view: ClusterView): readonly Write[] {
   const { acceptedNames, conflict } = acceptNames(crd, view.list(CRDS));
   const time = timeText(view.now);
@@ -106,7 +108,9 @@ function cleanUp(crd: JsonObject, view: ClusterView): readonly Write[] {
     .map((each) => remove(each));
 }
 
-/** The object has no instances any more: its finalizer goes, and so does it. */
+/**
+ * Removes the finalizer of a CRD that has no custom resources left, which completes its deletion.
+ */
 function finished(crd: JsonObject, now: number): readonly Write[] {
   const reason = textAt(conditionOf(crd, "Terminating"), "reason");
   if (reason !== "InstanceDeletionCompleted") {
@@ -129,13 +133,16 @@ function terminating(crd: JsonObject, now: number, text: JsonObject): readonly W
   });
 }
 
-/** Which names a CRD gets, and what keeps it from the first one that it does not get. */
+/** The names that a CRD gets, and the conflict to report, if any. */
 interface AcceptedNames {
   readonly acceptedNames: JsonObject;
   readonly conflict: { readonly reason: string; readonly message: string } | undefined;
 }
 
-/** The names of a CRD that no other one of its group has. What was accepted before stays. */
+/**
+ * Accepts the names that no other CRD in the group has. On a conflict, the previously accepted name
+ * is kept.
+ */
 function acceptNames(crd: JsonObject, all: readonly JsonObject[]): AcceptedNames {
   const others = all.filter(
     (each) =>
@@ -171,7 +178,7 @@ function acceptNames(crd: JsonObject, all: readonly JsonObject[]): AcceptedNames
   };
 }
 
-/** What is wanted, or what was accepted before when the wanted name is taken. */
+/** The requested name, or the previously accepted one if it is taken. */
 function pick(
   names: {
     readonly wanted: JsonObject;
@@ -198,7 +205,7 @@ function fault(
   return [{ of, message: `"${name}" is already in use` }];
 }
 
-/** The reason of the last fault, as each one found overwrites the ones before; all messages. */
+/** Reports only the last conflict, because each one overwrites the condition. */
 function conflictOf(faults: readonly NameFault[]): AcceptedNames["conflict"] {
   const last = faults.at(-1);
   if (last === undefined) return undefined;

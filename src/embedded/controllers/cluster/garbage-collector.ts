@@ -22,7 +22,7 @@ const FOREGROUND = "foregroundDeletion";
 const ORPHAN = "orphan";
 
 /**
- * Deletes objects whose owners are gone, and lets owners go that wait for their dependents.
+ * Deletes objects whose owners are gone, and finalizes owners that wait for their dependents.
  * @see https://kubernetes.io/docs/concepts/architecture/garbage-collection/
  */
 export function garbageCollector(): Controller {
@@ -34,7 +34,10 @@ export function garbageCollector(): Controller {
   };
 }
 
-/** An object that has owners or is being deleted, the dependents of one that changed so, and the owners of one that is gone. */
+/**
+ * Requeues an object that has owners or is terminating, the dependents of one whose deletion began
+ * or ended, and any owners that lost a dependent.
+ */
 function concerns(change: Change, view: ClusterView): readonly Place[] {
   const { place, kind, object, before } = change;
   const isGone = kind === "deleted";
@@ -49,7 +52,7 @@ function concerns(change: Change, view: ClusterView): readonly Place[] {
   ];
 }
 
-/** The owners that an object named before and does not name now. */
+/** The owner references that this change removed. */
 function ownersLeft({ object, before }: Change): readonly Json[] {
   const now = new Set(ownersOf(object).map((each) => textAt(each, "uid")));
   return ownersOf(before).filter((each) => !now.has(textAt(each, "uid")));
@@ -62,7 +65,7 @@ function decide(place: Place, view: ClusterView): Decision {
   return { writes: judge(object, view) };
 }
 
-/** An object that is being deleted: its dependents come first, or are set free. */
+/** Removes a terminating object's finalizer once its dependents are orphaned or deleted. */
 function letGo(object: JsonObject, view: ClusterView): readonly Write[] {
   const finalizers = listAt(object, "metadata", "finalizers");
   const dependents = view.ownedBy(uidOf(object));
@@ -83,7 +86,7 @@ function blocks(dependent: JsonObject, owner: JsonObject): boolean {
   );
 }
 
-/** An object with owners: it stays as long as one of them is there. */
+/** Deletes an object once none of its owners remains. */
 function judge(object: JsonObject, view: ClusterView): readonly Write[] {
   const owners = ownersOf(object).map((reference) => ({
     reference,
@@ -103,10 +106,11 @@ function judge(object: JsonObject, view: ClusterView): readonly Write[] {
 }
 
 /**
- * An object that goes after its owner while one of its own dependents waits in the same way may be one of a circle, in which
- * each would wait for the next for ever: its owners no longer wait for it. As the real collector does, this sees no circle of
- * one.
- * @see https://github.com/kubernetes/kubernetes/blob/v1.34.0/pkg/controller/garbagecollector/garbagecollector.go
+ * Breaks a possible ownership cycle in a foreground deletion, in which each object would wait for
+ * the next forever. If one of the object's dependents is also waiting, its owners stop waiting for
+ * it. Like the real collector, this does not detect an object that owns itself.
+ * @see
+ * https://github.com/kubernetes/kubernetes/blob/v1.34.0/pkg/controller/garbagecollector/garbagecollector.go
  */
 function unblocked(object: JsonObject, view: ClusterView): readonly Write[] {
   if (!view.ownedBy(uidOf(object)).some(waitsForDependents)) return [];
@@ -116,7 +120,7 @@ function unblocked(object: JsonObject, view: ClusterView): readonly Write[] {
   return [withMetadata(object, { ownerReferences })];
 }
 
-/** An object without a namespace cannot be owned by one that has a namespace; it is never collected. */
+/** A cluster-scoped object cannot have a namespaced owner, and is never collected. */
 function tellForeign(object: JsonObject, reference: Json): Write {
   const kind = `${textAt(reference, "apiVersion") ?? ""}/${textAt(reference, "kind") ?? ""}`;
   const owner = `${kind}, namespace: , name: ${textAt(reference, "name") ?? ""}, uid: ${textAt(reference, "uid") ?? ""}`;
@@ -136,7 +140,7 @@ function policyFor(
   return finalizers.includes(FOREGROUND) ? "Foreground" : "Background";
 }
 
-/** `waiting`: it is being deleted in the foreground. `unknown`: its kind is not served, so nothing can be said. */
+/** `waiting`: the owner is being deleted in the foreground. `unknown`: its kind is not served. */
 type OwnerState = "there" | "gone" | "waiting" | "unknown" | "other-namespace";
 
 function stateOfOwner(reference: Json, object: JsonObject, view: ClusterView): OwnerState {

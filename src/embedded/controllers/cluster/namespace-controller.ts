@@ -13,7 +13,7 @@ import {
 import { create, remove, type Write, writeStatus } from "../runtime/writes.ts";
 
 const ROOT_CA = "kube-root-ca.crt";
-/** So many objects are deleted at once; their deletion brings the next look. */
+/** The most objects deleted in one reconcile. Their deletion triggers the next one. */
 const BURST = 200;
 
 /**
@@ -111,7 +111,7 @@ interface Remaining {
   readonly objects: readonly JsonObject[];
 }
 
-/** What a namespace that is being deleted says about what it still holds. */
+/** The conditions that report what a terminating namespace still contains. */
 function contentConditions(
   namespace: JsonObject,
   remaining: readonly Remaining[],

@@ -15,7 +15,7 @@ import { mergePatch, writeStatus } from "../runtime/writes.ts";
 const NOT_READY = "node.kubernetes.io/not-ready";
 const UNSCHEDULABLE = "node.kubernetes.io/unschedulable";
 
-/** Gives a new node its status: it is ready, and has room for many pods. */
+/** Gives a new node a ready status with ample capacity. */
 export function nodeStatusController(): Controller {
   return {
     name: "kubelet",
@@ -30,7 +30,7 @@ export function nodeStatusController(): Controller {
 }
 
 /**
- * Keeps the taints that follow from a node's state.
+ * Keeps a node's taints in line with its readiness and `spec.unschedulable`.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/
  */
 export function nodeController(): Controller {

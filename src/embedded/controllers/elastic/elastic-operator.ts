@@ -35,7 +35,7 @@ import {
   elasticSetsOf,
 } from "./elastic-products.ts";
 
-/** A small stand-in for Elastic's operator: one controller for each of its kinds that it knows. */
+/** A small stand-in for Elastic's operator, with one controller for each supported kind. */
 export function elasticOperator(): readonly Controller[] {
   return ELASTIC_PRODUCTS.map((product) => ({
     name: `${product.type}-controller`,
@@ -50,7 +50,10 @@ export function elasticOperator(): readonly Controller[] {
   }));
 }
 
-/** Its own object, what it owns, its pods, and the Elasticsearch that it refers to. */
+/**
+ * A resource is reconciled when it, its children, its pods or an Elasticsearch in its namespace
+ * change.
+ */
 function concerns(change: Change, view: ClusterView, product: ElasticProduct): readonly Place[] {
   const { place, object } = change;
   const { group, plural, kind, nameLabel } = product;
@@ -86,7 +89,7 @@ function decide(object: JsonObject, product: ElasticProduct, view: ClusterView):
   return { writes: [...shaped, ...told, ...writeStatus(object, status)] };
 }
 
-/** Creates a workload, or patches the live one where it says something else than what is wanted. */
+/** Creates a workload, or patches its replicas, image and labels if they differ. */
 function shape(live: JsonObject | undefined, wanted: JsonObject): readonly Write[] {
   if (live === undefined) return [create(wanted)];
   const isSame =
@@ -114,7 +117,7 @@ function services(
     .map(create);
 }
 
-/** Node sets that are not asked for any more. */
+/** Deletes the StatefulSets of removed node sets. */
 function superfluous(
   object: JsonObject,
   names: ReadonlySet<string>,
@@ -168,7 +171,6 @@ function elasticWorkload(object: JsonObject, product: ElasticProduct, set: Elast
   };
 }
 
-/** The Services by which the pods are reached. */
 function elasticServices(
   object: JsonObject,
   product: ElasticProduct,
@@ -200,17 +202,17 @@ function elasticServices(
   }));
 }
 
-/** Whether the Elasticsearch that an object refers to can be used; `undefined` when it refers to none. */
+/** The status of an object's `elasticsearchRef`, or `undefined` if it has none. */
 type Association = "Pending" | "Established" | undefined;
 
-/** What is there of an object of the operator. */
+/** The inputs for computing the status of an Elastic resource. */
 interface ElasticFacts {
   readonly object: JsonObject;
   readonly product: ElasticProduct;
   readonly sets: readonly ElasticSet[];
-  /** Of each set; `undefined` when it is not there. */
+  /** The workload of each set, or `undefined` where it does not exist yet. */
   readonly workloads: readonly (JsonObject | undefined)[];
-  /** All that run, those that are ending included. */
+  /** Includes terminating pods. */
   readonly pods: readonly JsonObject[];
   readonly association: Association;
 }
@@ -229,7 +231,8 @@ function associationOf(object: JsonObject, view: ClusterView): Association {
 }
 
 /**
- * The status that the operator writes. `version` is the lowest one that runs, and moves only when the rollout is through.
+ * The status that the operator writes. `version` is the lowest running version, and changes only
+ * when a rollout completes.
  * @see https://www.elastic.co/docs/reference/cloud-on-k8s/api-docs
  */
 function elasticStatus(facts: ElasticFacts): JsonObject {
@@ -270,7 +273,7 @@ function healthOf({
   return ready >= wanted || !isCluster ? "green" : "yellow";
 }
 
-/** Every pod is there, ready and of the declared version, and none of another one is left. */
+/** Whether exactly the desired pods exist, and all are ready and at the declared version. */
 function isRolledOut({ object, product, workloads, pods }: ElasticFacts, wanted: number): boolean {
   const version = textAt(object, "spec", "version");
   return (

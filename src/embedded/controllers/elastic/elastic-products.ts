@@ -11,11 +11,11 @@ import type { Collection } from "../../store/object-store.ts";
 /** A product whose objects the operator runs. */
 export interface ElasticProduct extends Collection {
   readonly kind: string;
-  /** In the names of what belongs to an object: `main-es-http`. */
+  /** Used in the names of child objects, such as `es` in `main-es-http`. */
   readonly suffix: string;
   /** Value of the label `common.k8s.elastic.co/type`, and name of the container. */
   readonly type: string;
-  /** Label by which the pods name their object. */
+  /** The pod label that holds the resource's name. */
   readonly nameLabel: string;
   readonly image: string;
   readonly port: number;
@@ -58,13 +58,13 @@ export const ELASTIC_PRODUCTS: readonly ElasticProduct[] = [
   },
 ];
 
-/** Pods that are wanted under one name. */
+/** One workload of an Elastic resource. */
 export interface ElasticSet {
   readonly name: string;
   readonly count: number;
 }
 
-/** The sets of pods of an object: one for each node set of Elasticsearch, one for the others. */
+/** Elasticsearch has one workload for each node set. The other products have exactly one. */
 export function elasticSetsOf(object: JsonObject, product: ElasticProduct): readonly ElasticSet[] {
   const { name } = idOf(object);
   const count = numberAt(object, "spec", "count") ?? 1;
@@ -102,7 +102,10 @@ const REFERENCE = {
   properties: { name: TEXT, namespace: TEXT, secretName: TEXT, serviceName: TEXT },
 };
 
-/** CRDs of the kinds that the operator runs: their names and the fields that it looks at; everything else is let through. */
+/**
+ * Minimal CRDs for the operator's kinds. They declare the fields that it reads, and preserve all
+ * others.
+ */
 export const ELASTIC_CRDS: readonly JsonObject[] = ELASTIC_PRODUCTS.map(crdOf);
 
 function crdOf(product: ElasticProduct): JsonObject {

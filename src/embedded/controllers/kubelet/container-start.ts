@@ -13,25 +13,25 @@ import {
   waiting,
 } from "./pod-status.ts";
 
-/** A container after a try to start it. */
+/** The result of an attempt to start a container. */
 export interface StartedContainer {
   readonly status: JsonObject;
   readonly events: readonly Write[];
-  /** It has to be tried again. */
+  /** The start failed and must be retried. */
   readonly isStuck: boolean;
 }
 
 export interface StartTry {
   readonly pod: JsonObject;
   readonly now: number;
-  /** How often the pod was tried before. */
+  /** The number of earlier failed attempts for this pod. */
   readonly failures: number;
   readonly backOffMs: number;
   /** Images that the node has already. */
   readonly pulled: ReadonlySet<string>;
 }
 
-/** Starts a container that is not running. What comes of it is told by the tag of its image. */
+/** Starts a container. The tag of its image decides the result; see `imageBehaviour`. */
 export function startContainer(container: Container, attempt: StartTry): StartedContainer {
   const { pod, now } = attempt;
   switch (imageVerdict(container.image)) {
@@ -59,7 +59,7 @@ export function startContainer(container: Container, attempt: StartTry): Started
   }
 }
 
-/** First the pull fails, then the kubelet waits before it tries again, in turn. */
+/** Alternates between `ErrImagePull` and `ImagePullBackOff`. */
 function pullFails(container: Container, { pod, failures }: StartTry): StartedContainer {
   const { image } = container;
   const cause = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`;
@@ -115,13 +115,18 @@ function startedEvents({ name, image }: Container, attempt: StartTry): readonly 
   ];
 }
 
-/** What becomes of a container with an image: it runs, cannot be pulled, or ends with an error each time. */
+/**
+ * `broken` cannot be pulled, `fails` always exits with an error, and `invalid` is a malformed
+ * reference.
+ */
 type ImageVerdict = "runs" | "broken" | "fails" | "invalid";
 
 const IMAGE =
   /^[a-z0-9]([a-z0-9._-]*[a-z0-9])?(:[0-9]+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[\w:+.-]+)?$/;
 
-/** No image is ever pulled: tags that begin with `broken-`, `crash-` and `fail-` play the cases of trouble. */
+/**
+ * No image is really pulled. Tags that start with `broken-`, `crash-` or `fail-` simulate failures.
+ */
 export function imageVerdict(image: string): ImageVerdict {
   if (!IMAGE.test(image)) return "invalid";
   const tag = tagOf(image);
@@ -136,16 +141,16 @@ function tagOf(image: string): string {
   return colon < 0 ? "latest" : last.slice(colon + 1);
 }
 
-/** What a pod needs and cannot have. */
+/** A ConfigMap, Secret or key that a pod needs and that does not exist. */
 export interface MissingReference {
-  /** An environment variable keeps one container from being made; a volume keeps the whole pod waiting. */
+  /** A missing environment source blocks one container. A missing volume blocks the whole pod. */
   readonly kind: "environment" | "volume";
   /** Name of the container or the volume. */
   readonly of: string;
   readonly message: string;
 }
 
-/** The first ConfigMap or Secret, or key of it, that a pod refers to and that is not there. */
+/** The first missing ConfigMap, Secret or key that a pod requires. */
 export function findMissingReference(
   pod: JsonObject,
   view: ClusterView,

@@ -4,7 +4,7 @@ import type { ClusterView } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import type { Pace } from "../runtime/pace.ts";
 
-/** What the kubelet has before it while it decides about one pod. */
+/** The inputs for one kubelet sync of a pod. */
 export interface KubeletDesk {
   readonly pod: JsonObject;
   readonly view: ClusterView;
@@ -15,24 +15,24 @@ export interface KubeletDesk {
   readonly hostIp: string;
 }
 
-/** What the kubelet remembers of one pod. It is lost with the process, and then made up again. */
+/** The kubelet's in-memory state for one pod. It is rebuilt after a restart. */
 interface PodClock {
   readonly uid: string;
-  /** When its containers are (next) tried to be started. */
+  /** The time of the next attempt to start its containers. */
   tryAt: number;
-  /** Tries in a row that failed. */
+  /** The number of consecutive failed attempts. */
   failures: number;
-  /** When it is gone, once it is being deleted. */
+  /** When a terminating pod has stopped. */
   stopAt?: number;
-  /** When its containers end by themselves. */
+  /** When the containers of a Job's pod exit. */
   finishAt?: number;
-  /** What was last told in an Event, so that it is told once. */
+  /** The last Event message, so that it is not repeated. */
   told?: string;
 }
 
-/** Clocks of all pods, and the order in which they start. */
+/** The clocks of all pods. */
 interface PodClocks {
-  /** The clock of a pod, started now when there is none. */
+  /** Returns the clock of a pod, and creates it on first use. */
   of(pod: JsonObject, now: number): PodClock;
   forget(place: { readonly namespace: string; readonly name: string }): void;
 }

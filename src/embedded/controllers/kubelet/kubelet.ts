@@ -17,7 +17,7 @@ import { isStarted, keepRunning, startPod, stopPod } from "./pod-lifecycle.ts";
 import { containersOf, podStatus, waiting } from "./pod-status.ts";
 
 /**
- * Plays the pods of all nodes: they start one after another, run, and stop.
+ * Simulates the pod lifecycle on all nodes. No container really runs.
  * @see https://kubernetes.io/docs/reference/command-line-tools-reference/kubelet/
  */
 export function kubelet(pace: Pace): Controller {
@@ -58,7 +58,7 @@ function decidePod(desk: KubeletDesk): Decision {
   return isStarted(pod) ? keepRunning(desk) : startPod(desk);
 }
 
-/** The node takes the pod in: its containers wait to be made. */
+/** Writes the first status of a newly scheduled pod, with all containers waiting. */
 function admit({ pod, pulled, view, hostIp, clock }: KubeletDesk): Decision {
   const inits = containersOf(pod, "initContainers");
   const reason = inits.length === 0 ? "ContainerCreating" : "PodInitializing";

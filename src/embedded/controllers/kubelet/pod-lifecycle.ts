@@ -26,7 +26,7 @@ import {
   waiting,
 } from "./pod-status.ts";
 
-/** Whether no container of a pod waits to be started (again). */
+/** Whether no container of a pod is waiting to start or restart. */
 export function isStarted(pod: JsonObject): boolean {
   const inits = containersOf(pod, "initContainers");
   return (
@@ -37,7 +37,7 @@ export function isStarted(pod: JsonObject): boolean {
   );
 }
 
-/** Starts the init containers, then the others, as soon as the pod's time has come and nothing is missing. */
+/** Starts the init containers and then the others, once the pod is due and its references exist. */
 export function startPod(desk: KubeletDesk): Decision {
   const { pod, view, clock } = desk;
   if (containersOf(pod, "containers").some(hasOtherImage)) {
@@ -64,7 +64,7 @@ function startMain(desk: KubeletDesk): Decision {
   });
 }
 
-/** One after another: the first that does not come to a good end keeps the rest waiting. */
+/** Starts init containers in order. One that fails blocks the rest. */
 function startInits(desk: KubeletDesk, inits: readonly Container[]): Decision {
   const { pod, view, clock, pace } = desk;
   const started: StartedContainer[] = [];
@@ -92,7 +92,7 @@ function startInit(container: Container, desk: KubeletDesk): StartedContainer {
   return { ...started, status };
 }
 
-/** Writes what came of a try, and when the next one is due. */
+/** Writes the result of a start attempt, and schedules a retry if it failed. */
 function conclude(
   desk: KubeletDesk,
   started: readonly StartedContainer[],
@@ -118,7 +118,7 @@ function conclude(
   return { writes, againMs: wait };
 }
 
-/** What is missing is told once; the change that brings it wakes the pod. */
+/** Reports a missing reference once. Creating the object requeues the pod. */
 function reportMissing(desk: KubeletDesk, { kind, of, message }: MissingReference): Decision {
   const { pod, view, clock, hostIp } = desk;
   const isNews = clock.told !== message;
@@ -138,7 +138,7 @@ function reportMissing(desk: KubeletDesk, { kind, of, message }: MissingReferenc
   };
 }
 
-/** The container that lacks something says so, and those that were never looked at with it. */
+/** Sets `CreateContainerConfigError` on the affected container, and on any without a status. */
 function mark(container: Container, of: string, message: string): JsonObject {
   return container.name === of || container.last === undefined
     ? waiting(container, "CreateContainerConfigError", message)
@@ -165,7 +165,7 @@ function waitingStill(container: Container): StartedContainer {
   return { status: waiting(container, "PodInitializing"), events: [], isStuck: false };
 }
 
-/** The first free address of 10.244.0.0/16; the node's own for a pod in its network. */
+/** The first free address in 10.244.0.0/16, or the node's address for a `hostNetwork` pod. */
 function choosePodIp(pod: JsonObject, view: ClusterView, hostIp: string): string {
   if (valueAt(pod, "spec", "hostNetwork") === true) return hostIp;
   const used = new Set(
@@ -181,7 +181,10 @@ function choosePodIp(pod: JsonObject, view: ClusterView, hostIp: string): string
   return hostIp;
 }
 
-/** A pod that runs: a container whose image was changed in place is started anew, those of a Job come to their end. */
+/**
+ * Syncs a running pod. It restarts containers whose image changed, and completes the containers of
+ * a Job.
+ */
 export function keepRunning(desk: KubeletDesk): Decision {
   const containers = containersOf(desk.pod, "containers");
   if (containers.some(hasOtherImage)) return restart(desk, containers);
@@ -192,7 +195,7 @@ function hasOtherImage({ image, last }: Container): boolean {
   return last !== undefined && textAt(last, "image") !== image;
 }
 
-/** Puts the container back to where it waits to be started; the next look starts it. */
+/** Sets the changed containers back to waiting. The next sync starts them. */
 function restart(desk: KubeletDesk, containers: readonly Container[]): Decision {
   const { pod, view, clock } = desk;
   clock.failures = 0;
@@ -240,7 +243,8 @@ function writeContainers(
 const KILLED = 137;
 
 /**
- * A pod that is being deleted stops within its grace period and is then removed. One that finalizers keep ends as failed.
+ * Stops a terminating pod within its grace period, and then deletes it. A pod that finalizers keep
+ * ends as `Failed`.
  * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
  */
 export function stopPod(desk: KubeletDesk): Decision {

@@ -27,16 +27,15 @@ export function containersOf(
   });
 }
 
-/** What was last said of each of these containers. */
 export function lastStatuses(containers: readonly Container[]): readonly JsonObject[] {
   return containers.map(({ last }) => last).filter((each) => each !== undefined);
 }
 
-/** What the kubelet finds out about a pod; phase and conditions follow from it. */
+/** The container statuses of a pod, from which its phase and conditions follow. */
 export interface PodFindings {
   readonly containers: readonly JsonObject[];
   readonly initContainers: readonly JsonObject[];
-  /** The sandbox is there, and with it the address. */
+  /** Set once the pod's sandbox exists. */
   readonly podIp?: string;
 }
 
@@ -105,7 +104,7 @@ function exitCodeOf(status: JsonObject): number | undefined {
   return numberAt(status, "state", "terminated", "exitCode");
 }
 
-/** An init container is through when it ended well; a sidecar when it runs. */
+/** An init container is done when it exits with 0, and a sidecar when it runs. */
 export function isInitialized(status: JsonObject): boolean {
   return exitCodeOf(status) === 0 || valueAt(status, "state", "running") !== undefined;
 }
@@ -168,7 +167,7 @@ function statusField(field: "containers" | "initContainers"): string {
   return field === "containers" ? "containerStatuses" : "initContainerStatuses";
 }
 
-/** One container of a pod with what was last said of it. */
+/** One container of a pod, with its last status. */
 export interface Container {
   readonly name: string;
   readonly image: string;
@@ -176,7 +175,7 @@ export interface Container {
   readonly last: JsonObject | undefined;
 }
 
-/** It waits, for a reason. What it did before stays in `lastState`. */
+/** The status of a waiting container. Its `lastState` is kept. */
 export function waiting(container: Container, reason: string, message?: string): JsonObject {
   const text = message === undefined ? { reason } : { message, reason };
   return { ...common(container), started: false, state: { waiting: text } };
@@ -192,7 +191,6 @@ export function running(container: Container, now: number): JsonObject {
   };
 }
 
-/** It came to its end. */
 export function terminated(container: Container, exitCode: number, now: number): JsonObject {
   return {
     ...common(container),
@@ -202,7 +200,7 @@ export function terminated(container: Container, exitCode: number, now: number):
   };
 }
 
-/** It ended with an error and is started again after a while: one restart more. */
+/** The status of a container in `CrashLoopBackOff`. */
 export function crashed(
   container: Container,
   {
@@ -236,7 +234,7 @@ function common(container: Container): JsonObject {
   };
 }
 
-/** Ids in the form of containerd's, made up from the names. */
+/** Fake ids in containerd's format, derived from the names. */
 function identity(container: Container): JsonObject {
   const { name, image } = container;
   return {

@@ -95,7 +95,7 @@ function decideSlices(place: Place, view: ClusterView): Decision {
   };
 }
 
-/** Creates the object, or replaces the live one when one of the fields or the labels is another. */
+/** Creates the object, or replaces the live one if its labels or one of `fields` differ. */
 function keep(
   live: JsonObject | undefined,
   wanted: JsonObject,
@@ -121,14 +121,14 @@ interface ServicePod {
   readonly isReady: boolean;
   readonly isTerminating: boolean;
   readonly nodeName: string;
-  /** Of a pod that is known by name in the Service's domain. */
+  /** Set if the pod has its own DNS name under the Service. */
   readonly hostname: string | undefined;
   readonly targetRef: JsonObject;
-  /** Where the Service's ports lead on this pod. */
+  /** The Service's target ports, resolved for this pod. */
   readonly ports: readonly JsonObject[];
 }
 
-/** Whether the cluster itself looks after the endpoints of a Service. */
+/** Whether the cluster manages the endpoints of a Service. */
 function hasSelector(service: JsonObject): boolean {
   return (
     textAt(service, "spec", "type") !== "ExternalName" &&
@@ -136,7 +136,7 @@ function hasSelector(service: JsonObject): boolean {
   );
 }
 
-/** The pods that a Service selects and that have an address, by address. */
+/** The selected pods that have an IP address, sorted by it. */
 function podsOfService(service: JsonObject, view: ClusterView): readonly ServicePod[] {
   const selector = objectAt(service, "spec", "selector") ?? {};
   const publishesAll = valueAt(service, "spec", "publishNotReadyAddresses") === true;
@@ -168,7 +168,7 @@ function servicePod(
   };
 }
 
-/** A port whose name the pod does not know leads nowhere. */
+/** A named target port that the pod does not define is skipped. */
 function portOnPod(port: Json, pod: JsonObject): readonly JsonObject[] {
   const target = valueAt(port, "targetPort") ?? valueAt(port, "port");
   const number = typeof target === "number" ? target : namedPort(pod, target);
@@ -192,10 +192,12 @@ function namedPort(pod: JsonObject, name: Json | undefined): number | undefined 
 }
 
 const SLICE_MANAGER = "endpointslice-controller.k8s.io";
-/** An EndpointSlice and the Endpoints of a Service hold so many addresses at most. */
+/** The most addresses in an EndpointSlice or Endpoints object. */
 const ADDRESSES_MAX = 1_000;
 
-/** The Endpoints of a Service: a subset for each set of ports. Pods that are going away are in none. */
+/**
+ * The Endpoints of a Service, with one subset for each set of ports. Terminating pods are left out.
+ */
 function endpointsOf(service: JsonObject, pods: readonly ServicePod[], now: number): JsonObject {
   const listed = pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX);
   const groups = groupBy(listed, (pod) => canonicalText(pod.ports));

@@ -12,8 +12,8 @@ import type { Pace } from "../runtime/pace.ts";
 import { tell, writeStatus } from "../runtime/writes.ts";
 
 /**
- * Gives Services of type LoadBalancer an address (of the range for documentation: nothing answers there), and takes it from
- * those that are of another type now.
+ * Gives LoadBalancer Services an address, and removes it when their type changes. The address is
+ * from the documentation range, and is not routable.
  * @see https://kubernetes.io/docs/concepts/services-networking/service/#loadbalancer
  */
 export function serviceController(pace: Pace): Controller {

@@ -12,9 +12,8 @@ import {
 } from "../runtime/ownership.ts";
 import { create, mergePatch, remove, tell, type Write } from "../runtime/writes.ts";
 
-/** What a pod gets beyond its template. */
+/** The metadata that a pod gets in addition to its template's. */
 interface PodExtras {
-  /** The whole name. */
   readonly name: string;
   readonly generateName?: string;
   readonly labels?: JsonObject;
@@ -51,7 +50,7 @@ export function someOf(object: JsonObject): JsonObject | undefined {
   return Object.keys(object).length === 0 ? undefined : object;
 }
 
-/** Deletes a pod that its owner does not want any more, and says so of the owner. */
+/** Deletes a pod, and records the Event on its owner. */
 export function deletePod(owner: JsonObject, pod: JsonObject): readonly Write[] {
   return [remove(pod), tell(owner, "SuccessfulDelete", `Deleted pod: ${idOf(pod).name}`)];
 }
@@ -73,8 +72,8 @@ export function createPod(
 }
 
 /**
- * Takes over the objects that the owner's selector selects and nobody controls, as after a delete that left orphans, and
- * lets those go that it selects no more.
+ * Adopts matching objects that have no controller, such as after an orphaning delete. It also
+ * releases owned objects that no longer match the selector.
  */
 export function claimObjects(
   owner: JsonObject,

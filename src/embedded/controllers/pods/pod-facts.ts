@@ -3,7 +3,7 @@ import { idOf, isTerminating } from "../../../core/object/live-object.ts";
 import { conditionOf, isConditionTrue } from "../../base/conditions.ts";
 import { timeOf } from "../../base/time-text.ts";
 
-/** Neither finished nor being deleted: the pods that count. */
+/** Whether a pod counts as a replica: it is neither finished nor terminating. */
 export function isActive(pod: JsonObject): boolean {
   return !isFinished(pod) && !isTerminating(pod);
 }
@@ -30,7 +30,7 @@ export function isAvailable(pod: JsonObject, minReadySeconds: number, now: numbe
   return at !== undefined && at <= now;
 }
 
-/** How long until the next of these ready pods becomes available; `undefined` when all are, or none is ready. */
+/** Requeues for when the next ready pod becomes available, if any is waiting for that. */
 export function untilAvailable(
   pods: readonly JsonObject[],
   minReadySeconds: number,
@@ -55,7 +55,7 @@ export function nodeOf(pod: JsonObject): string {
   return textAt(pod, "spec", "nodeName") ?? "";
 }
 
-/** Whether the labels carry everything that `matchLabels` asks for. */
+/** Whether the object has all the wanted labels. */
 export function hasLabels(object: JsonObject, wanted: JsonObject): boolean {
   return Object.entries(wanted).every(
     ([key, value]) => valueAt(object, "metadata", "labels", key) === value,

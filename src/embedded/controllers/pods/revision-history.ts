@@ -16,9 +16,9 @@ import { create, remove, replace, type Write } from "../runtime/writes.ts";
 export interface RevisionHistory {
   /** Oldest first. */
   readonly all: readonly JsonObject[];
-  /** Of the present template; `undefined` while it is still to be made or moved to the end. */
+  /** The revision of the current template. `undefined` until it has been created or renumbered. */
   readonly present: JsonObject | undefined;
-  /** What makes `present` be there. */
+  /** The writes that create or renumber the current revision. */
   readonly writes: readonly Write[];
 }
 
@@ -29,8 +29,8 @@ interface RevisionStyle {
 }
 
 /**
- * Finds the revision of the present template: the last one, or an earlier one that is then counted anew (a rollback), or a
- * new one.
+ * Finds the revision of the current template. After a rollback, an earlier revision is renumbered.
+ * If none matches, a new one is created.
  */
 export function readHistory(
   owner: JsonObject,
@@ -62,7 +62,7 @@ export function trimHistory(
   return unused.slice(0, Math.max(0, unused.length - limit)).map((each) => remove(each));
 }
 
-/** The pod template that a revision keeps. */
+/** The pod template stored in a revision. */
 export function templateOfRevision(revision: JsonObject | undefined): JsonObject | undefined {
   const template = objectAt(revision, "data", "spec", "template");
   if (template === undefined) return undefined;
@@ -74,7 +74,7 @@ function revisionNumber(revision: JsonObject): number {
   return numberAt(revision, "revision") ?? 0;
 }
 
-/** A strategic merge patch that brings the template back, as `kubectl rollout undo` sends it. */
+/** A strategic merge patch that restores the template, as used by `kubectl rollout undo`. */
 function revisionData(owner: JsonObject): JsonObject {
   return { spec: { template: { ...podTemplateOf(owner), $patch: "replace" } } };
 }
@@ -98,7 +98,7 @@ function newRevision(owner: JsonObject, revision: number, style: RevisionStyle):
   };
 }
 
-/** The hash by which pods of a revision are labelled where its name is not used. */
+/** The hash label of a revision. */
 export function hashOf(revision: JsonObject | undefined, style: RevisionStyle): string {
   return textAt(revision, "metadata", "labels", style.hashLabel) ?? "";
 }
@@ -107,8 +107,8 @@ export function hashOf(revision: JsonObject | undefined, style: RevisionStyle): 
 const SAFE_DIGITS = "456789bcdf";
 
 /**
- * A short text that differs for different templates: `pod-template-hash` and the hashes of revisions. In the style of
- * the real one (FNV-1a of 32 bits), though not equal to it, which hashes Go's print of its own structures.
+ * The hash for `pod-template-hash` and revision names. It is a 32-bit FNV-1a like the real one, but
+ * its value differs, because Kubernetes hashes a dump of its Go structs.
  */
 export function templateHash(template: JsonObject, collisionCount: number): string {
   const text = canonicalText(template) + (collisionCount === 0 ? "" : `${collisionCount}`);

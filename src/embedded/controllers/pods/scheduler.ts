@@ -23,14 +23,14 @@ import { tell, warn, writeStatus } from "../runtime/writes.ts";
 import { claimNamesOf, hasLabels, isFinished, nodeOf } from "./pod-facts.ts";
 
 /**
- * Gives pods their node.
+ * Binds pending pods to nodes.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/kube-scheduler/
  */
 export function scheduler(): Controller {
   return { name: "default-scheduler", userAgent: "kube-scheduler", concerns, decide };
 }
 
-/** A change of nodes, claims, or of a pod that makes room, may help every pod that waits. */
+/** A changed node or claim, or a deleted pod, requeues the unscheduled pods. */
 function concerns(change: Change, view: ClusterView): readonly Place[] {
   const { place, kind } = change;
   if (isOf(place, PODS) && kind !== "deleted") return isWaiting(change.object) ? [place] : [];
@@ -81,12 +81,12 @@ function isWaiting(pod: JsonObject): boolean {
   );
 }
 
-/** The node for a pod, or what a scheduler says when there is none. */
+/** The node for a pod, or the scheduler's message if none fits. */
 type FoundNode =
   | { readonly kind: "node"; readonly name: string }
   | { readonly kind: "none"; readonly message: string };
 
-/** Room for pods is looked at, as are selectors and volumes; processors and memory are not. */
+/** Checks pod capacity, selectors, taints and volumes, but not CPU or memory. */
 function findNode(pod: JsonObject, view: ClusterView): FoundNode {
   const nodes = view.list(NODES);
   if (nodes.length === 0) return none("no nodes available to schedule pods");
@@ -133,7 +133,7 @@ function nodeTrouble(pod: JsonObject, node: JsonObject, view: ClusterView): stri
   return used.length < room ? undefined : "Too many pods";
 }
 
-/** Node selector and required node affinity. */
+/** Whether a node satisfies the pod's node selector and required node affinity. */
 export function matchesNode(pod: JsonObject, node: JsonObject): boolean {
   if (!hasLabels(node, objectAt(pod, "spec", "nodeSelector") ?? {})) return false;
   const terms = listAt(pod, ...NODE_TERMS);
@@ -173,7 +173,7 @@ function valueText(value: Json): string {
   return textAt(value, "value") ?? "";
 }
 
-/** Where a pod says which nodes it can run on. */
+/** The path of a pod's required node affinity terms. */
 export const NODE_TERMS: readonly string[] = [
   "spec",
   "affinity",

@@ -13,21 +13,21 @@ interface ControllerRun {
   readonly api: Api;
   readonly timers: Timers;
   readonly controllers: readonly Controller[];
-  /** Told of an exception in a controller, which is tried again later. */
+  /** Called when a controller throws. The task is retried later. */
   readonly onDefect: (error: unknown) => void;
 }
 
-/** What all tasks of a run share. */
+/** The state that all tasks share. */
 interface Workplace extends ControllerRun {
   readonly index: OwnerIndex;
   readonly queue: WorkQueue;
   readonly events: EventRecorder;
 }
 
-/** So many tasks are done in one turn; then requests have theirs. */
+/** The most tasks per turn of the event loop, so that API requests are not starved. */
 const TASKS_PER_TURN = 50;
 
-/** Looks at all objects once, then at each one that something concerns, until it is stopped. */
+/** Reconciles every object once, and then each object that a change affects, until stopped. */
 export function runControllers(run: ControllerRun): { stop(): void } {
   const { store } = run.api.world;
   const index = openOwnerIndex(store);
@@ -70,7 +70,9 @@ function lookAtAll(workplace: Workplace): void {
   }
 }
 
-/** Queues what a change concerns. Runs inside the write that made the change, so nothing may come out of it. */
+/**
+ * Queues the objects that a change affects. It runs inside the store's write, so it must not throw.
+ */
 function spread(change: Change, workplace: Workplace): void {
   const view = viewOf(workplace);
   for (const [controller, { concerns }] of workplace.controllers.entries()) {
@@ -102,12 +104,15 @@ function runTask(task: Task, workplace: Workplace): void {
   workplace.queue.addAfterFailure(task);
 }
 
-/** Whether the request was wrong, not the moment: no controller should send such a one. */
+/** Whether the request itself was invalid, which means that the controller has a bug. */
 function isOwnFault({ code }: StatusError): boolean {
   return [400, 405, 415, 422].includes(code);
 }
 
-/** @returns the refusal at which it stopped. */
+/**
+ * Executes writes in order, and stops at the first API error.
+ * @returns That error, if any.
+ */
 function carryOut(
   writes: readonly Write[],
   controller: Controller,
@@ -145,23 +150,23 @@ function viewOf({ api, index, timers }: Workplace): ClusterView {
   };
 }
 
-/** One object that one controller should look at. */
+/** One object for one controller to reconcile. */
 interface Task {
   /** Index of the controller. */
   readonly controller: number;
   readonly place: Place;
 }
 
-/** Tasks, each at most once, first come first served. Bounded by the number of objects times controllers. */
+/** A FIFO queue without duplicates. Its size is at most objects times controllers. */
 interface WorkQueue {
   readonly size: number;
   add(task: Task): void;
-  /** Adds it after a while. Replaces an earlier wait of the same task. */
+  /** Adds a task after a delay, replacing any earlier delay for it. */
   addLater(task: Task, ms: number): void;
-  /** Adds it after a wait that doubles with each failure in a row. */
+  /** Adds a task after an exponential backoff. */
   addAfterFailure(task: Task): void;
   succeeded(task: Task): void;
-  /** The next task; one that came too often within a second is put off. */
+  /** The next task. One that has run too often in this second is deferred. */
   take(): Task | undefined;
   stop(): void;
 }
@@ -169,7 +174,7 @@ interface WorkQueue {
 const FIRST_RETRY_MS = 20;
 const RUNS_PER_SECOND_MAX = 200;
 
-/** @param wake is called each time something was added. */
+/** @param wake Called whenever a task is added. */
 function openWorkQueue(timers: Timers, wake: () => void): WorkQueue {
   const waiting = new Map<string, Task>();
   const later = new Map<string, () => void>();
@@ -219,7 +224,7 @@ function openWorkQueue(timers: Timers, wake: () => void): WorkQueue {
   };
 }
 
-/** Counts per key within the present second. */
+/** Counts calls per key within the current second. */
 function openRunCounter(timers: Timers): { count(key: string): number } {
   const counts = new Map<string, number>();
   let second = 0;

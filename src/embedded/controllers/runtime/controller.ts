@@ -5,18 +5,18 @@ import type { Change, Collection, Place } from "../../store/object-store.ts";
 import type { UncontrolledKind } from "./ownership.ts";
 import type { Write } from "./writes.ts";
 
-/** The cluster as it is now. */
+/** A read-only view of the cluster's current state. */
 export interface ClusterView {
   /** Epoch milliseconds. */
   readonly now: number;
   get(place: Place): JsonObject | undefined;
-  /** Ordered by namespace and name; of all namespaces when none is given. */
+  /** Sorted by namespace and name. The default is all namespaces. */
   list(collection: Collection, namespace?: string): readonly JsonObject[];
-  /** The objects of any kind that name this uid among their owners. */
+  /** The objects of any kind with an owner reference to this uid. */
   ownedBy(uid: string): readonly JsonObject[];
-  /** The Pods or ReplicaSets of a namespace that nobody controls. */
+  /** The Pods or ReplicaSets in a namespace that have no controller. */
   uncontrolled(kind: UncontrolledKind, namespace: string): readonly JsonObject[];
-  /** How the kind of an object is served; `undefined` when it is not, or not any more. */
+  /** The API resource of a kind, or `undefined` if it is not served. */
   resourceOf(of: { readonly apiVersion: string; readonly kind: string }): Resource | undefined;
   /** All kinds that are served, in all versions. */
   resources(): readonly Resource[];
@@ -24,32 +24,31 @@ export interface ClusterView {
   randomText(length: number): string;
 }
 
-/** What a controller makes of what it sees. */
+/** The result of one reconcile. */
 export interface Decision {
-  /** Done one after another, until one is refused. */
+  /** Executed in order, until one fails. */
   readonly writes: readonly Write[];
-  /** When to look again although nothing changed. */
+  /** Requeues the object after this delay, even if nothing changes. */
   readonly againMs?: number;
 }
 
-/** Nothing to do. */
 export const SETTLED: Decision = { writes: [] };
 
 /**
- * Keeps the objects of one kind as they should be. Level-based: `decide` looks at what is there, never at what happened,
- * and is asked again after each change that `concerns` says it should know of.
+ * Reconciles the objects of one kind. It is level-triggered: `concerns` maps a change to the
+ * objects to requeue, and `decide` reads only the current state.
  * @see https://kubernetes.io/docs/concepts/architecture/controller/
  */
 export interface Controller {
   /** Source of its events, such as `deployment-controller`. */
   readonly name: string;
-  /** The field manager of its writes, as the real cluster has it. */
+  /** The field manager of its writes, which matches the real controller's. */
   readonly userAgent: string;
-  /** The objects to look at after a change of any object. */
+  /** The objects to reconcile after a change to any object. */
   readonly concerns: (change: Change, view: ClusterView) => readonly Place[];
-  /** Pure but for what a controller itself remembers of times. */
+  /** It has no side effects, except on the controller's own timing state. */
   readonly decide: (place: Place, view: ClusterView) => Decision;
-  /** What to say when the API refused a write of the last decision. It is tried again later anyway. */
+  /** The writes that report a failed write of the last decision. The task is retried regardless. */
   readonly reportRefusal?: (
     place: Place,
     view: ClusterView,
@@ -57,10 +56,10 @@ export interface Controller {
   ) => readonly Write[];
 }
 
-/** As long as a name may be that is to be part of a host name, less the random end. */
+/** The 63 characters of a DNS label, less the random suffix. */
 const BASE_MAX = 58;
 
-/** A name that begins with `base` and ends at random, as the API server makes it from `generateName`. */
+/** Appends a random suffix to `base`, as the API server does for `generateName`. */
 export function generatedName(base: string, view: ClusterView): string {
   return `${base.slice(0, BASE_MAX)}${view.randomText(5)}`;
 }

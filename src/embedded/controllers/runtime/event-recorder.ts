@@ -8,7 +8,7 @@ import type { Place } from "../../store/object-store.ts";
 import { type Api, executeWrite, type ObjectWrite } from "./write-executor.ts";
 import type { EventText } from "./writes.ts";
 
-/** Who tells an Event. */
+/** The component that records an Event. */
 interface EventSource {
   /** Such as `deployment-controller`. */
   readonly component: string;
@@ -16,17 +16,20 @@ interface EventSource {
 }
 
 export interface EventRecorder {
-  /** Creates an Event, or counts up the one that says the same. Never refused: an Event that cannot be written is left out. */
+  /**
+   * Creates an Event, or increments the count of an identical one. An Event that cannot be written
+   * is dropped.
+   */
   record(about: JsonObject, event: EventText, source: EventSource): void;
 }
 
-/** Events are kept for an hour, as in the real cluster, and this many of them. */
+/** Events are kept for an hour, as in a real cluster. */
 const KEPT_MS = 3_600_000;
 const KEPT_MAX = 1_500;
-/** Old ones are looked for each time this many were told. */
+/** Old Events are deleted after every this many new ones. */
 const SWEEP_EVERY = 50;
 
-/** Makes and counts Events, and removes old ones. What it knows of counts is lost with the process. */
+/** Records, deduplicates and expires Events. The deduplication state does not survive a restart. */
 export function openEventRecorder(api: Api): EventRecorder {
   const known = new Map<string, Place>();
   let told = 0;
@@ -64,7 +67,8 @@ function newEvent(
   { now, sequence }: { readonly now: number; readonly sequence: number },
 ): JsonObject {
   const id = idOf(about);
-  // The real recorder's suffix is the time in nanoseconds; the counter stands for what the clock cannot tell.
+  // The real recorder's suffix is the time in nanoseconds. A counter fills in the digits below a
+  // millisecond.
   const suffix = (BigInt(now) * 1_000_000n + BigInt(sequence % 1_000_000)).toString(16);
   return {
     apiVersion: "v1",
@@ -90,7 +94,7 @@ function newEvent(
   };
 }
 
-/** Whether the write was carried out. A namespace that is being deleted takes no new Events. */
+/** Returns whether the write succeeded. A terminating namespace rejects new Events. */
 function attempt(write: ObjectWrite, userAgent: string, api: Api): boolean {
   try {
     executeWrite(write, userAgent, api);

@@ -6,7 +6,7 @@ import { isOf } from "../../kinds/model/collections.ts";
 import type { Change, Collection, ObjectStore, Place } from "../../store/object-store.ts";
 import type { ClusterView } from "./controller.ts";
 
-/** The reference by which an object says that `owner` controls it. */
+/** The controller owner reference to `owner`. */
 export function controlledBy(owner: JsonObject): JsonObject {
   return {
     apiVersion: textAt(owner, "apiVersion") ?? "",
@@ -36,7 +36,10 @@ interface OwnerKind {
   readonly kind: string;
 }
 
-/** The objects of one kind that a change concerns: the changed one itself, or the one that controls it or did so before. */
+/**
+ * Maps a change to objects of one kind: the changed object itself, or its current and previous
+ * controller.
+ */
 export function selfOrController(change: Change, owner: OwnerKind): readonly Place[] {
   if (isOf(change.place, owner.collection)) return [change.place];
   const now = controllerPlace(change.object, change, owner);
@@ -68,22 +71,22 @@ export function controlledObjects(
     .filter((each) => idOf(each).kind === kind && isControlledBy(each, owner));
 }
 
-/** Which objects name which owner. Kept up to date by following the store. */
+/** Indexes objects by owner uid. It watches the store to stay current. */
 export interface OwnerIndex {
   ownedBy(uid: string): readonly JsonObject[];
-  /** The Pods and ReplicaSets of a namespace that nobody controls. */
+  /** The Pods or ReplicaSets in a namespace that have no controller. */
   uncontrolled(kind: UncontrolledKind, namespace: string): readonly JsonObject[];
-  /** Takes in an object that was there before the index. */
+  /** Adds an object that existed before the index was opened. */
   add(object: JsonObject): void;
   stop(): void;
 }
 
-/** Kinds that are adopted when nobody controls them. */
+/** The kinds that can be adopted when they have no controller. */
 export type UncontrolledKind = "Pod" | "ReplicaSet";
 
 type Objects = Map<string, Map<string, JsonObject>>;
 
-/** Follows the store from now on; what it held before is to be added. */
+/** Indexes all later changes. The caller must `add` the existing objects. */
 export function openOwnerIndex(store: ObjectStore): OwnerIndex {
   const objects: Objects = new Map();
   function add(object: JsonObject): void {
@@ -122,7 +125,9 @@ function remove(objects: Objects, object: JsonObject): void {
   }
 }
 
-/** The uids of its owners, and its kind and namespace when it waits for somebody to control it. */
+/**
+ * The index keys of an object: its owners' uids, plus its kind and namespace if it can be adopted.
+ */
 function keysOf(object: JsonObject): readonly string[] {
   const owners = ownersOf(object).map((owner) => textAt(owner, "uid") ?? "");
   const { kind, namespace } = idOf(object);

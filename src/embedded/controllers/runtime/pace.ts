@@ -1,4 +1,4 @@
-/** How fast the embedded cluster lives. All in milliseconds. */
+/** The durations that the simulator uses, in milliseconds. */
 export interface Pace {
   /** From scheduled to ready; the pods of one owner start one after another. */
   readonly podStartMs: number;
@@ -6,13 +6,16 @@ export interface Pace {
   readonly podStopMs: number;
   /** How long the container of a Job runs. */
   readonly jobRunMs: number;
-  /** The first wait before a failed image pull, a crashed container or a failed Job's pod is tried again; it doubles. */
+  /**
+   * The initial backoff after a failed image pull, a crash or a failed Job pod. It doubles each
+   * time.
+   */
   readonly backOffMs: number;
-  /** Until a volume is made for a claim, and an address for a Service of type LoadBalancer. */
+  /** The time to provision a volume, or the address of a LoadBalancer Service. */
   readonly provisionMs: number;
 }
 
-/** A speed that a person can follow. */
+/** Slow enough to follow on screen. */
 export const HUMAN_PACE: Pace = {
   podStartMs: 1_600,
   podStopMs: 1_000,
@@ -21,10 +24,10 @@ export const HUMAN_PACE: Pace = {
   provisionMs: 800,
 };
 
-/** Longest wait between two tries, as the kubelet has it. */
+/** The kubelet's maximum backoff. */
 const BACK_OFF_MAX_MS = 300_000;
 
-/** The wait after `failures` failures in a row, of which the first is 1. */
+/** The backoff after `failures` consecutive failures, counting from 1. */
 export function backOffAfter(failures: number, firstMs: number): number {
   return Math.min(firstMs * 2 ** Math.min(failures - 1, 20), BACK_OFF_MAX_MS);
 }

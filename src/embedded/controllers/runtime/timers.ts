@@ -1,12 +1,15 @@
-/** The clock of the controllers, and the only way in which they wait. */
+/** The controllers' clock and timers. */
 export interface Timers {
   /** Epoch milliseconds. */
   now(): number;
-  /** Calls `run` once, in a later turn, `ms` milliseconds from now at the earliest. @returns the function that calls it off. */
+  /**
+   * Calls `run` once, asynchronously, after at least `ms` milliseconds.
+   * @returns A function that cancels the call.
+   */
   after(ms: number, run: () => void): () => void;
 }
 
-/** The timers of the machine. They keep no process alive. */
+/** Real timers, which do not keep the process alive. */
 export function systemTimers(): Timers {
   return {
     now: () => Date.now(),

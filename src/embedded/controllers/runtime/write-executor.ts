@@ -14,18 +14,22 @@ import type { Write } from "./writes.ts";
 
 type AnswerCall = (call: ObjectCall, world: World) => ObjectAnswer;
 
-/** The API that answers the writes. */
+/** The in-process API that handles the controllers' writes. */
 export interface Api {
   readonly world: World;
   readonly answer: AnswerCall;
 }
 
-/** A write but for events, which have their own way. */
+/** Any write except an Event, which goes through the recorder. */
 export type ObjectWrite = Exclude<Write, { readonly kind: "event" }>;
 
 type Request = Pick<ObjectCall, "verb" | "name" | "subresource" | "contentType" | "body">;
 
-/** Sends a write as the request that the real controller would send. @returns the answer's body. @throws {StatusError} when it is refused. */
+/**
+ * Sends a write as the request that the real controller would send.
+ * @returns The response body.
+ * @throws {StatusError} If the API rejects it.
+ */
 export function executeWrite(write: ObjectWrite, userAgent: string, api: Api): JsonObject {
   const target = targetOf(write);
   const { namespace } = idOf(target);
@@ -106,8 +110,8 @@ function bindingOf(pod: JsonObject, node: string): JsonObject {
 }
 
 /**
- * How objects of a kind are served: in their own version, else in any other, as an object may be stored in a version
- * that its CRD serves no more. `undefined` when the kind is not known (yet).
+ * The API resource of a kind, or `undefined` if it is unknown. It falls back to any served version,
+ * because an object may be stored in one that its CRD no longer serves.
  */
 export function resourceOf(
   catalogue: Catalogue,

@@ -7,7 +7,6 @@ import {
 } from "../../../core/object/json.ts";
 import { definedOnly } from "../../base/fields.ts";
 
-/** What an Event says. */
 export interface EventText {
   readonly type: "Normal" | "Warning";
   /** One word, such as `ScalingReplicaSet`. */
@@ -15,10 +14,13 @@ export interface EventText {
   readonly message: string;
 }
 
-/** One thing a controller wants done. `object` and `of` are whole objects, whose kind and name say where. */
+/**
+ * One write that a controller requests. `object` and `of` are whole objects, whose kind and name
+ * identify the target.
+ */
 export type Write =
   | { readonly kind: "create"; readonly object: JsonObject }
-  /** A whole new object with the resourceVersion that was read: refused when somebody was faster. */
+  /** Replaces the object. It fails if the resourceVersion is stale. */
   | {
       readonly kind: "update";
       readonly object: JsonObject;
@@ -44,7 +46,7 @@ export function replace(object: JsonObject): Write {
   return { kind: "update", object, subresource: "" };
 }
 
-/** Writes a status, when it says anything new. Fields that are `undefined` are left out. */
+/** Updates the status if it has changed. Fields that are `undefined` are omitted. */
 export function writeStatus(
   object: JsonObject,
   status: Readonly<Record<string, JsonObject[string] | undefined>>,
@@ -70,7 +72,7 @@ export function warn(about: JsonObject, reason: string, message: string): Write 
   return eventWrite(about, { type: "Warning", reason, message });
 }
 
-/** A count as Go leaves it out of JSON when it is zero. */
+/** Omits a zero count, like Go's `omitempty`. */
 export function orNone(count: number): number | undefined {
   return count === 0 ? undefined : count;
 }
@@ -79,7 +81,10 @@ function eventWrite(about: JsonObject, event: EventText): Write {
   return { kind: "event", about, event };
 }
 
-/** The finalizers of an object but one, for a merge patch: `null` removes the empty list. */
+/**
+ * The object's finalizers without one, for a merge patch. An empty list becomes `null`, which
+ * removes the field.
+ */
 export function finalizersWithout(object: JsonObject, finalizer: string): Json {
   const kept = listAt(object, "metadata", "finalizers").filter((each) => each !== finalizer);
   return kept.length === 0 ? null : kept;

@@ -34,7 +34,7 @@ const PROTECTION = "kubernetes.io/pvc-protection";
 const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
 
 /**
- * Binds claims to volumes, and makes the volumes.
+ * Provisions volumes and binds claims to them.
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/
  */
 export function claimController(pace: Pace): Controller {
@@ -69,7 +69,7 @@ function concerns(change: Change, view: ClusterView): readonly Place[] {
     .map((each) => placeIn(VOLUME_CLAIMS, each));
 }
 
-/** A claim that is being deleted stays as long as a pod uses it. */
+/** Removes the finalizer of a terminating claim once no pod uses it. */
 function letGo(claim: JsonObject, view: ClusterView): readonly Write[] {
   const finalizers = listAt(claim, "metadata", "finalizers");
   if (!finalizers.includes(PROTECTION) || isUsed(claim, view)) return [];
@@ -121,7 +121,9 @@ function provision(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
   return { writes: [create(volume), tell(claim, "ProvisioningSucceeded", text)] };
 }
 
-/** First the claim and the volume name each other, then the claim says that it is bound. */
+/**
+ * Binds in three steps: the volume's `claimRef`, the claim's `volumeName`, then the claim's status.
+ */
 function bindTo(claim: JsonObject, volume: JsonObject): readonly Write[] {
   if (textAt(volume, "spec", "claimRef", "uid") !== uidOf(claim)) {
     return [mergePatch(volume, { spec: { claimRef: referenceTo(claim) } })];
@@ -142,7 +144,7 @@ function bindTo(claim: JsonObject, volume: JsonObject): readonly Write[] {
   });
 }
 
-/** `undefined` when the claim leaves it to the cluster; empty when it wants none. */
+/** `undefined` means the default class, and an empty string means no class. */
 function classOf(claim: JsonObject): string | undefined {
   return textAt(claim, "spec", "storageClassName");
 }
@@ -154,7 +156,10 @@ function defaultClass(view: ClusterView): string | undefined {
   return found === undefined ? undefined : idOf(found).name;
 }
 
-/** The volume of a claim: the one it names, the one that names it, else the smallest free one that is large enough. */
+/**
+ * The volume for a claim: the one that it names, one reserved for it, or else the smallest free one
+ * that fits.
+ */
 function findVolume(
   claim: JsonObject,
   className: string,
@@ -176,7 +181,7 @@ function findVolume(
     .toSorted((a, b) => (capacityOf(a) < capacityOf(b) ? -1 : 1))[0];
 }
 
-/** A volume as the cluster makes it for a claim. Nothing lies behind it. */
+/** A provisioned volume for a claim. It has no real storage. */
 function newVolume(claim: JsonObject, storageClass: JsonObject): JsonObject {
   const volumeName = `pvc-${uidOf(claim)}`;
   const provisioner = textAt(storageClass, "provisioner") ?? "";
@@ -199,7 +204,7 @@ function newVolume(claim: JsonObject, storageClass: JsonObject): JsonObject {
   };
 }
 
-/** Free, or kept for this very claim. */
+/** Whether a volume is unclaimed, or reserved for this claim. */
 function isFreeFor(volume: JsonObject, claim: JsonObject): boolean {
   const reference = objectAt(volume, "spec", "claimRef");
   if (reference === undefined) return true;

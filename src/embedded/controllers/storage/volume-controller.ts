@@ -14,7 +14,7 @@ import { finalizersWithout, mergePatch, remove, writeStatus } from "../runtime/w
 const PROTECTION = "kubernetes.io/pv-protection";
 
 /**
- * Says whether volumes are free, bound or released, and removes those that are to be reclaimed.
+ * Updates the phase of volumes, and deletes released ones whose reclaim policy is `Delete`.
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#reclaiming
  */
 export function volumeController(): Controller {

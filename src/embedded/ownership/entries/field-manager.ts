@@ -12,7 +12,7 @@ import { StatusError } from "../../base/status-error.ts";
 import type { Comparison } from "../values/comparison.ts";
 import { fieldPathText } from "../values/field-sets.ts";
 
-/** One entry of `metadata.managedFields` as the server works with it. */
+/** A parsed entry of `metadata.managedFields`. */
 export interface Manager {
   readonly name: string;
   readonly operation: "Apply" | "Update";
@@ -24,7 +24,7 @@ export interface Manager {
   readonly fields: FieldSet;
 }
 
-/** By `managerIdentity`. */
+/** Keyed by `managerIdentity`. */
 export type Managers = ReadonlyMap<string, Manager>;
 
 export const NOBODY: Managers = new Map();
@@ -32,8 +32,8 @@ export const NOBODY: Managers = new Map();
 export type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
 
 /**
- * Who an entry is of: a manager that applies is the same in each version. Identities are also what the server sorts by
- * where times are equal.
+ * The key of an entry. For Apply it excludes the API version. The server also sorts by this key
+ * when times are equal.
  */
 export function managerIdentity({ name, operation, subresource, apiVersion }: Identity): string {
   return JSON.stringify({
@@ -44,10 +44,13 @@ export function managerIdentity({ name, operation, subresource, apiVersion }: Id
   });
 }
 
-/** Owns what an object held before anybody's ownership of it was known. */
+/** Owns the fields that an object had before ownership was tracked. */
 export const UNKNOWN_MANAGER = "before-first-apply";
 
-/** The managers without what a write changed or removed under them; who owns nothing any more is gone. */
+/**
+ * Removes the fields that a write touched from all managers except `self`. Managers left without
+ * fields are dropped.
+ */
 export function giveWay(managers: Managers, changes: Comparison, self: string): Managers {
   const touched = unionSets(unionSets(changes.added, changes.modified), changes.removed);
   const left = new Map<string, Manager>();
@@ -63,8 +66,8 @@ const UPDATERS_MAX = 10;
 const BUCKET_NAME = "ancient-changes";
 
 /**
- * At most ten entries of updates: the oldest of one version become one entry `ancient-changes`. The first of a version
- * stays as it is until a second one has to go.
+ * Keeps at most ten Update entries, by merging the oldest of each API version into
+ * `ancient-changes`. An entry is merged only once a second one of its version must go.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function limitUpdaters(managers: Managers): Managers {
@@ -110,15 +113,15 @@ function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager
   return (first.seconds ?? 0) - (second.seconds ?? 0) || compareText(a, b);
 }
 
-/** What an apply would take from another manager. */
+/** The fields that an apply would take from another manager. */
 export interface Conflict {
   readonly manager: Manager;
   readonly fields: FieldSet;
 }
 
 /**
- * The refusal of an apply, with one cause for each field. The server names several managers in no order; here they come in
- * that of the given list.
+ * The 409 for a conflicting apply, with one cause for each field. The real server lists managers in
+ * arbitrary order. This keeps the given order.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
  */
 export function conflictError(conflicts: readonly Conflict[]): StatusError {
@@ -158,7 +161,7 @@ function managerText({ name, operation, subresource, apiVersion }: Manager): str
   return `${JSON.stringify(name)}${through}${using}`;
 }
 
-/** The server names all members of one level before what is below them. */
+/** The server lists all members of one level before their children. */
 function membersFirst(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
   const nodes = sortedNodes(set);
   return [

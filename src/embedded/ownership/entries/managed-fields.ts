@@ -14,8 +14,8 @@ import { timeOf, timeText } from "../../base/time-text.ts";
 import { type Manager, type Managers, managerIdentity, NOBODY } from "./field-manager.ts";
 
 /**
- * Reads `metadata.managedFields`. Of two entries of one identity the later one counts.
- * @returns `undefined` when one of the entries cannot be read: then the list says nothing.
+ * Parses `metadata.managedFields`. Of two entries with the same identity, the later one wins.
+ * @returns `undefined` if any entry is invalid.
  */
 export function readManagers(managedFields: Json | undefined): Managers | undefined {
   const managers = new Map<string, Manager>();
@@ -28,7 +28,9 @@ export function readManagers(managedFields: Json | undefined): Managers | undefi
   return managers;
 }
 
-/** Who owns what of a stored object: nobody, when there is none or one of its entries cannot be read. */
+/**
+ * The managers of a stored object. There are none if the object is missing or has an invalid entry.
+ */
 export function managersOf(object: JsonObject | undefined): Managers {
   return readManagers(valueAt(object, "metadata", "managedFields")) ?? NOBODY;
 }
@@ -60,7 +62,7 @@ function secondsOf(time: string | undefined): number | undefined {
   return ms === undefined ? undefined : Math.floor(ms / 1000);
 }
 
-/** The object with these owners and no others. */
+/** Replaces the object's `managedFields`. */
 export function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObject {
   const before = objectAt(object, "metadata");
   const { managedFields: _, ...metadata } = before ?? {};
@@ -101,11 +103,14 @@ function formatManager(manager: Manager): JsonObject {
   };
 }
 
-/** Sets and their JSON are immutable, and most entries of an object outlive many writes. */
+/**
+ * Caches both directions of the conversion. Sets and their JSON are immutable, and most entries
+ * survive many writes.
+ */
 const SETS = new WeakMap<JsonObject, FieldSet>();
 const TEXTS = new WeakMap<FieldSet, JsonObject>();
 
-/** The set of a `fieldsV1` value; `undefined` when it cannot be read. */
+/** Parses a `fieldsV1` value. Returns `undefined` if it is invalid. */
 function readFields(fieldsV1: JsonObject): FieldSet | undefined {
   const known = SETS.get(fieldsV1);
   if (known !== undefined) return known;

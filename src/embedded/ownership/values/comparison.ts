@@ -10,15 +10,15 @@ import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-va
 
 type Fate = "added" | "modified" | "removed";
 
-/** What differs between two values, as paths. Containers that came or went are in the sets themselves. */
+/** The paths at which two values differ. Added and removed containers are members too. */
 export type Comparison = Readonly<Record<Fate, FieldSet>>;
 
-/** What became of one value and of all below it. */
+/** The changes to one value (`own`) and to its descendants. */
 interface Difference extends Comparison {
   readonly own: readonly Fate[];
 }
 
-/** A child with what became of it. */
+/** A child element with its changes. */
 interface Changed {
   readonly element: PathElement;
   readonly text: string;
@@ -30,7 +30,7 @@ const NO_FIELDS: JsonObject = {};
 const SAME: Difference = { ...NOTHING, own: [] };
 const MODIFIED: Difference = { ...NOTHING, own: ["modified"] };
 
-/** Compares two objects of one type. An item that stands several times in its list counts as one atomic value. */
+/** Compares two objects of one type. Duplicate list items count as one atomic value. */
 export function compareValues(live: JsonObject, next: JsonObject, schema: Schema): Comparison {
   const { added, modified, removed } = differ(live, next, schema);
   return { added, modified, removed };
@@ -51,7 +51,7 @@ function differ(
   return before.kind === after.kind ? children : { ...children, own: ["modified"] };
 }
 
-/** Whether there is nothing below it. Then it counts itself, and null is not the same as empty. */
+/** A value without children is compared directly, so null differs from empty. */
 function isHollow(typed: TypedValue): boolean {
   if (typed.kind === "leaf") return true;
   return typed.kind === "list" ? typed.items.length === 0 : Object.keys(typed.fields).length === 0;
@@ -128,7 +128,7 @@ function groupItems(
 function differSames({ live, next }: Sames, items: Schema | undefined): Difference {
   if (live.length < 2 && next.length < 2) return differ(live[0], next[0], items);
   if (live.length > 1 && next.length > 1) return isJsonEqual(live, next) ? SAME : MODIFIED;
-  // Something stood twice and does not any more, or the other way round: the one item is another than the two.
+  // An item became duplicated or stopped being so. That counts as a removal plus an addition.
   const single =
     live.length > 1 ? differ(undefined, next[0], items) : differ(live[0], undefined, items);
   return { ...single, own: [...single.own, live.length > 1 ? "removed" : "added"] };
@@ -155,7 +155,7 @@ function gatherFate(children: readonly Changed[], fate: Fate): FieldSet {
   return nodes.size === 0 ? EMPTY_SET : { nodes };
 }
 
-/** All paths below a value, containers too: what comes with it when it is new, and goes with it. */
+/** All paths below a value, including containers. */
 export function everyPath(value: Json, schema: Schema | undefined): FieldSet {
   const typed = typeValue(value, schema);
   if (typed.kind === "leaf") return EMPTY_SET;
@@ -170,7 +170,7 @@ export function everyPath(value: Json, schema: Schema | undefined): FieldSet {
   for (const item of typed.items) {
     const found = itemElement(item, typed.schema);
     if (found.kind === "fault") continue;
-    // Which one is meant is not known of an item that stands twice.
+    // Duplicate items are ambiguous, so they have no child paths.
     const children = nodes.has(found.text) ? EMPTY_SET : everyPath(item, typed.schema.items);
     nodes.set(found.text, { element: found.element, isMember: true, children });
   }

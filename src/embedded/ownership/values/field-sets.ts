@@ -14,8 +14,8 @@ import type { Schema } from "../../schema/schema.ts";
 import { fieldTypeOf, isDeduced, itemElement, typeValue } from "./typed-value.ts";
 
 /**
- * The paths that an applied configuration owns: its leaves, its list items, keys of maps, and what is empty or null. Of an
- * item that stands twice in its list only the item itself.
+ * The paths that an applied configuration owns: leaves, list items, map keys, and empty maps or
+ * nulls. For a duplicate list item, it owns only the item itself.
  */
 export function ownedSet(value: Json, schema: Schema | undefined): FieldSet {
   const typed = typeValue(value, schema);
@@ -36,7 +36,7 @@ function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
     const isLeaf = typeValue(value, type.schema).kind === "leaf";
     const isMember = isLeaf || !type.isDeclared || isNothing(value);
     const children = isLeaf ? EMPTY_SET : ownedSet(value, type.schema);
-    // An empty list is owned by nobody.
+    // An empty list has no owner.
     if (!isMember && isEmptySet(children)) continue;
     nodes.set(`f:${name}`, { element: { kind: "field", name }, isMember, children });
   }
@@ -59,8 +59,8 @@ function isNothing(value: Json): boolean {
 }
 
 /**
- * The set with what lies inside of an atomic list or map as that list or map: a CRD may have made it atomic after
- * managers had taken fields of it.
+ * Collapses paths inside an atomic list or map to that list or map. A CRD may have made it atomic
+ * after managers took fields in it.
  */
 export function fitSet(set: FieldSet, schema: Schema): FieldSet {
   let isChanged = false;
@@ -90,7 +90,7 @@ function schemaBelow(schema: Schema, { element }: FieldNode): Schema | undefined
   return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
 }
 
-/** The set without the members of another one and without all below them. */
+/** Removes the members of `excluded`, and everything below them. */
 export function excludePaths(set: FieldSet, excluded: FieldSet): FieldSet {
   if (isEmptySet(excluded)) return set;
   const nodes = new Map<string, FieldNode>();

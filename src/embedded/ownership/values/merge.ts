@@ -4,8 +4,8 @@ import type { Schema } from "../../schema/schema.ts";
 import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-value.ts";
 
 /**
- * What an apply makes of a live object: fields of the configuration win, items of keyed lists and of sets are merged, what
- * is atomic is replaced. A null does not remove what is in a list or a map.
+ * Merges an applied configuration into a live object. The configuration's fields win, keyed lists
+ * and sets are merged, and atomic values are replaced. A null does not clear a list or map.
  */
 export function mergeValues(live: JsonObject, config: JsonObject, schema: Schema): JsonObject {
   const merged = merge(live, config, schema);
@@ -52,12 +52,12 @@ interface MergeOptions {
 }
 
 /**
- * Merges two lists of unique items. The configuration decides about the order of its items; each item that is only live
- * stays behind the items that it stood behind, as far as that order allows.
+ * Merges two lists of unique items. The configuration decides the order of its own items. A
+ * live-only item stays after the items that preceded it, as far as that order allows.
  *
- * The live list is walked through. An item that only it has is taken over. The configuration's items come when the walk
- * meets the first of its items that is live too and still to come: then all that the configuration has up to that item.
- * The others that both have are passed over; they come with the configuration. The rest of the configuration is the end.
+ * The merge walks the live list and copies each live-only item. When it reaches the next shared
+ * item in configuration order, it emits the configuration up to that item. Other shared items are
+ * skipped until their turn. The rest of the configuration is appended.
  */
 function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Json[] {
   const before = groupBy(live, (item) => textOf(item, options.list));
@@ -70,7 +70,7 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
     for (const { item, text } of wanted.slice(taken, end)) {
       const sames = before.get(text) ?? [];
       const [only] = sames;
-      // Of an item that is live twice nobody knows which one is meant.
+      // Duplicate live items are ambiguous, so they are replaced instead of merged.
       merged.push(only !== undefined && sames.length === 1 ? options.mergeItem(only, item) : item);
     }
     taken = end;
@@ -79,7 +79,7 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
     const text = textOf(item, options.list);
     const next = shared[0];
     if (!own.has(text)) merged.push(item);
-    // Only an item that is live twice comes when none is expected. One item takes its place.
+    // Only a duplicate live item can appear when none is expected. One configured item replaces it.
     else if (next === undefined) takeUntil(Math.min(taken + 1, wanted.length));
     else if (wanted[next]?.text === text) {
       takeUntil(next + 1);
@@ -90,7 +90,7 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
   return merged;
 }
 
-/** Items that may not stand in the list are told apart by nothing. */
+/** All invalid items share the empty key. */
 function textOf(item: Json, list: Schema): string {
   const found = itemElement(item, list);
   return found.kind === "element" ? found.text : "";

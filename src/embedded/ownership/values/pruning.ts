@@ -23,9 +23,10 @@ interface Ownership {
 }
 
 /**
- * The merged object without what its applier owned, applies no longer, and nobody else owns. A list item or a key of a map goes
- * with all in it, even what others own there, unless somebody owns the item itself; a declared field stays around what others
- * own in it. What nobody owns stays where it is.
+ * Removes the fields that the applier no longer sets and that no other manager owns. A list item or
+ * map key is removed whole, even with others' fields in it, unless another manager owns the item
+ * itself. A declared struct field remains if others own something inside it. Unowned fields are
+ * kept.
  */
 export function pruneDropped(
   merged: JsonObject,
@@ -47,8 +48,8 @@ function membersOf(object: JsonObject, schema: Schema): FieldSet {
 }
 
 /**
- * The set with each declared field on the way to a member as a member too: for pruning a struct goes with the last of
- * its fields, while keys of maps and list items go only when they are owned themselves.
+ * Adds each declared field above a member to the set. A struct is then pruned with its last field,
+ * while map keys and list items are pruned only if they are owned themselves.
  */
 function nameDeclaredFields(set: FieldSet, schema: Schema | undefined): FieldSet {
   if (set.nodes.size === 0) return EMPTY_SET;
@@ -70,10 +71,7 @@ function schemaBelow(schema: Schema | undefined, element: PathElement): Schema |
   return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
 }
 
-/**
- * The object without the members of a set and all below them. What is left of a list or a map without anything in it any
- * more is null.
- */
+/** Removes the paths of a set from an object. An emptied list or map becomes null. */
 export function removePaths(object: JsonObject, set: FieldSet, schema: Schema): JsonObject {
   const rest = removeBelow(object, set, schema);
   return isJsonObject(rest) ? rest : {};
@@ -109,7 +107,7 @@ function removeFields(fields: JsonObject, set: FieldSet, schema: Schema): Json {
   return kept.length === 0 ? null : Object.fromEntries(kept);
 }
 
-/** A scalar has nothing below it; of what is atomic nothing can stay alone. */
+/** A scalar has no children to remove, and an atomic value cannot be removed in part. */
 function leafWithout(value: Json): Json {
   return typeof value === "object" ? null : value;
 }

@@ -7,13 +7,16 @@ import { fieldPathText } from "./field-sets.ts";
 import { fieldTypeOf, itemElement } from "./typed-value.ts";
 
 interface CheckOptions {
-  /** Live objects may hold what was written otherwise, or under another schema: duplicates and unknown fields. */
+  /**
+   * Tolerates duplicates and unknown fields, which a live object may have from an update or an
+   * older schema.
+   */
   readonly isLive: boolean;
 }
 
 /**
- * Why an object cannot be seen as a typed value, in the server's words: `.spec.foo: field not declared in schema`. Fields are
- * gone through by name; the server does so in no order.
+ * Checks an object against its schema, with the server's messages, such as `.spec.foo: field not
+ * declared in schema`. Fields are checked in name order. The real server's order is arbitrary.
  */
 export function findTypeFaults(
   object: JsonObject,

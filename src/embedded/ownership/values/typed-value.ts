@@ -4,23 +4,23 @@ import { elementText, type PathElement } from "../../../core/ownership/fields/pa
 import { makeSchema, type Schema } from "../../schema/schema.ts";
 
 /**
- * A value as ownership sees it. A leaf is owned as a whole: a scalar, something atomic, something of a wrong type. A null
- * stands for nothing in a list or a map.
+ * A value classified for ownership. A leaf is owned whole: a scalar, an atomic value, or a value of
+ * the wrong type. A null list or map counts as empty.
  */
 export type TypedValue =
   | { readonly kind: "leaf"; readonly value: Json }
   | { readonly kind: "list"; readonly items: readonly Json[]; readonly schema: Schema }
   | { readonly kind: "map"; readonly fields: JsonObject; readonly schema: Schema };
 
-/** Where a field of an object belongs. */
+/** The schema of one field of an object. */
 interface FieldType {
-  /** `undefined` for a field that must not be there. */
+  /** `undefined` if the field is not allowed. */
   readonly schema: Schema | undefined;
   /** A field of the struct, as opposed to a key of a map. */
   readonly isDeclared: boolean;
 }
 
-/** Content of which no schema says anything: maps are owned by their keys, lists as a whole. */
+/** The schema of untyped content. Its maps are owned by key, and its lists whole. */
 const DEDUCED: Schema = makeSchema({ type: "any", isOpen: true });
 const NO_FIELDS: JsonObject = {};
 const FREE_KEY: FieldType = { schema: DEDUCED, isDeclared: false };
@@ -49,7 +49,7 @@ export function fieldTypeOf(schema: Schema, name: string): FieldType {
   return isOpenMap(schema) ? FREE_KEY : UNKNOWN_FIELD;
 }
 
-/** Whether no schema says what the value is: it may be of any type. */
+/** Whether the schema allows any type, so that the structure is deduced from the value. */
 export function isDeduced(schema: Schema): boolean {
   // Raw content of the built-in kinds is owned as a whole, that of a CRD by its fields.
   return schema.type === "any" && schema.typeName === "";
@@ -59,20 +59,20 @@ function isGranularMap(schema: Schema): boolean {
   return schema.type === "object" ? !schema.isAtomic : isDeduced(schema);
 }
 
-/** An object of which nothing is declared is free. */
+/** An object without declared properties accepts any key. */
 function isOpenMap(schema: Schema): boolean {
   return schema.isOpen || (schema.properties.size === 0 && schema.values === undefined);
 }
 
-/** What tells an item of a list from the others. */
+/** The path element that identifies a list item. */
 type ItemElement =
   | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
-  /** Such an item may not stand in the list. */
+  /** The item is not valid in this list. */
   | { readonly kind: "fault"; readonly what: string };
 
 /**
- * Which item of a set or of a keyed list this is. A key that is left out counts as its default; an item needs at least
- * one of its keys.
+ * Identifies an item of a set or keyed list. An omitted key takes its default, and an item needs at
+ * least one key.
  */
 export function itemElement(item: Json, list: Schema): ItemElement {
   return list.listType === "map" ? keyedElement(item, list) : setElement(item);

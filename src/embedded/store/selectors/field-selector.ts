@@ -1,7 +1,7 @@
 import { type Json, type JsonObject, listAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { badRequest, groupKind } from "../../base/status-error.ts";
 
-/** One demand on a field of an object. */
+/** One term of a field selector. */
 interface FieldRequirement {
   readonly label: string;
   readonly read: ReadField;
@@ -16,8 +16,8 @@ type FieldSelector = readonly FieldRequirement[];
 const SIGNS = ["!=", "==", "="];
 
 /**
- * Parses the query parameter `fieldSelector` for lists of a kind. Empty text selects everything.
- * @throws {StatusError} 400 in the API server's words.
+ * Parses the `fieldSelector` query parameter for a kind. An empty one selects everything.
+ * @throws {StatusError} 400 with the API server's message.
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/field-selectors/
  */
 export function parseFieldSelector(text: string, owner: FieldOwner): FieldSelector {
@@ -35,7 +35,7 @@ export function matchesFields(selector: FieldSelector, object: JsonObject): bool
   return selector.every(({ read, isEqual, value }) => (read(object) === value) === isEqual);
 }
 
-/** At commas that no backslash stands before. */
+/** Splits at unescaped commas. */
 function splitTerms(text: string): readonly string[] {
   return text.match(/(?:\\[^]|[^,\\]|\\$)+/g) ?? [];
 }
@@ -60,16 +60,16 @@ function unescape(value: string): string {
   });
 }
 
-/** How the value of a selectable field is read, as text. */
+/** Reads the value of a selectable field as a string. */
 type ReadField = (object: JsonObject) => string;
 
-/** The fields of one kind by which lists and watches can be narrowed, and what is said of any other. */
+/** The selectable fields of a kind, and the error message for any other field. */
 interface FieldLabels {
   readonly fields: ReadonlyMap<string, ReadField>;
   readonly refusal: (label: string) => string;
 }
 
-/** Whose fields. */
+/** The kind that a selector applies to. */
 export interface FieldOwner {
   /** Empty for the core group. */
   readonly group: string;
@@ -98,7 +98,7 @@ const POD: Readonly<Record<string, ReadField>> = {
   "spec.hostNetwork": truthOf("spec", "hostNetwork"),
   "status.phase": textOf("status", "phase"),
   "status.podIP": podAddress,
-  // The server knows the label and never fills it.
+  // The real server accepts this field but never sets it.
   "status.podIPs": () => "",
   "status.nominatedNodeName": textOf("status", "nominatedNodeName"),
 };
@@ -120,7 +120,7 @@ const NEW_EVENT: Readonly<Record<string, ReadField>> = {
   reportingController: textOf("reportingController"),
 };
 
-/** Kinds with fields of their own, by `Kind` or `Kind.group`. */
+/** The kinds with extra selectable fields, by `Kind` or `Kind.group`. */
 const LABELS: ReadonlyMap<string, Readonly<Record<string, ReadField>>> = new Map([
   ["Pod", POD],
   ["Event", EVENT],

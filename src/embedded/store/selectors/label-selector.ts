@@ -3,11 +3,11 @@ import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 
-/** One demand on the labels of an object. */
+/** One term of a label selector. */
 interface LabelRequirement {
   readonly key: string;
   readonly operator: "in" | "notin" | "exists" | "absent" | ">" | "<";
-  /** In order of their text; empty for `exists` and `absent`. */
+  /** Sorted. It is empty for `exists` and `absent`. */
   readonly values: readonly string[];
 }
 
@@ -49,7 +49,7 @@ function isInt64(text: string): boolean {
   return value <= INT64_MAX && value >= -INT64_MAX - 1n;
 }
 
-/** A label that is no such number does not match. */
+/** A label that is not a 64-bit integer does not match. */
 function isBeyond(
   value: string,
   { operator, bound }: { operator: ">" | "<"; bound: string },
@@ -59,7 +59,7 @@ function isBeyond(
   return operator === ">" ? difference > 0n : difference < 0n;
 }
 
-/** What stands between a key and its values. */
+/** Maps operator tokens to operators. */
 const OPERATORS: ReadonlyMap<LabelToken["kind"], LabelRequirement["operator"]> = new Map([
   ["in", "in"],
   ["=", "in"],
@@ -71,8 +71,8 @@ const OPERATORS: ReadonlyMap<LabelToken["kind"], LabelRequirement["operator"]> =
 ] as const);
 
 /**
- * Parses the query parameter `labelSelector`. Empty text selects everything.
- * @throws {StatusError} 400 with the API server's sentence where the grammar is broken.
+ * Parses the `labelSelector` query parameter. An empty one selects everything.
+ * @throws {StatusError} 400 with the API server's message.
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
  */
 export function parseLabelSelector(text: string): LabelSelector {
@@ -122,7 +122,7 @@ function startsRequirement(token: LabelToken): boolean {
   return isWord(token) || token.kind === "!";
 }
 
-/** `in` and `notin` are names like others where no operator can stand. */
+/** `in` and `notin` are ordinary identifiers where no operator is expected. */
 function isWord({ kind }: LabelToken): boolean {
   return kind === "word" || kind === "in" || kind === "notin";
 }
@@ -156,7 +156,7 @@ function readValue(reader: TokenReader): string {
   return word.text;
 }
 
-/** Values in parentheses; one that is left out before, between or behind commas is empty. */
+/** Reads a parenthesized list. An omitted value is the empty string. */
 function readValues(reader: TokenReader): readonly string[] {
   const open = reader.take();
   if (open.kind !== "(") throw unparsable(wrong(open, " expected: '('"));
@@ -203,7 +203,6 @@ function unparsable(why: string | StatusError): StatusError {
   return badRequest(`unable to parse requirement: ${typeof why === "string" ? why : why.message}`);
 }
 
-/** A piece of a label selector. */
 interface LabelToken {
   readonly kind:
     | "word"
@@ -219,17 +218,17 @@ interface LabelToken {
     | ">"
     | "<"
     | "end";
-  /** As it is written; empty at the end. */
+  /** The source text. It is empty for `end`. */
   readonly text: string;
 }
 
-/** Longest first: a sign is read as far as it goes. */
+/** Longest first, so that `==` is not read as `=`. */
 const SIGNS = ["==", "!=", "=", "!", "(", ")", ",", ">", "<"] as const;
 
 const WORD = /[^=!(),<> \t\r\n]+/;
 const BLANKS = /[ \t\r\n]*/;
 
-/** The pieces of a label selector, the last one an `end`. */
+/** Tokenizes a label selector. The last token is always `end`. */
 function readLabelTokens(text: string): readonly LabelToken[] {
   const tokens: LabelToken[] = [];
   let at = lengthAt(BLANKS, text, 0);
