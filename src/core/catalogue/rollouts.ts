@@ -2,17 +2,20 @@ import type { JsonObject } from "../object/json.ts";
 import { idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
 
-/** How an operator rolls out pods, where owner references and its status do not say it. */
+/** Facts about an operator's rollouts that owner references and its status do not reveal. */
 interface RolloutFacts {
   /** The field of `spec` that names the workload whose pod template it copies. By default `workloadRef`. */
   readonly templateRef?: string;
-  /** What it appends to the names of the ConfigMaps and Secrets in that copy. */
+  /** The suffix that the operator appends to ConfigMap and Secret names in the copied template. */
   readonly copySuffix?: string;
-  /** The annotation on an old ReplicaSet that it keeps running for a rollback. */
+  /** The annotation on an old ReplicaSet that the operator keeps running for a rollback. */
   readonly keptAnnotation?: string;
-  /** It leaves `status.observedGeneration` as it is when a reconciliation fails. */
+  /** The operator does not advance `status.observedGeneration` when a reconciliation fails. */
   readonly observesOnlySuccess?: boolean;
-  /** An expression about the object, and what the rollout waits for while it is true. */
+  /**
+   * While the expression `when` is true the rollout is paused, and `message` explains what it waits
+   * for.
+   */
   readonly pause?: { readonly when: string; readonly message: string };
 }
 

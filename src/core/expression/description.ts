@@ -2,14 +2,20 @@ import { isJsonList, type Json, listAt, textAt } from "../object/json.ts";
 import { evaluateExpression } from "./evaluation.ts";
 import { type Expression, type FieldPath, fieldAt, type Operand } from "./expression.ts";
 
-/** The most fields in a description, characters of a value, and characters of an operator's message. */
+/**
+ * Limits on the fields in a description, and on the characters of a value and of an operator's
+ * message.
+ */
 const FIELDS_MAX = 4;
 const TEXT_MAX = 60;
 const MESSAGE_MAX = 500;
 
 interface Scope {
   readonly body: Json;
-  /** The path of the list item that `body` is, with a dot; empty for the whole object. */
+  /**
+   * The path of `body` with a trailing dot if it is a list item, or empty if it is the whole
+   * object.
+   */
   readonly prefix: string;
   readonly style: "full" | "brief" | "stable";
 }
@@ -22,17 +28,20 @@ export function describeFields(expression: Expression, body: Json): string {
   return join(describe(expression, { body, prefix: "", style: "full" }));
 }
 
-/** The same without the messages of conditions, which may change on every retry. */
+/** Like `describeFields`, but without condition messages, which may change on every retry. */
 export function describeProgress(expression: Expression, body: Json): string {
   return describe(expression, { body, prefix: "", style: "stable" }).join(", ");
 }
 
-/** Only the fields that decide the result, for a reader who does not know the expression: `phase Busy`. */
+/**
+ * Describes only the fields that decide the result, for a reader who has not seen the expression:
+ * `phase Busy`.
+ */
 export function describeCause(expression: Expression, body: Json): string {
   return withStatusMessage(join(describe(expression, { body, prefix: "", style: "brief" })), body);
 }
 
-/** `Ready is False: NoEndpoints: nothing answers` */
+/** Formats a condition as `Ready is False: NoEndpoints: message`. */
 export function describeCondition(type: string, condition: Json | undefined): string {
   const status = textAt(condition, "status") ?? "missing";
   const parts = [`${type} is ${status}`, textAt(condition, "reason"), textAt(condition, "message")];
@@ -86,7 +95,7 @@ function describe(expression: Expression, scope: Scope): readonly string[] {
   }
 }
 
-/** Describes the first item that gives the list its result. */
+/** Describes the first list item that decides the result. */
 function describeItems(
   expression: Extract<Expression, { kind: "any" | "all" }>,
   scope: Scope,

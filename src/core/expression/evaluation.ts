@@ -7,12 +7,16 @@ import {
   type Operand,
 } from "./expression.ts";
 
-/** `unknown`: a value is missing, or not of the kind that is asked for. It is never taken for either. */
+/**
+ * `unknown` means that a value is missing or has the wrong type. It counts as neither true nor
+ * false.
+ */
 type Truth = "true" | "false" | "unknown";
 
 /**
- * Asks a condition of an object, in logic of three values: what compares a missing value is unknown, and so is its
- * negation; `&&` and `||` are known where one side settles them. Only `exists` is always known.
+ * Evaluates an expression in three-valued logic. A comparison with a missing value is unknown, and
+ * so is its negation. `&&` and `||` are known if one side decides the result. `exists` is always
+ * known.
  */
 export function evaluateExpression(expression: Expression, body: Json): Truth {
   switch (expression.kind) {
@@ -53,7 +57,7 @@ function completeness(text = ""): Truth {
   return done === undefined ? "unknown" : truthOf(done === total && Number(total) > 0);
 }
 
-/** `all` of no items is unknown, so that a status which is not written yet opens no gate. */
+/** `all` over an empty list is unknown, so that a status that is not written yet opens no gate. */
 function evaluateItems(
   { kind, path, inner }: Extract<Expression, { kind: "any" | "all" }>,
   body: Json,
@@ -80,13 +84,13 @@ function negate(truth: Truth): Truth {
   return truth === "true" ? "false" : "true";
 }
 
-/** A part that settles it does so whatever the others say; else one that is unknown leaves all unknown. */
+/** One decisive part decides the result. Otherwise, any unknown part makes it unknown. */
 function join(truths: readonly Truth[], settling: "true" | "false"): Truth {
   if (truths.includes(settling)) return settling;
   return truths.includes("unknown") ? "unknown" : negate(settling);
 }
 
-/** Texts, numbers and truths compare with their own kind only; only numbers have an order. */
+/** Strings, numbers and booleans compare only with their own type, and only numbers are ordered. */
 function compare(operator: Comparator, left: Json | undefined, right: Json | undefined): Truth {
   if (operator === "contains") return contains(left, right);
   if (left === undefined || typeof left === "object" || typeof left !== typeof right) {

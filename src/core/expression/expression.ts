@@ -1,6 +1,6 @@
 import { isJsonObject, type Json, listAt, valueAt } from "../object/json.ts";
 
-/** What a condition asks of an object. Made by `parseExpression` only, so its depth is bounded. */
+/** A parsed health expression. Only `parseExpression` creates one, so its depth is bounded. */
 export type Expression =
   | { readonly kind: "comparison"; readonly operator: Comparator; readonly sides: Sides }
   | { readonly kind: "exists" | "complete"; readonly path: FieldPath }
@@ -8,7 +8,7 @@ export type Expression =
   | { readonly kind: "condition"; readonly type: string; readonly path: FieldPath }
   /** The paths of `inner` start at each item of the list. */
   | { readonly kind: "any" | "all"; readonly path: FieldPath; readonly inner: Expression }
-  /** A value that is true or false by itself. */
+  /** A boolean literal or field. */
   | { readonly kind: "value"; readonly operand: Operand }
   | { readonly kind: "not"; readonly inner: Expression }
   | { readonly kind: "and" | "or"; readonly parts: readonly Expression[] };
@@ -25,27 +25,33 @@ interface Sides {
   readonly right: Operand;
 }
 
-/** One step of a path: a member, an item by its number from 0, or the first item with a member of that text. */
+/**
+ * One step of a path: a field name, a zero-based index, or the first list item whose `key` equals
+ * `value`.
+ */
 export type FieldStep =
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "index"; readonly index: number }
   | { readonly kind: "item"; readonly key: string; readonly value: string };
 
-/** Where a value stands in an object: `status.conditions[type=Ready].status`. */
+/** A parsed path in an expression, such as `status.conditions[type=Ready].status`. */
 export interface FieldPath {
-  /** As it was written. */
+  /** The path as written. */
   readonly text: string;
   readonly steps: readonly FieldStep[];
 }
 
-/** The value at the path; `undefined` when nothing is there or it is null, which the API server treats alike. */
+/**
+ * The value at the path, or `undefined` if it is missing or null. The API server treats the two
+ * alike.
+ */
 export function fieldAt(body: Json, path: FieldPath): Json | undefined {
   let here: Json | undefined = body;
   for (const step of path.steps) here = stepInto(here, step);
   return here ?? undefined;
 }
 
-/** A path of members only: `["status", "version"]`. */
+/** Builds a path from field names: `["status", "version"]`. */
 export function memberPath(keys: readonly string[]): FieldPath {
   return { text: keys.join("."), steps: keys.map((key) => ({ kind: "key", key })) };
 }

@@ -17,28 +17,32 @@ import {
   takeSign,
 } from "./tokens.ts";
 
-/** A parsed text, or what is wrong with it, as words that follow the text's name: `has no value at character 7`. */
+/**
+ * A parse result. `what` continues a sentence that starts with the key's name: `is missing a value
+ * at character 7`.
+ */
 type ParsedText<Value> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly what: string };
 
-/** Characters of a condition, and brackets and `!` inside each other, at most. */
+/** Limits on an expression's length and on the nesting of parentheses and `!`. */
 const LENGTH_MAX = 1000;
 const DEPTH_MAX = 16;
 
 const NEVER: Expression = { kind: "value", operand: { kind: "literal", value: false } };
 
 /**
- * Reads a condition on an object: `status.phase == "Ready" && status.replicas >= spec.replicas`. Paths, texts, numbers, true and
- * false; `==`, `!=`, `<`, `<=`, `>`, `>=`, `contains`; `in [a, b]`; the functions of `readArguments`;
- * `!`, `&&`, `||` and round brackets. `!` negates a whole comparison.
- * Nothing of it is ever run as code.
+ * Parses a health expression such as `status.phase == "Ready" && status.replicas >= spec.replicas`.
+ *
+ * Operands are paths, strings, numbers, `true` and `false`. Operators are `==`, `!=`, `<`, `<=`,
+ * `>`, `>=`, `contains`, `in [a, b]`, `!`, `&&` and `||`, with parentheses and the calls in
+ * `FUNCTIONS`. `!` negates a whole comparison. Expressions are never run as code.
  */
 export function parseExpression(text: string): ParsedText<Expression> {
   return parseText(text, (cursor) => readEither(cursor, 0));
 }
 
-/** Reads a path alone: `status.conditions[type=Ready].status`. */
+/** Parses a path on its own: `status.conditions[type=Ready].status`. */
 export function parseFieldPath(text: string): ParsedText<FieldPath> {
   return parseText(text, readPath);
 }
@@ -176,8 +180,8 @@ function readOperand(cursor: Cursor): Operand {
 }
 
 /**
- * Reads a path: names joined by dots, and in square brackets a number from 0, a name in quotes (`["a.b/c"]`), or which item
- * of a list (`[type=Ready]`, `[type="a.b/c"]`).
+ * Reads field names joined by dots. Square brackets hold an index (`[0]`), a quoted name
+ * (`["a.b/c"]`) or a list item selector (`[type=Ready]`, `[type="a.b/c"]`).
  */
 function readPath(cursor: Cursor): FieldPath {
   const from = peek(cursor)?.from ?? 0;

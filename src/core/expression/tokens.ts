@@ -1,9 +1,8 @@
-/** A piece of a condition's text. */
 export interface Token {
   readonly kind: "name" | "text" | "number" | "sign";
-  /** Of a text what stands between its quotes. */
+  /** For a string, the content without the quotes. */
   readonly text: string;
-  /** Where it begins and ends in the condition, from 0. */
+  /** Zero-based offsets in the expression. */
   readonly from: number;
   readonly to: number;
 }
@@ -12,9 +11,10 @@ const TOKEN =
   /\s*(?:(?<name>[A-Za-z_][\w-]*)|(?<number>-?\d+(?:\.\d+)?)(?![\w.])|"(?<double>[^"\\\p{C}]*)"|'(?<single>[^'\\\p{C}]*)'|(?<sign>&&|\|\||[=!<>]=|[=<>!()[\].,]))/uy;
 
 /**
- * Splits a condition into its pieces. A text in quotes holds neither a backslash nor its own quote.
+ * Splits an expression into tokens. A quoted string cannot contain a backslash or its own quote
+ * character.
  *
- * @returns The pieces, or where the first one begins that is none.
+ * @returns The tokens, or the offset of the first invalid one.
  */
 export function splitExpression(
   text: string,
@@ -45,14 +45,14 @@ function leadingSpace(text: string): number {
   return text.length - text.trimStart().length;
 }
 
-/** Where the reading of a condition stands. Moves forward only. */
+/** The parser's position in an expression. It only moves forward. */
 export interface Cursor {
   readonly text: string;
   readonly tokens: readonly Token[];
   at: number;
   /** Inside `any` or `all`, where paths start at a list item. */
   isInItem: boolean;
-  /** The first fault. With it the cursor stands at the end, so that everything that still reads ends at once. */
+  /** The first error. Setting it moves the cursor to the end, so that parsing stops. */
   fault: string | undefined;
 }
 
@@ -60,7 +60,7 @@ export function openCursor(text: string, tokens: readonly Token[]): Cursor {
   return { text, tokens, at: 0, isInItem: false, fault: undefined };
 }
 
-/** The next piece; `undefined` at the end. */
+/** The next token, or `undefined` at the end. */
 export function peek({ tokens, at }: Cursor): Token | undefined {
   return tokens[at];
 }
@@ -73,14 +73,17 @@ export function isSign(token: Token | undefined, sign: string): boolean {
   return token?.kind === "sign" && token.text === sign;
 }
 
-/** Takes the next piece if it is this sign, and says whether it was. */
+/** Consumes the next token if it is this symbol, and returns whether it did. */
 export function takeSign(cursor: Cursor, sign: string): boolean {
   if (!isSign(peek(cursor), sign)) return false;
   cursor.at += 1;
   return true;
 }
 
-/** Notes what is wrong at the next piece and ends the reading. Hands `value` back, in place of what was to be read. */
+/**
+ * Records an error at the next token and stops parsing. Returns `value` as a placeholder for the
+ * result.
+ */
 export function fail(cursor: Cursor, what: string): void;
 export function fail<Value>(cursor: Cursor, what: string, value: Value): Value;
 export function fail<Value>(cursor: Cursor, what: string, value?: Value): Value | undefined {

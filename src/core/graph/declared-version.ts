@@ -8,7 +8,7 @@ import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../object/kind-fami
 import { annotationOf, idOf, labelOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
 
-/** Where a kind without a pod template says its version. */
+/** The fields that hold the version of a kind without a pod template. */
 export interface VersionPath {
   readonly declared: FieldPath;
   /** Without it, the running version is read from the object's pods. */
@@ -19,7 +19,7 @@ export interface VersionPath {
   readonly podLabel?: string | undefined;
   /** The replica count, if it is not `spec.replicas`. */
   readonly replicas?: FieldPath | undefined;
-  /** The counts of what still runs, if they are not `status.replicas`. */
+  /** The counts of running replicas, if not `status.replicas`. */
   readonly runningReplicas?: readonly FieldPath[] | undefined;
   /** The field of a pod that holds its version, if the image tag does not. */
   readonly podField?: FieldPath | undefined;
@@ -30,7 +30,7 @@ export interface VersionPath {
 /** Version paths by kind (`Kind.group`). Other kinds use the catalogue, then `spec.version` and `status.version`. */
 export type VersionPaths = ReadonlyMap<string, VersionPath>;
 
-/** Where in a pod, or a pod template, the version stands. */
+/** Where a pod or pod template keeps its version. */
 export type VersionPlace =
   | { readonly kind: "annotation" }
   | { readonly kind: "label" }
@@ -58,10 +58,12 @@ const VERSION_LABEL = "app.kubernetes.io/version";
 const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
 
 /**
- * The version text that a body (manifest, intent or live object) asks for, as written; it need not be a version.
- * Workloads: annotation, label, or image tag of their pod template; other kinds: their version path.
+ * The version that a manifest, desired object or live object declares, as written. It may not be a
+ * valid version. Workloads use an annotation, label or image tag of their pod template, and other
+ * kinds their version path.
  *
- * @see https://kubernetes.io/docs/reference/labels-annotations-taints/ for the label and the annotation
+ * @see https://kubernetes.io/docs/reference/labels-annotations-taints/ for the label and the
+ * annotation
  */
 export function declaredVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   if (workloadFamilyOf(body) === undefined) {
@@ -83,7 +85,7 @@ export function isUnversioned(body: JsonObject, { unless }: VersionPath): boolea
   return unless !== undefined && evaluateExpression(unless, body) === "true";
 }
 
-/** Whether only its pods can tell which version a custom resource runs. */
+/** Whether a custom resource's running version can be read only from its pods. */
 export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean {
   if (isBuiltInKind(body) || declaredVersion(body, paths) === undefined) return false;
   const path = versionRuleOf(body, paths);
@@ -93,7 +95,7 @@ export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean 
   );
 }
 
-/** The first place at which a pod or a pod template says a version; `undefined` when it says none. */
+/** The first location in which a pod or pod template has a version, if any. */
 export function findVersionPlace(shape: JsonObject): VersionPlace | undefined {
   const container = mainContainerOf(shape);
   const places: VersionPlace[] = [
@@ -105,8 +107,8 @@ export function findVersionPlace(shape: JsonObject): VersionPlace | undefined {
 }
 
 /**
- * The version at one place. The container is looked up by name, because injectors put containers of their own before
- * those of the template.
+ * Reads the version at one location. Containers are found by name, because injected sidecars may
+ * come first.
  */
 export function versionAtPlace(shape: JsonObject, place: VersionPlace): string | undefined {
   switch (place.kind) {

@@ -7,8 +7,8 @@ import type { Graph } from "./model/edge.ts";
 type Link = GraphDocument["edges"][number];
 
 /**
- * A graph for people: `text` by tier with what each object waits for, or a Mermaid flowchart in which an arrow leads
- * from what comes first to what comes after, dotted where nothing waits. Names come from manifests and are escaped.
+ * Renders a graph as text grouped by tier, or as a Mermaid flowchart. Arrows lead from target to
+ * dependent, and are dotted for informational edges. Names come from manifests and are escaped.
  */
 export function renderGraph(
   graph: Graph,
@@ -42,7 +42,7 @@ function linkText(link: Link, known: ReadonlySet<string>): string {
   return `${informational ? "refers to" : "after"} ${to} (${notes.join("; ")})`;
 }
 
-/** A gate on a version says when there is none: `rolled-out` is then no more than `ready`. */
+/** Points out a target without a version, for which `rolled-out` means the same as `ready`. */
 function gateWords({ gate, unversioned }: Link): string {
   if (!unversioned) return gate;
   return gate === "rolled-out"
@@ -87,7 +87,10 @@ function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
   return joinLines(["flowchart LR", ...tiers, ...rest, ...arrows, ...styles]);
 }
 
-/** Every character that Mermaid, Markdown or HTML could take for its own becomes a Mermaid character code. */
+/**
+ * Replaces every character that Mermaid, Markdown or HTML could interpret with a Mermaid character
+ * code.
+ */
 function escapeLabel(text: string): string {
   return printable(text).replaceAll(
     /[^\p{L}\p{N} ./_-]/gu,

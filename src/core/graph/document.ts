@@ -9,17 +9,20 @@ export interface GraphDocument {
   readonly nodes: readonly {
     readonly id: string;
     readonly tier: number;
-    /** Left out: `enforce`. */
+    /** Omitted for `enforce`. */
     readonly mode?: Mode;
   }[];
-  /** `from` is the dependent; `to` may be no node: then Git does not have it. */
+  /** `from` is the dependent. If `to` is not among the nodes, it is not in Git. */
   readonly edges: readonly {
     readonly from: string;
     readonly to: string;
     readonly gate: string;
     readonly origin: string;
     readonly informational: boolean;
-    /** The gate asks for a version, and the target in Git declares none: for `rolled-out` it is enough that it is ready. */
+    /**
+     * The gate needs a version, but the target declares none in Git. `rolled-out` then means
+     * `ready`.
+     */
     readonly unversioned: boolean;
   }[];
   /** In each, every object waits for the next and the last for the first. */

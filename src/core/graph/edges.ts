@@ -21,7 +21,7 @@ import {
 } from "./model/object-set.ts";
 import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
 
-/** The edges of all sources, one for each dependent and target. */
+/** Collects built-in and user-declared edges, merged to one for each dependent and target. */
 export function findEdges(set: ObjectSet, catalogue: Catalogue): Pick<Graph, "waves"> & SetEdges {
   const associations = set.objects.map((object) => ({
     object,
@@ -47,7 +47,7 @@ export function findEdges(set: ObjectSet, catalogue: Catalogue): Pick<Graph, "wa
   };
 }
 
-/** A `@none` that switches nothing off is most likely a wrong id. */
+/** Warns about a `@none` that disables nothing, which usually means a wrong id. */
 function findIdleNones(
   set: ObjectSet,
   { off, field, waves }: UserEdges,
@@ -69,13 +69,14 @@ function findIdleNones(
 }
 
 /**
- * The edges of the references of live objects, less those that annotations in Git replace or switch off. Rule (L) of
- * the skew asks for them: one commit may remove a reference and lower its target's version at once.
+ * The edges from the references of live objects, minus those that annotations in Git override. The
+ * downgrade rule needs them, because one commit can remove a reference and lower its target's
+ * version.
  *
- * @param live Live objects of any owner. Their own `lockstep.dev/after` is not read: it counts in Git only.
- * @param input What Git wants now, as for `buildGraph`.
- * @returns Sorted like a graph's edges, one for each dependent and target. References that break the rules are left
- * out: nothing can be said of them but what the operator says.
+ * @param live Live objects of any owner. Their `lockstep.dev/after` is ignored: it counts only in
+ * Git.
+ * @param input The current desired state, as for `buildGraph`.
+ * @returns One edge for each dependent and target, sorted. Invalid references are skipped.
  */
 export function findLiveEdges(
   live: readonly { readonly id: ObjectId; readonly body: JsonObject }[],
@@ -85,7 +86,7 @@ export function findLiveEdges(
   const referring = live.filter(({ id }) =>
     catalogue.get(kindKey(id)).some(({ gate }) => gate === "lockstep"),
   );
-  // Asked at each write: where nothing refers to anything, Git need not be indexed.
+  // This runs for every write, so skip indexing the manifests when there are no references.
   if (referring.length === 0) return [];
   const set = indexManifests(input);
   const found = referring.flatMap(({ id, body }) => {

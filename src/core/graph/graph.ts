@@ -13,8 +13,9 @@ import { isFoundByLabels } from "./structure/edges.ts";
 import { findUnversioned } from "./unversioned.ts";
 
 /**
- * The order of one revision: edges of all sources, tiers, cycles, and the objects that may not be written.
- * Pure, linear in objects and edges, and independent of the order of the manifests.
+ * Builds the dependency graph of one revision: edges, tiers, cycles and rejected objects. The
+ * result does not depend on the order of the manifests, and the cost is linear in objects and
+ * edges.
  */
 export function buildGraph(input: GraphInput): Graph {
   const set = indexManifests(input);
@@ -59,7 +60,10 @@ function findAllEdges(
   };
 }
 
-/** That labels lead from one object to another is a weak hint of what comes first: it yields to whatever makes a cycle with it. */
+/**
+ * Computes the order. Optional edges and those inferred from labels are only hints, so they are
+ * dropped from cycles.
+ */
 function orderOf(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],
@@ -79,7 +83,10 @@ function orderOf(
     : { edges: kept, ...findOrder(keys, kept) };
 }
 
-/** One problem for each cycle that a member is on, or for the knot's first when it is on none that is named. */
+/**
+ * One error for each reported cycle that a member is on. A member on none of them gets the
+ * component's first cycle.
+ */
 function problemsOf(knot: Knot, set: ObjectSet): readonly ObjectProblem[] {
   const places = knot.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
   const placesOf = groupBy(places, ({ id }) => objectKey(id));

@@ -4,19 +4,20 @@ import type { Association } from "./associations/catalogue.ts";
 import type { VersionPaths } from "./declared-version.ts";
 import { indexObjects, type ObjectSet } from "./model/object-set.ts";
 
-/** What a graph is made from. */
 export interface GraphInput {
   /** The manifests of one revision, ids unique, in any order. */
   readonly manifests: readonly Manifest[];
-  /** The config's associations; they replace built-in ones of the same kind and field. */
+  /** Configured associations. They replace built-in ones of the same kind and field. */
   readonly associations: readonly Association[];
-  /** Where kinds say their version, as the config has it; left out: in the usual places. */
+  /** Configured version paths. By default, the built-in ones apply. */
   readonly versionPaths?: VersionPaths;
-  /** Where custom kinds have a pod template; left out: in the usual places. */
+  /** Configured pod template paths of custom kinds. By default, the built-in ones apply. */
   readonly templates?: PodTemplates;
-  /** Left out, or without an answer: what the manifests and CRDs of the set show. */
+  /**
+   * If this is omitted or does not know a kind, the scope is inferred from the manifests and CRDs.
+   */
   readonly scopeOf?: ScopeOf;
-  /** Whether manifests of the revision are missing, so that nothing may be concluded from what is not there. */
+  /** Some manifests could not be read, so an object's absence proves nothing. */
   readonly isPartial?: boolean;
 }
 

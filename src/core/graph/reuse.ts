@@ -21,13 +21,15 @@ export function isGraphReusable(
     const old = before[index];
     if (old === manifest) return true;
     if (old === undefined) return false;
-    // Messages quote places and values.
+    // Errors and warnings quote locations and values, which may have changed.
     if (graph.refused.has(objectKey(old.id)) || linted.has(placeText(old.place))) return false;
     return factsOf(old, catalogue, input) === factsOf(manifest, catalogue, input);
   });
 }
 
-/** Everything that `buildGraph` reads of an object. A new source of edges must be covered here. */
+/**
+ * Everything that `buildGraph` reads from an object. Extend this when you add a new kind of edge.
+ */
 function factsOf(
   { id, body, hook }: Manifest,
   catalogue: Catalogue,

@@ -5,8 +5,7 @@ import type { Edge } from "./model/edge.ts";
 import type { ObjectSet } from "./model/object-set.ts";
 
 /**
- * Targets of the set that an edge asks for their version, and that declare none. A gate `rolled-out` then asks for no more
- * than that they are ready.
+ * Targets that declare no version although a gate needs one. For them, `rolled-out` means `ready`.
  */
 export function findUnversioned(
   set: ObjectSet,
@@ -22,7 +21,9 @@ export function findUnversioned(
   );
 }
 
-/** A Secret that describes a target outside of the cluster has no version of its own to declare. */
+/**
+ * Whether the gate needs the target's declared version. The Secret of an external target has none.
+ */
 export function asksForVersion({ gate, informational, external }: Edge): boolean {
   return !informational && external === "" && gate.kind !== "exists" && gate.kind !== "ready";
 }

@@ -106,9 +106,10 @@ function isBinding({ kind }: ObjectId): boolean {
 }
 
 /**
- * The edges that enforce the order: at most four for each object. Hooks form a chain, and other objects attach to the links
- * before and after their stage. A gate only looks at its own target, so finished hooks must be left out of the chain. Tasks form
- * a second chain, so that no state of a support object can let a change past an unfinished task.
+ * The edges that enforce the hook order: at most four for each object. Hooks form a chain, and
+ * other objects attach to the links before and after their stage. A gate checks only its direct
+ * target, so finished hooks must be left out of the chain. Tasks form a second chain, so that a
+ * ready support object cannot let a change pass an unfinished task.
  */
 export function findHookEdges(
   { stages }: HookOrder,

@@ -6,13 +6,16 @@ import { type JsonObject, objectAt, textAt } from "../object/json.ts";
 /** Shorter values occur in ordinary words. Values are indexed by this many of their first characters. */
 const OWN_LENGTH_MIN = 4;
 
-/** For the values of other stacks, and in messages. Shorter ones are mostly words such as `admin`. */
+/**
+ * The minimum for other stacks' values and for messages. Shorter ones are mostly words such as
+ * `admin`.
+ */
 const SHARED_LENGTH_MIN = 8;
 
 /** Of a longer value, only the start is kept. A multiple of four, so that base64 stays valid. */
 const VALUE_LENGTH_MAX = 64 * 1024;
 
-/** Characters of all values together. The oldest are forgotten first. */
+/** The limit on all values together, in characters. The oldest are evicted first. */
 const TOTAL_LENGTH_MAX = 16 * 1024 * 1024;
 
 /** What delimits a value in a URL or a configuration file. */
@@ -23,9 +26,9 @@ const DELIMITERS = /[\s"'=:@,;&<>]+/;
  * matches whole values only: certificates and configuration files share long runs of text with harmless values.
  */
 export class KnownSecrets {
-  /** The stacks that each spelling of a value belongs to, the oldest spelling first. */
+  /** The stacks that each value or encoding belongs to, oldest entry first. */
   readonly #owners = new Map<string, readonly string[]>();
-  /** By first characters: the lengths to look up. */
+  /** For each prefix, the lengths of the values that start with it. */
   readonly #lengths = new Map<string, Set<number>>();
   readonly #added = new Map<string, WeakSet<object>>();
   #totalLength = 0;
@@ -138,7 +141,10 @@ function decodeText(encoded: string): string {
   }
 }
 
-/** In base64, without the end that depends on what follows, in a URL, and in JSON. */
+/**
+ * The value in base64 (minus the tail, which depends on what follows it), URL-encoded and
+ * JSON-escaped.
+ */
 function encodingsOf(value: string): readonly string[] {
   return [
     base64Of(value).replace(/.=+$/, ""),

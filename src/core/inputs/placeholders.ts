@@ -2,7 +2,10 @@ import { type Digest } from "../base/digest.ts";
 import { type Parsed } from "../base/problem.ts";
 import { type Variables } from "./variables/substitution.ts";
 
-/** What stands for a secret in unmerged content. It is valid as base64, as a name and as a label value. */
+/**
+ * A stand-in for a secret when rendering unmerged content. It is valid as base64, as a name and as
+ * a label value.
+ */
 export function placeholderOf(hexDigest: string): string {
   return `x${hexDigest.slice(0, 23)}`;
 }

@@ -12,7 +12,7 @@ const DIGEST_LENGTH = 32;
 
 export interface Digests {
   readonly plain: Digest;
-  /** For content with secret values: without the key nobody can test guesses. */
+  /** For content with secret values. The key prevents offline guessing. */
   readonly keyed: Digest;
 }
 

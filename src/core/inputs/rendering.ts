@@ -15,7 +15,10 @@ import {
 } from "./generated/generated-fields.ts";
 import { SecretValues } from "./secret-values.ts";
 
-/** Notes on each manifest of a file which fields are generated, and whether it holds secret values. */
+/**
+ * Records on each manifest of a file which fields are generated, and whether it holds secret
+ * values.
+ */
 export function markRendering(
   file: RenderedFile,
   first: ParsedFile,
@@ -91,7 +94,10 @@ function unstableNames(where: string): Problem {
   };
 }
 
-/** A chart gives a Job a random suffix to have it run again. Without the suffix it runs again when it changes. */
+/**
+ * Removes the random suffix that a chart gives a Job to rerun it. The Job then reruns only when it
+ * changes.
+ */
 function withStableName(manifest: WrittenManifest, other: WrittenManifest): WrittenManifest {
   if (manifest.id.name === other.id.name) return manifest;
   const parts = manifest.id.name.split("-");
@@ -112,7 +118,10 @@ function withStableName(manifest: WrittenManifest, other: WrittenManifest): Writ
   return { ...manifest, id: { ...manifest.id, name }, body, place };
 }
 
-/** A checksum over a generated value is kept too, so it no longer rolls the pods when the rest of their Secret changes. */
+/**
+ * A checksum annotation over a generated value keeps its live value, so it no longer rolls the pods
+ * when their Secret changes. Enable Lockstep's restarts instead.
+ */
 function withRestarts(body: JsonObject, generated: readonly GeneratedField[]): JsonObject {
   const hasKeptChecksum = generated.some(({ path }) =>
     /^spec\.template\.metadata\.annotations\..*(?:checksum|hash)/i.test(path.join(".")),

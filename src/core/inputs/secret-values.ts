@@ -17,7 +17,7 @@ const SUBSTRING_LENGTH_MIN = 4;
 /** A checksum of a secret lets a reader test guesses. */
 const CHECKSUM = /^[0-9a-f]{40,128}$/;
 
-/** Fields of problems, lints and status that hold free text. */
+/** Fields of errors, warnings and status that hold free text. */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "what",
   "expected",
@@ -30,7 +30,7 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "running",
 ]);
 
-/** The secrets of the whole process, and the stack that asks. */
+/** The secrets known to the whole process, and the stack whose output is masked. */
 export interface StackSecrets {
   readonly known: KnownSecrets;
   readonly stack: string;
@@ -43,7 +43,7 @@ export class SecretValues {
   readonly #words = new Set<string>();
   readonly #shared: StackSecrets | undefined;
 
-  /** @param shared Counts in live values and messages only. */
+  /** @param shared Used only for live values and messages. */
   constructor(secrets: Iterable<string>, shared?: StackSecrets) {
     this.#shared = shared;
     for (const secret of new Set(secrets)) {
@@ -62,7 +62,10 @@ export class SecretValues {
     return CHECKSUM.test(text) || this.#isIn(text) || this.#isIn(decodeBytes(text) ?? "");
   }
 
-  /** Whether a live value holds a secret that Git does not show there. To mask that would reveal that it is also a secret. */
+  /**
+   * Whether a live value contains a secret that the desired value does not. Masking text that Git
+   * shows openly would reveal that it is also a secret.
+   */
   isPasted(live: Json | undefined, desired: Json | undefined): boolean {
     const inGit = textsOf(desired);
     return textsOf(live).some(
@@ -78,13 +81,16 @@ export class SecretValues {
     return this.isPasted(live, desired) ? WITHHELD : live;
   }
 
-  /** A path without a secret that was pasted as an item of a set list. */
+  /** Removes a secret from a path that includes it as the item of a set-type list. */
   maskPath(pointer: string): string {
     const item = pointerSegments(pointer).find((segment) => segment.startsWith("[="));
     return this.isPasted(item, undefined) ? withoutSetItem(pointer) : pointer;
   }
 
-  /** Masks what was pasted in an entry of the status or a report. An entry without a secret keeps its identity. */
+  /**
+   * Masks a pasted secret in a status or report entry. An entry without one is returned as the same
+   * object.
+   */
   maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(entry: Entry): Entry {
     if (!this.isPasted(entry.live, entry.desired)) return entry;
     return { ...entry, path: withoutSetItem(entry.path), live: redactAgain(WITHHELD) };
@@ -119,7 +125,7 @@ export class SecretValues {
     return this.#maskField(data, "") as Data;
   }
 
-  /** Like `maskMessages`, but an unchanged item or list gives the same result as before, without being read again. */
+  /** Like `maskMessages`, but memoised for each item and list. */
   maskEach<Item extends object>(items: readonly Item[]): readonly Item[] {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- masking keeps the type of each item
     return this.#fragments.size === 0 ? items : (this.#maskList(items) as readonly Item[]);

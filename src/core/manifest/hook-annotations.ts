@@ -4,7 +4,7 @@ import { kindKey, type ObjectKey } from "../object/object-id.ts";
 
 export type Occasion = "install" | "upgrade";
 
-/** What the hook annotations of an object say about one phase. */
+/** An object's hook settings for one phase. */
 export interface Hook {
   readonly tool: "helm" | "argo";
   readonly phase: "pre" | "sync" | "post";
@@ -13,7 +13,7 @@ export interface Hook {
   /** A task runs to completion. Any other hook is a support object, such as a ServiceAccount. */
   readonly isTask: boolean;
   readonly deleteWhen: { readonly complete: boolean; readonly failed: boolean };
-  /** The key under which Git has the object, if the hook was given another name. */
+  /** The object's key in Git, if the hook was renamed. */
   readonly writtenAs?: ObjectKey;
 }
 

@@ -15,12 +15,15 @@ export interface SourceFile {
   readonly allowsRepeatedKeys?: boolean;
 }
 
-/** Where a manifest begins: line and column count from 1. */
+/** Where a manifest begins. Lines and columns start at 1. */
 export interface ManifestPlace {
   readonly file: string;
   readonly line: number;
   readonly column: number;
-  /** Set in a program's output, whose lines the user cannot look up: the object's kind and name. */
+  /**
+   * The object's kind and name. Set for rendered output, whose line numbers the user cannot look
+   * up.
+   */
   readonly object?: string;
 }
 
@@ -48,7 +51,10 @@ interface Rendering {
 export interface Manifest {
   readonly id: ObjectId;
   readonly apiVersion: string;
-  /** As written, minus what is stripped, with `metadata.namespace` filled in for namespaced kinds. */
+  /**
+   * As written, minus the stripped fields, with `metadata.namespace` filled in for namespaced
+   * kinds.
+   */
   readonly body: JsonObject;
   readonly place: ManifestPlace;
   readonly hook?: Hook;
@@ -58,7 +64,7 @@ export interface Manifest {
   readonly digest?: string;
 }
 
-/** Something that works but that the author would want to know. */
+/** A likely mistake that does not stop the sync. */
 export interface Lint {
   readonly where: string;
   readonly what: string;
@@ -68,13 +74,13 @@ export interface Lint {
 
 /** Input from which no object was read. */
 export interface LeftOut {
-  /** Its path; when it does not parse, with the line and column of the first fault. */
+  /** Its path, with the line and column of the first error if it does not parse. */
   readonly where: string;
   /** Why it was not understood, which holds pruning; `null` when it is known to define no object. */
   readonly fault: string | null;
 }
 
-/** Whether a kind lives in a namespace; `undefined` when nothing that was asked knows the kind. */
+/** Whether a kind is namespaced, or `undefined` if the kind is unknown. */
 export type ScopeOf = (kind: {
   readonly group: string;
   readonly kind: string;
@@ -82,28 +88,31 @@ export type ScopeOf = (kind: {
 
 /** One object of a file, before the rest of the revision is known. */
 export interface WrittenManifest {
-  /** Its namespace is the written one: empty when the manifest names none. */
+  /** The namespace is as written, and empty if the manifest has none. */
   readonly id: ObjectId;
   readonly apiVersion: string;
-  /** Without what is stripped. */
+  /** Without the fields that `stripManifest` removes. */
   readonly body: JsonObject;
   readonly place: ManifestPlace;
   readonly rendering?: Rendering;
 }
 
-/** What one file says. Depends on nothing but its path and text. */
+/** The parsed content of one file. It depends only on the file's path and text. */
 interface FileContent {
   readonly manifests: readonly WrittenManifest[];
   readonly lints: readonly Lint[];
   readonly leftOut: readonly LeftOut[];
 }
 
-/** A file that may be used, or its problems. */
+/** A file's content, or its validation errors. */
 export type ParsedFile =
   | { readonly ok: true; readonly value: FileContent }
   | {
       readonly ok: false;
       readonly problems: readonly Problem[];
-      /** What can be read of it all the same: to look for more problems, never to be applied. */
+      /**
+       * The manifests that could still be read. They are used to find more errors, and never
+       * applied.
+       */
       readonly rest: readonly WrittenManifest[];
     };

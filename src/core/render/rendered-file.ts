@@ -4,7 +4,10 @@ import type { SourceFile } from "../manifest/manifest.ts";
 export interface RenderedFile extends SourceFile {
   /** The text depends on more than the commit: configuration, the cluster's version, a registry or a key. */
   readonly hasExternalInputs?: boolean;
-  /** The output of a second run on the same inputs, when it differs: the source generates values. */
+  /**
+   * The output of a second render with the same inputs, if it differs because the chart generates
+   * values.
+   */
   readonly secondText?: string;
   /** `path` itself is encrypted, so all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
@@ -12,7 +15,7 @@ export interface RenderedFile extends SourceFile {
   readonly secrets?: readonly string[];
 }
 
-/** What a chart may ask about the cluster. */
+/** The cluster's capabilities, as a chart sees them. */
 export interface Capabilities {
   readonly kubeVersion: string;
   /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */

@@ -8,11 +8,11 @@ import { isBuiltInKind } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
 
-/** What the configuration or the catalogue says about the health of one kind. */
+/** The health rule of one kind, from the configuration or the catalogue. */
 export interface HealthRule {
   /** Must be true. Without it the next rule decides: the catalogue's, then the default. */
   readonly ready?: Expression | undefined;
-  /** While true the object is not ready, whatever `ready` says. */
+  /** While true, the object is not ready, regardless of `ready`. */
   readonly progressing?: Expression | undefined;
   /** When true the object is stalled at once. */
   readonly failed?: Expression | undefined;
@@ -25,7 +25,7 @@ export interface HealthRule {
 /** Finds the rule for a `Kind.group`. */
 export type HealthRules = Pick<ReadonlyMap<string, HealthRule>, "get" | "size">;
 
-/** Indexes the entries that say more than a version. The most specific kind pattern wins. */
+/** Indexes the entries that define more than a version. The most specific kind pattern wins. */
 export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly kind: string })>(
   entries: readonly Entry[],
 ): Pick<ReadonlyMap<string, Entry>, "get" | "size"> {

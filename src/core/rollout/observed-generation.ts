@@ -9,11 +9,13 @@ import { conditionOf } from "./status.ts";
 import { findWriteTime } from "./write-times.ts";
 
 /**
- * Whether the controller has seen the generation of this same read. Where a kind must say so, an absent
- * `status.observedGeneration` means that it has not. Conditions with a generation of their own must be up to date too.
- * Without a status subresource every status write bumps the generation, so there it says nothing.
+ * Whether the controller has observed the object's current generation. If the kind requires
+ * `status.observedGeneration`, a missing one means no. Conditions with their own generation must be
+ * current too. Without a status subresource every status write bumps the generation, so the check
+ * is skipped.
  *
- * @see https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
+ * @see
+ * https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
  */
 export function isObserved(reading: RolloutReading): boolean {
   const { object, facts } = reading;
@@ -29,8 +31,9 @@ export function isObserved(reading: RolloutReading): boolean {
 }
 
 /**
- * Whether a failure in a status with an old `observedGeneration` may be about the present spec, because the operator
- * advances that field only when it succeeds. It is not if the status is older than the spec.
+ * Whether a failure with an old `observedGeneration` may still be about the current spec, because
+ * some operators advance that field only on success. A status written before the spec normally
+ * rules that out.
  */
 export function mayFailAtPresentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
@@ -39,7 +42,7 @@ export function mayFailAtPresentSpec(object: JsonObject): boolean {
   return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }
 
-/** Kubernetes' own kinds whose controllers always say what they have observed. */
+/** Built-in kinds whose controllers always set `status.observedGeneration`. */
 const OBSERVERS: ReadonlySet<string> = new Set([
   "Deployment.apps",
   "StatefulSet.apps",
@@ -49,7 +52,10 @@ const OBSERVERS: ReadonlySet<string> = new Set([
   "PodDisruptionBudget.policy",
 ]);
 
-/** The schemas of some built-in kinds declare the field and their controllers never write it (autoscalers). */
+/**
+ * Some built-in kinds, such as autoscalers, declare the field although their controllers never
+ * write it.
+ */
 function mustObserve({ object, facts }: RolloutReading): boolean {
   if (isBuiltInKind(object)) return OBSERVERS.has(kindKey(idOf(object)));
   return facts.declaresObservedGeneration;
@@ -58,7 +64,7 @@ function mustObserve({ object, facts }: RolloutReading): boolean {
 /** The Gateway API's lists. Nested conditions elsewhere may be copied from other objects, with their generations. */
 const NESTED_LISTS = ["parents", "ancestors", "listeners"];
 
-/** The scheduler never renews its condition of a Pod that was resized, so those of Pods are not asked. */
+/** Pods are exempt, because the scheduler does not update its condition after a resize. */
 function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   if (workloadFamilyOf(body) === "Pod") return true;
   // Beside a current Ready, an older condition records a past step, such as Initialized.
@@ -77,7 +83,7 @@ function observedIn(value: Json | undefined): number | undefined {
   return typeof observed === "string" && /^\d+$/.test(observed) ? Number(observed) : undefined;
 }
 
-/** What an object that is not observed says: `generation 3 of the Kibana, observed 2`. */
+/** Describes a generation that is not observed yet: `generation 3 of the Kibana, observed 2`. */
 export function notObservedText(body: JsonObject): string {
   const observed = observedIn(valueAt(body, "status")) ?? "none";
   const stale = observed === generationOf(body) ? ", with older conditions" : "";

@@ -4,7 +4,7 @@ import type { ObjectId } from "../object/object-id.ts";
 import type { RolloutReading } from "./reading.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** One end of an edge, as a pass knows it when it decides. */
+/** The dependent or target of an edge, as seen by the current pass. */
 export interface Party {
   readonly id: ObjectId;
   /** Caches health and versions. Every edge to an object needs them, and sync waves create many edges. */
@@ -12,46 +12,52 @@ export interface Party {
   readonly sighting: "present" | "absent" | "unreadable" | "not-served";
   /** The missing permission, if that is why it is unreadable. */
   readonly denial?: string;
-  /** Present exactly when `sighting` is `present`. */
+  /** Set exactly when the object is `present`. */
   readonly reading: RolloutReading | undefined;
   /**
-   * The intent that Git wants for it. `undefined` for an object that this stack does not manage: then its live spec
-   * is all that there is to want.
+   * The desired object from Git. `undefined` if this stack does not manage it, in which case its
+   * live spec is used.
    */
   readonly intent: JsonObject | undefined;
   /**
-   * Our own change to it: `none`: the live object carries Git's intent; `pending`: Git differs from the last applied
-   * intent and nothing was sent; `sent`: applied earlier in this very pass, so no reading is younger than the write.
+   * The state of our change to it.
+   *
+   * - `none`: Git's version is already applied.
+   * - `pending`: Git differs from the last applied state, and nothing was sent yet.
+   * - `sent`: it was applied earlier in this pass, so its rollout status predates the write.
    */
   readonly change: "none" | "pending" | "sent";
   /**
-   * The intent of a write that this very pass has already decided for it. Its version counts beside those that run: for
-   * the floor of a target as well as for the ceil of a dependent.
+   * The body of a write that this pass has already planned. Its version counts as running, both for
+   * a target's lowest version and for a dependent's highest.
    */
   readonly planned?: JsonObject | undefined;
-  /** This very pass deletes it, to make it anew in a later one. */
+  /** This pass deletes it, and a later pass creates it again. */
   readonly isLeaving?: boolean | undefined;
-  /** A Job that completed at Git's intent and is gone: it need not be there any more. */
+  /**
+   * A Job that completed with Git's current spec and was then deleted. It no longer has to exist.
+   */
   readonly isDone?: boolean | undefined;
-  /** Why a hook has not completed its current run, whatever its live object says. */
+  /** Why a hook has not completed its current run. This overrides its live status. */
   readonly hookVerdict?: Verdict | undefined;
-  /** Why its operator cannot have rolled out a recent change yet, however ready it looks. */
+  /** Why its operator cannot have rolled out a recent change yet, even if it looks ready. */
   readonly lag?: Verdict | undefined;
-  /** If it reports a failure, that is too recent to count: its operator may still retry. */
+  /** Any failure that it reports is too recent to count, because its operator may still retry. */
   readonly mayRecover?: boolean | undefined;
-  /** The uid is another one than when we last applied it: recreated by somebody. */
+  /** Its uid has changed since we last applied it. */
   readonly isRecreated: boolean;
-  /** Live values at paths of our intent differ from it (foreign change not reverted yet). */
+  /** Fields that we manage have drifted and are not reverted yet. */
   readonly isDrifted: boolean;
   /**
-   * Its own write waits for some dependent under rule (L). Then nobody's change waits for that write under (R): where
-   * only a lowest version is reported, that would dead-lock over three objects.
+   * The downgrade rule holds its write for some dependent. Other dependents then do not wait for
+   * that write under the rollout rule, which could deadlock three objects when a status reports
+   * only the lowest version.
    */
   readonly isHeldBelow?: boolean | undefined;
-  /** Its write was refused, or its component is refused: the sentence that says so. */
+  /** The error message, if its write or its component was rejected. */
   readonly refusal: string | undefined;
-  /** What is refused is its component, for what Git says of it, and not a write by the server. */
+  /** The rejection comes from validating Git's manifests, not from the API server. */
   readonly isRefusedInGit?: boolean | undefined;
-  /** It made no progress within the deadline or failed for good: the sentence that says so. */
+  /** The stall message, if it missed its progress deadline or failed permanently. */
   readonly stall: string | undefined;
 }

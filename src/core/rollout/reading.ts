@@ -9,7 +9,10 @@ export interface KindFacts {
   readonly declaresObservedGeneration: boolean;
   /** The `specReplicasPath` of its CRD, as a pointer. */
   readonly replicasPath?: string;
-  /** The fields of `status` in its CRD, and whether it keeps others too. Absent if there is no CRD that we may read. */
+  /**
+   * The `status` fields in its CRD, and whether unknown fields are preserved. Absent if there is no
+   * readable CRD.
+   */
   readonly statusSchema?:
     | { readonly fields: readonly string[]; readonly isOpen: boolean }
     | undefined;
@@ -23,27 +26,30 @@ export interface Owned {
   readonly templateSource: JsonObject | undefined;
   /** Some kind of workload could not be listed. */
   readonly isPartial: boolean;
-  /** Why, unless a permission is missing. That would not end by waiting, so it holds nothing. */
+  /**
+   * Why the list failed. Unset for a missing permission, which waiting would not fix, so it holds
+   * nothing.
+   */
   readonly unreadable: string | undefined;
 }
 
-/** All that one read says about how far one object is rolled out. */
+/** The live object and the related objects from which its rollout is assessed, from one read. */
 export interface RolloutReading {
   /** The live object, with status. */
   readonly object: JsonObject;
-  /** Workloads: the pods that its selector finds (the rules check the owner). Else empty. */
+  /** For a workload, the pods that match its selector, of any owner. Otherwise empty. */
   readonly pods: readonly JsonObject[];
-  /** Deployments: the ReplicaSets that its selector finds. Else empty. */
+  /** For a Deployment, the ReplicaSets that match its selector. Otherwise empty. */
   readonly replicaSets: readonly JsonObject[];
   /** The result of `findRelated`: the pods that a custom resource owns, or the StorageClass of a pending claim. */
   readonly related?: readonly JsonObject[] | undefined;
   /** Absent for a built-in kind, and for a custom resource that runs nothing. */
   readonly owned?: Owned | undefined;
   readonly facts: KindFacts;
-  /** What the user's config says of the kind's health. */
+  /** The configured health rule for the kind. */
   readonly rule?: HealthRule | undefined;
-  /** Epoch milliseconds at which the read began; for the cache, of the newest event in it. */
+  /** When the read began, in epoch milliseconds. For the cache, the time of its newest event. */
   readonly readAtMs: number;
-  /** `fresh`: read from the server for this decision; only such a reading opens a gate. */
+  /** `fresh` means read from the server for this decision. Only a fresh status can open a gate. */
   readonly source: "cache" | "fresh";
 }

@@ -20,12 +20,12 @@ export function conditionStatus(body: JsonObject, type: string): string | undefi
   return textAt(conditionOf(body, type), "status");
 }
 
-/** A condition in words: `Ready is False: NoEndpoints: nothing answers`. */
+/** Formats a condition as `Ready is False: NoEndpoints: message`. */
 export function conditionText(body: JsonObject, type: string): string {
   return describeCondition(type, conditionOf(body, type));
 }
 
-/** A number of `status`, or `undefined` when it is not there. */
+/** A numeric field of `status`, or `undefined` if it is missing. */
 export function statusCount(body: JsonObject, name: string): number | undefined {
   return numberAt(body, "status", name);
 }
@@ -38,7 +38,7 @@ export function hasStatus(body: JsonObject): boolean {
   );
 }
 
-/** Waits, in the words of the condition, unless it is true. */
+/** `ok` if the condition is true, and otherwise `waiting` with the condition's text. */
 export function awaitCondition(body: JsonObject, type: string): Verdict {
   return conditionStatus(body, type) === "True"
     ? OK

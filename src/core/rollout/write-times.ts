@@ -2,8 +2,9 @@ import { parseTime } from "../base/time.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../object/json.ts";
 
 /**
- * When a part of an object was last changed, by `managedFields`: epoch milliseconds on the API server's clock, in whole
- * seconds. `undefined` if no entry says so.
+ * When a part of an object last changed, according to `managedFields`. The result is in epoch
+ * milliseconds on the API server's clock, with a resolution of one second, or `undefined` if no
+ * entry has a time.
  */
 export function findWriteTime(object: JsonObject, part?: "spec" | "status"): number | undefined {
   const times = listAt(object, "metadata", "managedFields")

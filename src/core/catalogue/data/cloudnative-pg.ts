@@ -1,6 +1,6 @@
 import type { Integration } from "../schema/integration.ts";
 
-/** False also while a role or database that it needs does not exist yet. */
+/** `status.applied` is also false while a required role or database does not exist yet. */
 const DECLARED = { ready: "status.applied" } as const;
 
 export const CLOUDNATIVE_PG: Integration = {

@@ -45,7 +45,10 @@ const MONITORING = {
   informational: true,
 } as const;
 
-/** The namespaces that a policy reaches depend on where its operator runs, which Git does not say. */
+/**
+ * Only displayed: the namespaces that a policy covers depend on where its operator runs, which Git
+ * does not show.
+ */
 const POLICY = {
   field: "spec.resourceSelector",
   selector: "labelsInAllNamespaces",

@@ -27,7 +27,7 @@ export const MARIADB: Integration = {
     { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK },
     { kind: "Restore.k8s.mariadb.com", ...TASK },
     { kind: "SqlJob.k8s.mariadb.com", ...TASK },
-    // The reason is Failed while they wait for their MariaDB, too.
+    // These have no `failed` rule: the reason is also Failed while they wait for their MariaDB.
     { kind: "Database.k8s.mariadb.com", ready: "condition(Ready)" },
     { kind: "User.k8s.mariadb.com", ready: "condition(Ready)" },
     { kind: "Grant.k8s.mariadb.com", ready: "condition(Ready)" },

@@ -35,7 +35,8 @@ export const RABBITMQ: Integration = {
       progressing: "!condition(ClusterAvailable)",
       failed: `status.conditions[type=ReconcileSuccess].reason in ["InvalidConfiguration", "FailedReconcilePVC", "UnsupportedOperation", "TLSError", "Error"]`,
     },
-    // All errors have one reason, also that of a virtual host that does not exist yet.
+    // All errors share one reason, including a virtual host that does not exist yet, so `failed`
+    // reads the message.
     {
       kind: "*.rabbitmq.com",
       ready: "condition(Ready)",

@@ -7,7 +7,7 @@ export const OLM: Integration = {
     "https://github.com/operator-framework/api/tree/HEAD/crds",
   ],
   health: [
-    // With manual approval, an upgrade on offer leaves the installed version healthy.
+    // With manual approval, a pending upgrade does not make the installed version unhealthy.
     {
       kind: "Subscription.operators.coreos.com",
       ready: `exists(status.installedCSV) && (status.state == "AtLatestKnown" || status.conditions[type=InstallPlanPending].reason == "RequiresApproval")`,

@@ -12,7 +12,7 @@ const BY_KEY = groupBy(PROTECTIONS, ({ key }) => key);
 /** The values that Go's `strconv.ParseBool` reads as true. */
 const TRUE = /^(?:1|t|T|true|True|TRUE)$/;
 
-/** The protections of a manifest or a live object, matched as each tool matches them. */
+/** The protections on a manifest or a live object, matched the way each tool matches them. */
 export function findMarks(object: JsonObject): readonly Mark[] {
   const marks: Mark[] = [];
   for (const field of ["annotations", "labels"] as const) {
@@ -29,7 +29,7 @@ export function findMarks(object: JsonObject): readonly Mark[] {
   return marks;
 }
 
-/** The first mark of the object with one of these effects. */
+/** The first protection on the object that has one of these effects. */
 export function findMark(object: JsonObject, effects: readonly Effect[]): Mark | undefined {
   return findMarks(object).find(({ effect }) => effects.includes(effect));
 }
@@ -57,7 +57,7 @@ export function protectionsWithKey(key: string): readonly Protection[] {
   return BY_KEY.get(key) ?? [];
 }
 
-/** `annotation helm.sh/resource-policy`. */
+/** Names the label or annotation for a message: `annotation helm.sh/resource-policy`. */
 export function nameMark({ field, key }: Pick<Mark, "field" | "key">): string {
   return `${field === "labels" ? "label" : "annotation"} ${key}`;
 }

@@ -21,7 +21,7 @@ interface MarkWarning {
 const INSTRUCTION =
   /^(?:kustomize\.toolkit\.fluxcd\.io\/|kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|argocd\.argoproj\.io\/(?:compare-options|ignore-healthcheck)$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
 
-/** Those that Lockstep follows elsewhere, and the records that the tools keep on objects. */
+/** Keys that need no warning: Lockstep supports them, or they are only a tool's bookkeeping. */
 const QUIET_KEY =
   /^(?:kustomize\.toolkit\.fluxcd\.io\/(?:substitute|name|namespace|checksum)|kapp\.k14s\.io\/(?:change-(?:group|rule)(?:\..*)?|identity|(?:disable-)?original.*|last-renewed-time)|kluctl\.io\/deployment-item-dir)$/;
 

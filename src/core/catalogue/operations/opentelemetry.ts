@@ -8,7 +8,7 @@ export const OPENTELEMETRY: Integration = {
     "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/internal/instrumentation/upgrade",
   ],
   health: [
-    // Ready says that the workload was written, not that its pods run.
+    // Ready means that the workload was written, not that its pods run.
     {
       kind: "OpenTelemetryCollector.opentelemetry.io",
       version: { declared: "spec.image", container: "otc-container" },
@@ -17,7 +17,7 @@ export const OPENTELEMETRY: Integration = {
       failed: `status.conditions[type=Ready].reason == "ReconcileError"`,
     },
     { kind: "Instrumentation.opentelemetry.io", ready: "true" },
-    // The status says only that the operator has written the workload.
+    // The status shows only that the operator has written the workload.
     { kind: "TargetAllocator.opentelemetry.io", ready: "exists(status.version)" },
   ],
   secrets: {

@@ -3,7 +3,7 @@ import type { Expression, FieldPath } from "../../expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
 import { parseKind } from "../../object/object-id.ts";
 
-/** Parses an expression that a test of the catalogue, or the configuration's schema, has already checked. */
+/** Parses an expression that a catalogue test or the configuration schema has already validated. */
 export function compileExpression(text: string | undefined): Expression | undefined {
   if (text === undefined) return undefined;
   const parsed = parseExpression(text);

@@ -82,7 +82,10 @@ export interface ReferenceEntry {
 
 /** An entry of `stacks[].ownership.allow`. */
 interface AllowEntry {
-  /** In the catalogue, `*` matches any program, but no person. */
+  /**
+   * In the catalogue, `*` matches any field manager except those that stand for a person, such as
+   * kubectl.
+   */
   readonly manager: string;
   readonly operation?: "Apply" | "Update";
   readonly kinds?: readonly string[];
@@ -129,6 +132,9 @@ export interface EndpointEntry {
   readonly path: string;
   /** The field of the JSON response that holds the version. */
   readonly version: string;
-  /** An expression about the response: the target is always up to date, and its version means nothing. */
+  /**
+   * An expression about the response. If true, the target is always up to date and its version is
+   * ignored.
+   */
   readonly serverless?: string | undefined;
 }

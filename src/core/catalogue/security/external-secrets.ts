@@ -1,6 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
-/** A store never fails: its only error, InvalidProviderConfig, also stands for credentials that do not exist yet. */
+/**
+ * A store has no `failed` rule: its only error, InvalidProviderConfig, also covers credentials that
+ * do not exist yet.
+ */
 const STORE = { ready: "condition(Ready)" } as const;
 
 export const EXTERNAL_SECRETS: Integration = {

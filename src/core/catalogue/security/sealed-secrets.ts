@@ -22,7 +22,8 @@ export const SEALED_SECRETS: Integration = {
   },
   secrets: {
     references: [
-      // Any other Secret of that name is its output, or a plain Secret that it is about to replace.
+      // Without the annotation, a Secret of that name is the SealedSecret's output or is about to
+      // be replaced by it.
       {
         kinds: ["SealedSecret.bitnami.com"],
         secrets: ["metadata.name"],

@@ -13,8 +13,8 @@ import { findPullRequestFaults } from "./pull-request-conflicts.ts";
 import { findOrderConflicts } from "./stack-order.ts";
 
 /**
- * Finds keys that contradict each other. Works on the text's own values, so that these problems are told
- * together with those of single keys.
+ * Finds keys that contradict each other. It reads the raw YAML, so that conflicts are reported even
+ * if the schema rejects other keys.
  */
 export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
   const stacks = listAt(yaml.json, "stacks");
@@ -54,7 +54,7 @@ function findSameNames(stacks: readonly Json[]): readonly Conflict[] {
   );
 }
 
-/** Rule G2: a report must not become desired state, so a ledger is never a branch that any stack reads. */
+/** A report branch must not be any stack's source branch, or reports would become desired state. */
 function findLedgerFaults(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return branches.flatMap((mine) =>
@@ -111,7 +111,7 @@ function addressesOf(config: Json): Record<"page" | "probes", Listen | undefined
 
 function findSamePorts(config: Json): readonly Conflict[] {
   const { page, probes } = addressesOf(config);
-  // Port 0 is another one each time.
+  // Port 0 picks a free port, so it never collides.
   if (page === undefined || page.port !== probes?.port || page.port === 0) return [];
   const key = valueAt(config, "agent", "probes") === undefined ? "page" : "probes";
   return [
@@ -123,7 +123,10 @@ function findSamePorts(config: Json): readonly Conflict[] {
   ];
 }
 
-/** Who names a cluster and then another way to it is to hear which one counts. */
+/**
+ * Rejects `kubeconfig` and `context` where `connect` ignores them, since they suggest a different
+ * cluster.
+ */
 function findIdleClusterKeys(config: Json): readonly Conflict[] {
   const connect = textAt(config, "cluster", "connect") ?? "";
   if (connect !== "in-cluster" && connect !== "embedded") return [];
@@ -138,7 +141,10 @@ function findIdleClusterKeys(config: Json): readonly Conflict[] {
     );
 }
 
-/** A stack takes over all that carries its earlier names, and deletes what Git does not have of it: such a name is nobody else's. */
+/**
+ * A stack takes over all objects labelled with its former names and prunes those not in Git, so no
+ * other stack may use such a name.
+ */
 function findRenameFaults(stacks: readonly Json[]): readonly Conflict[] {
   const taken = new Map<string, string>();
   for (const [index, stack] of stacks.entries()) {
@@ -164,13 +170,13 @@ function findRenameFaults(stacks: readonly Json[]): readonly Conflict[] {
   );
 }
 
-/** Finds what is missing in `agent.hooks`, and what contradicts the other addresses. */
+/** Checks that `agent.hooks` has a secret and a port of its own. */
 function findHookFaults(config: Json): readonly Conflict[] {
   const hooks = objectAt(config, "agent", "hooks");
   return hooks === undefined ? [] : [...findSecretFaults(hooks), ...findPortFaults(config, hooks)];
 }
 
-/** Without a secret anybody could say that something happened. */
+/** Without a secret, webhooks could not be authenticated. */
 function findSecretFaults(hooks: Json): readonly Conflict[] {
   const hasFile = valueAt(hooks, "secretFile") !== undefined;
   const hasVariable = valueAt(hooks, "secretEnv") !== undefined;
@@ -187,7 +193,7 @@ function findSecretFaults(hooks: Json): readonly Conflict[] {
 
 function findPortFaults(config: Json, hooks: Json): readonly Conflict[] {
   const own = listenOr(textAt(hooks, "listen"), DEFAULTS.webhooks);
-  // Port 0 is another one each time.
+  // Port 0 picks a free port, so it never collides.
   if (own === undefined || own.port === 0) return [];
   const isWritten = valueAt(hooks, "listen") !== undefined;
   return Object.entries(addressesOf(config))
@@ -217,7 +223,8 @@ function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
       );
   const [pin, ...others] = present("tag", "semver", "commit");
   if (pin === undefined) return found;
-  // Beside `commit`, `branch` says where to search when the server does not serve commits by SHA.
+  // `branch` is allowed with `commit`: it is searched when the server does not serve commits by
+  // SHA.
   for (const key of pin === "commit" ? others : [...others, ...present("branch")]) {
     found.push(conflict(key, `cannot be combined with source.${pin}`, "only one of them"));
   }

@@ -19,8 +19,8 @@ const TYPE_WORDS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Turns what the schema found into problems with their place in the file. A value is not repeated, because a secret may have
- * slipped in, except for one that is nearly a known word.
+ * Converts a zod issue into validation errors with their location in the file. Values may be
+ * secrets, so they are quoted only when they are a near miss of an allowed value.
  */
 export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): readonly Problem[] {
   const path = issue.path.map((step) => (typeof step === "number" ? step : String(step)));
@@ -43,7 +43,7 @@ export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): reado
   return [{ where, what: `${name} ${whatOf(issue)}`, expected: expectedOf(issue) }];
 }
 
-/** The known word that a person most likely meant. */
+/** The allowed value that the written one is probably a typo of. */
 function findMeant(
   values: readonly unknown[],
   path: readonly Step[],
@@ -98,7 +98,7 @@ function expectedOf(issue: z.core.$ZodIssue): string {
   return issue.code === "invalid_value" ? issue.values.map(String).join(", ") : "another value";
 }
 
-/** Keys that are valid each by itself, but not together. */
+/** Keys that are valid on their own but contradict each other. */
 export interface Conflict {
   readonly path: readonly Step[];
   readonly what: string;
@@ -110,13 +110,13 @@ export function conflictAt(path: readonly Step[], what: string, expected: string
   return { path, what: `${pathText(path)} ${what}`, expected };
 }
 
-/** A section names both a file and a variable for its secret. */
+/** The conflict of a section that sets both a file and an environment variable for its secret. */
 export function twoSourcesAt(path: readonly Step[], name: "token" | "secret"): Conflict {
   const what = `sets both ${name}File and ${name}Env`;
   return { ...conflictAt(path, what, "only one of them"), path: [...path, `${name}Env`] };
 }
 
-/** `stacks[0].source.url` */
+/** Formats a path as `stacks[0].source.url`. */
 function pathText(path: readonly Step[]): string {
   return path
     .map((step, index) => {
@@ -126,7 +126,7 @@ function pathText(path: readonly Step[]): string {
     .join("");
 }
 
-/** Other people's text, so quoted and cut. */
+/** Keys are untrusted text, so they are quoted and truncated. */
 function keyText(key: string): string {
   return JSON.stringify(key.length > 60 ? `${key.slice(0, 60)}…` : key);
 }

@@ -2,7 +2,7 @@ import { type Json, listAt, type Step, textAt, valueAt } from "../../object/json
 import { workloadFamilyOfKind } from "../../object/kind-family.ts";
 import { type Conflict, conflictAt } from "./issues.ts";
 
-/** An entry of a list in which each kind stands at most once, with what is wrong with its kind. */
+/** An entry of a list that allows each kind once, with the conflicts of its `kind` key. */
 interface KindEntry {
   readonly entry: Json;
   readonly kind: string;
@@ -10,7 +10,9 @@ interface KindEntry {
   readonly faults: readonly Conflict[];
 }
 
-/** Kinds of the core group. Any other name without a group is a slip, and the entry would be for nothing. */
+/**
+ * Kinds of the core group. Any other kind without a group is a mistake, and would match nothing.
+ */
 const CORE_KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
   "Endpoints",
@@ -27,7 +29,7 @@ const CORE_KINDS: ReadonlySet<string> = new Set([
   "ServiceAccount",
 ]);
 
-/** The entries of one of a stack's lists by kind. No entry overrides an earlier one: the same kind twice is a fault. */
+/** Checks a stack's list of per-kind settings. A repeated kind is an error, not an override. */
 export function findKindFaults(
   stack: Json,
   index: number,
@@ -59,7 +61,7 @@ function findGroupFaults(kind: string, path: readonly Step[]): readonly Conflict
   ];
 }
 
-/** What is wrong with entries of a stack's `health` that are right each by itself. */
+/** Finds `health` entries that pass the schema but are duplicated, empty or ineffective. */
 export function findHealthFaults(stack: Json, index: number): readonly Conflict[] {
   return findKindFaults(stack, index, "health").flatMap(({ kind, path, entry, faults }) => [
     ...faults,

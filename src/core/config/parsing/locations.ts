@@ -15,14 +15,14 @@ import type { Parsed, Problem } from "../../base/problem.ts";
 import { findPastedLines } from "../../manifest/yaml/pasted-text.ts";
 import { isJsonObject, type Json, type Step } from "../../object/json.ts";
 
-/** A YAML document as JSON that still knows where each value stood. */
+/** A YAML document as JSON, with the location of each value. */
 export interface LocatedYaml {
   readonly json: Json;
   /** Whether the text has a value at this path. */
   has(path: readonly Step[]): boolean;
-  /** `file:line:column` of the key at the path, or of the nearest one above that is there. */
+  /** `file:line:column` of the key at the path, or of its nearest existing parent. */
   keyPlace(path: readonly Step[]): string;
-  /** The same of the value; of the key when there is no value. */
+  /** The location of the value, or of the key if there is no value. */
   valuePlace(path: readonly Step[]): string;
 }
 
@@ -54,8 +54,9 @@ const SIZE_MAX = 1024 * 1024;
 const DEPTH_MAX = 64;
 
 /**
- * Reads one YAML 1.2 document, in which `off` and `yes` are text. Problems never repeat the text, which may hold a secret.
- * Aliases are refused: what a stack does is read in one place.
+ * Parses one YAML 1.2 document, in which `off` and `yes` are strings. Errors never quote the text,
+ * which may contain a secret. Aliases are rejected so that each stack's settings can be read in one
+ * place.
  */
 export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
   // A lone CR ends a line in YAML, but not for the library.
@@ -172,7 +173,7 @@ function describeFault(fault: YAMLError, walk: Walk): Problem {
   return { where: walk.at(fault.pos[0]), ...words };
 }
 
-/** One slip makes the parser stumble several times on the same line. */
+/** One typo often causes several parser errors on the same line. */
 function firstPerLine(problems: readonly Problem[]): readonly Problem[] {
   const seen = new Map<string, Problem>();
   for (const problem of problems) {
@@ -190,7 +191,7 @@ function pathKey(path: readonly Step[]): string {
   return JSON.stringify(path);
 }
 
-/** Orders problems of one file by the line and column at the end of their places. */
+/** Sorts the errors of one file by line and column. */
 export function comparePlaces(a: Problem, b: Problem): number {
   return orderOf(a.where) - orderOf(b.where);
 }
@@ -202,14 +203,14 @@ function orderOf(where: string): number {
 }
 
 /**
- * Whether YAML text nests deeper than `depthMax` collections. To be asked before `parseDocument`, which recurses: near
- * the end of the stack V8 can abort the whole process while it compiles a regular expression, and no exception is seen
- * (tried: 2,000 open brackets, Node 20).
+ * Whether YAML text nests deeper than `depthMax` collections. Call this before `parseDocument`,
+ * which recurses: if V8 runs out of stack while compiling a regular expression, it aborts the
+ * process without an exception (seen with 2,000 open brackets on Node 20).
  */
 function isNestedTooDeep(text: string, depthMax: number): boolean {
   const parser = new Parser();
   for (const lexeme of new Lexer().lex(text)) {
-    // The parser works while its generator is drawn from; documents come out only when they end.
+    // The parser advances only while its generator is consumed.
     Array.from(parser.next(lexeme));
     if (parser.stack.length > depthMax) return true;
   }

@@ -16,17 +16,17 @@ import { findConflicts } from "./conflicts.ts";
 import { describeIssue } from "./issues.ts";
 import { comparePlaces, locateYaml } from "./locations.ts";
 
-/** A config that can be used, and what its author should know. */
+/** A valid configuration and its warnings. */
 interface ParsedConfig {
   readonly config: AgentConfig;
   readonly lints: readonly Lint[];
 }
 
 /**
- * Reads the config file. Never throws.
+ * Parses and validates the configuration file. Never throws.
  *
- * @param file How a person names the file; problems begin with it.
- * @returns All problems at once, in the order of the text, each with `file:line:column`. They never repeat a value.
+ * @param file The file name to use in error locations.
+ * @returns The configuration, or all errors in file order, each with `file:line:column`.
  */
 export function parseConfig(text: string, file: string): Parsed<ParsedConfig> {
   const yaml = locateYaml(text, file);
@@ -104,7 +104,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
   };
 }
 
-/** References become associations. */
+/** Drops `references`, which `normaliseStack` turns into associations. */
 function normaliseSecrets(written: WrittenStack["secrets"]): StackConfig["secrets"] {
   const { window, references: _, ...rest } = written;
   return { ...rest, windowMs: window };
@@ -114,7 +114,7 @@ function normaliseFights({ window, ...rest }: WrittenStack["fights"]): FightRule
   return { ...rest, windowMs: window };
 }
 
-/** A configuration file that cannot be had. @param what why, as a sentence about it. */
+/** The error for a configuration file that is missing or unreadable. `what` gives the cause. */
 export function refuseConfigFile(path: string, what: string): Problem {
   return {
     where: path,

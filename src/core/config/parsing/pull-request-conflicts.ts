@@ -4,7 +4,7 @@ import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/
 import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
 import { type Conflict, conflictAt, twoSourcesAt } from "./issues.ts";
 
-/** Finds what contradicts each other in `reports.pullRequest`, in its stack and among the stacks. */
+/** Finds conflicts of `reports.pullRequest` and `previews`, within a stack and between stacks. */
 export function findPullRequestFaults(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return stacks.flatMap((stack, index) => {
@@ -103,7 +103,8 @@ const EXPECTED = {
 
 function findMissingKeys(stack: Json, index: number): readonly Conflict[] {
   const address = addressOf(stack);
-  // The other two usually follow from the forge.
+  // `api` and `repository` can usually be inferred once the forge is known, so report only the
+  // forge first.
   const keys: readonly (keyof ForgeAddress)[] =
     address.forge === undefined ? ["forge"] : ["api", "repository"];
   return keys
@@ -160,7 +161,10 @@ function findRepositoryFaults(stack: Json, index: number): readonly Conflict[] {
   ];
 }
 
-/** The pull request's branch is rebuilt again and again: no source, report or other pull request may be there. */
+/**
+ * The pull request's branch is overwritten on every update, so it must not be a source or report
+ * branch.
+ */
 function findBranchFaults(mine: StackBranches, all: readonly StackBranches[]): readonly Conflict[] {
   return all
     .filter((other) => other.url === mine.url)

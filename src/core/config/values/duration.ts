@@ -4,10 +4,11 @@ import { type Checked, invalid } from "./checked.ts";
 const UNITS_MS = [3_600_000, 60_000, 1000, 1];
 
 /**
- * Reads `10m`, `30s`, `168h`, `1h30m`: whole numbers with the units `h`, `m`, `s`, `ms`, each at most once and in this
- * order.
+ * Parses `10m`, `30s`, `168h` or `1h30m`: integers with the units `h`, `m`, `s` and `ms`, each at
+ * most once and in this order.
  *
- * @returns Milliseconds; `undefined` for any other text and beyond 2^31 - 1, where Node's timers end.
+ * @returns Milliseconds, or `undefined` if the text is invalid or exceeds Node's timer limit of
+ * 2^31 - 1.
  */
 export function parseDuration(text: string): number | undefined {
   const found = /^(?:(\d{1,10})h)?(?:(\d{1,10})m(?!s))?(?:(\d{1,10})s)?(?:(\d{1,10})ms)?$/.exec(
@@ -21,7 +22,7 @@ export function parseDuration(text: string): number | undefined {
   return totalMs < 2 ** 31 ? totalMs : undefined;
 }
 
-/** A check of a duration between two bounds, which are written as durations too. */
+/** Returns a check for a duration between `min` and `max`, inclusive. */
 export function checkDuration(min: string, max: string): (text: string) => Checked<number> {
   const expected = `a duration such as 30s, 10m or 1h30m, from ${min} to ${max}`;
   const [minMs, maxMs] = [parseDuration(min), parseDuration(max)];

@@ -21,7 +21,10 @@ const HOSTED: readonly { readonly host: RegExp; readonly forge: Forge; readonly 
 
 const API_PATHS = { gitea: "/api/v1", github: "/api/v3", gitlab: "/api/v4" };
 
-/** Fills in what a repository's URL makes clear. Written settings take precedence. */
+/**
+ * Infers the forge, API URL and repository from a repository URL. Explicit settings take
+ * precedence.
+ */
 export function inferForge(url: string, written: ForgeAddress): ForgeAddress {
   const { host, origin, path } = splitUrl(url);
   const hosted = HOSTED.find((each) => each.host.test(host));
@@ -74,13 +77,19 @@ const URL_LENGTH_MAX = 1024;
 const API =
   /^(https?):\/\/([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?(\/[\w.~/-]*)?$/i;
 
-/** A part of a repository's path at any of the forges; `.` and `..` would lead elsewhere in a URL. */
+/**
+ * One segment of a repository path on any forge. `.` and `..` are excluded because they would
+ * change the URL.
+ */
 const PART = /^(?!\.{1,2}$)[A-Za-z0-9_.][A-Za-z0-9_.-]{0,254}$/;
 
 /** GitLab nests groups twenty deep. */
 const PARTS_MAX = 21;
 
-/** The base of a forge's API, in the result without slashes at its end. It is never repeated in a problem: it may hold credentials. */
+/**
+ * Validates the base URL of a forge's API and removes trailing slashes. Errors never quote it,
+ * because it may contain credentials.
+ */
 export function checkForgeApi(text: string): Checked<string> {
   if (text.includes("@")) {
     return invalid(
@@ -96,7 +105,7 @@ export function checkForgeApi(text: string): Checked<string> {
   return { ok: true, value: text.replace(/\/+$/, "") };
 }
 
-/** `owner/name`; at GitLab with groups before it. */
+/** Accepts `owner/name`. On GitLab, the owner may be a path of groups. */
 export function checkForgeRepository(text: string): Checked<string> {
   const parts = text.split("/");
   const isPath =
@@ -108,7 +117,7 @@ export function checkForgeRepository(text: string): Checked<string> {
   );
 }
 
-/** A name that each of the forges takes; GitLab joins them with commas. */
+/** Accepts label names that are valid on every forge. GitLab uses commas as separators. */
 export function checkForgeLabel(text: string): Checked<string> {
   if (/^[^\p{C},]{1,50}$/u.test(text) && text.trim() === text) return { ok: true, value: text };
   return invalid(

@@ -16,7 +16,7 @@ export function checkBranch(text: string): Checked<string> {
     !text.startsWith("refs/") &&
     !text.includes("..") &&
     !text.includes("@{") &&
-    // Printable, without the characters that Git keeps for itself.
+    // Printable characters, except those that Git reserves.
     /^[^\p{C}\p{Z}~^:?*[\\]+$/u.test(text) &&
     text.split("/").every(isPart);
   if (isWellFormed) return { ok: true, value: text };
@@ -30,12 +30,12 @@ function isPart(part: string): boolean {
   return part !== "" && !part.startsWith(".") && !part.endsWith(".") && !part.endsWith(".lock");
 }
 
-/** A branch pattern with the names in place of `{cluster}` and `{stack}`. */
+/** Replaces `{cluster}` and `{stack}` in a branch pattern. */
 export function fillBranch(
   pattern: string,
   names: { readonly cluster: string; readonly stack: string },
 ): string {
-  // A function as the replacement: `$&` in a text would mean something.
+  // A replacement function keeps `$&` in a name from being interpreted.
   return pattern
     .replaceAll("{cluster}", () => names.cluster)
     .replaceAll("{stack}", () => names.stack);
@@ -48,10 +48,14 @@ export function adoptBranchOf(names: { readonly cluster: string; readonly stack:
 
 const LENGTH_MAX = 256;
 
-/** Characters that Git takes away from the ends of names, beside spaces. @see https://git-scm.com/docs/git-commit-tree#_commit_information */
+/**
+ * Characters that Git trims from both ends of a name.
+ *
+ * @see https://git-scm.com/docs/git-commit-tree#_commit_information
+ */
 const CRUD = /^[\s.,:;"'\\]|[\s.,:;"'\\]$/;
 
-/** The name of somebody who commits, as it stands before `<` in a commit. */
+/** Validates a committer name, which precedes `<email>` in a commit. */
 export function checkPersonName(text: string): Checked<string> {
   const isName =
     /^[^<>\p{C}\p{Zl}\p{Zp}]+$/u.test(text) && text.length <= LENGTH_MAX && !CRUD.test(text);
@@ -62,7 +66,7 @@ export function checkPersonName(text: string): Checked<string> {
   );
 }
 
-/** An e-mail address as Git takes it: forges know a signature's committer by it. */
+/** Validates a committer's email address. Forges use it to match a signature to an account. */
 export function checkEmail(text: string): Checked<string> {
   const isAddress = /^[^<>\s\p{C}@]+@[^<>\s\p{C}@]+$/u.test(text) && text.length <= LENGTH_MAX;
   if (isAddress && !CRUD.test(text)) return { ok: true, value: text };
@@ -89,7 +93,10 @@ export function checkTrailer(text: string): Checked<string> {
 
 const HOST = /^(?:[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
 
-/** Checks where a repository is: an HTTPS or SSH URL, or a folder. A URL is never repeated in a problem: it may hold credentials. */
+/**
+ * Validates a repository location: an HTTPS or SSH URL, or a folder. Errors never quote it, because
+ * it may contain credentials.
+ */
 export function checkSourceUrl(text: string): Checked<string> {
   if (text === "" || /[\p{C}\p{Zl}\p{Zp}]/u.test(text)) {
     return complain("is empty or contains control characters");
@@ -131,7 +138,7 @@ function complain(what: string): Checked<string> {
   );
 }
 
-/** Longer texts are no URL of a repository. */
+/** Longer strings are not treated as repository URLs. */
 const KEY_LENGTH_MAX = 2048;
 
 /** Host and path of a URL; credentials and the port are left out. */
@@ -142,8 +149,8 @@ const URL_FORM =
 const SCP_FORM = /^(?:[^\s/@:]+@)?([^\s/:@]+):(?!\/\/)([^\s]+)$/;
 
 /**
- * What the URL of a repository names, equal for all ways to write it: by https or ssh, with or without a user, a port and `.git`.
- * Two repositories of one host whose paths differ in case only are not told apart. `undefined`: it is no URL.
+ * Identifies a repository however its URL is written: HTTPS or SSH, with or without user, port and
+ * `.git`, in any case. Returns `undefined` if the text is not a URL.
  */
 export function repositoryKey(url: string): string | undefined {
   if (url.length > KEY_LENGTH_MAX) return undefined;
@@ -158,17 +165,17 @@ export function repositoryOf(url: string): string {
   return repositoryKey(url) ?? url.replace(/(?:\.git)?\/*$/, "");
 }
 
-/** What each source, ledger and pull request of the file is, with defaults filled in. */
+/** The source, report and pull request branches of one stack, with defaults filled in. */
 export interface StackBranches {
   readonly index: number;
-  /** Of the repository, equal for equal ones. */
+  /** The normalised repository URL, for comparing repositories. */
   readonly url: string;
   readonly source: string;
   readonly ledger: string;
   readonly adopt: string;
 }
 
-/** The branches of a stack as it is written in the file. */
+/** Reads a stack's branches from the raw configuration. */
 export function findStackBranches(config: Json, stack: Json, index: number): StackBranches {
   const names = {
     cluster: textAt(config, "cluster", "name") ?? "",
@@ -184,7 +191,10 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
   };
 }
 
-/** Git cannot have both `a` and `a/b`: a ref is a file or a folder. */
+/**
+ * Whether two branches cannot coexist. Git cannot have both `a` and `a/b`, because a ref is stored
+ * as a file.
+ */
 export function isSameRef(a: string, b: string): boolean {
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }

@@ -6,19 +6,19 @@ export interface Listen {
   readonly port: number;
 }
 
-/** Names and addresses of this machine that are everywhere the same; an IPv6 address without its brackets. */
+/** The standard names of the local machine. IPv6 addresses have no brackets. */
 export const LOOPBACK_HOSTS: readonly string[] = ["127.0.0.1", "::1", "localhost"];
 
-/** Whether only programs of this machine are reached there. @param host an IPv6 address with or without brackets. */
+/** Whether the host is a loopback name or address. An IPv6 address may have brackets. */
 export function isLoopback(host: string): boolean {
   const bare = host.replace(/^\[(.*)\]$/, "$1").toLowerCase();
   return LOOPBACK_HOSTS.includes(bare) || /^127(?:\.\d{1,3}){3}$/.test(bare);
 }
 
 /**
- * Reads `host:port`; an IPv6 address stands in brackets (`[::1]:8080`), which the result leaves out. Port 0 lets the system choose one.
+ * Parses `host:port` or `[::1]:8080`, and drops the brackets. Port 0 picks a free port.
  *
- * @returns `undefined` for text that is none.
+ * @returns `undefined` if the text is invalid.
  */
 export function parseListen(text: string): Listen | undefined {
   const found =
@@ -36,7 +36,10 @@ const DOTTED_QUAD = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.|$)){4}$/;
 /** A host whose last part is a number is an IPv4 address in one of its many spellings. */
 const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
 
-/** An entry of `external.allow`: a host, or a host and a port; no patterns, and addresses only in their usual spelling. */
+/**
+ * Validates an entry of `external.allow`: a host with an optional port. Patterns and unusual IP
+ * notations are rejected.
+ */
 export function checkExternalHost(text: string): Checked<RemoteHost> {
   const { six = "", name = "", port } = FORM.exec(text)?.groups ?? {};
   const host = six === "" ? checkName(name) : six;
@@ -50,7 +53,7 @@ export function checkExternalHost(text: string): Checked<RemoteHost> {
   return { ok: true, value };
 }
 
-/** @returns the name or IPv4 address; empty for what is neither. */
+/** Returns a valid host name or IPv4 address unchanged, and otherwise the empty string. */
 function checkName(name: string): string {
   const isName = NUMERIC_END.test(name) ? DOTTED_QUAD.test(name) : !name.includes("..");
   return isName ? name : "";

@@ -4,11 +4,14 @@ import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { CHECK_TEXT } from "./text.ts";
 
-/** What every object needs, or what nobody but the server writes: it cannot be left to others. */
+/** Fields that every object needs or that only the server writes, so `ignore` may not name them. */
 const KEPT = ["apiVersion", "kind", "status"];
 const KEPT_METADATA = ["", "name", "namespace"];
 
-/** A path of `ignore`: a pattern below a field of the object, never the object, its identity or its whole metadata. */
+/**
+ * Validates a path of `ignore`. It may not cover the whole object, its identity or all of its
+ * metadata.
+ */
 export function checkIgnoredPath(text: string): Checked<string> {
   const checked = CHECK_TEXT.pathPattern(text);
   if (!checked.ok) return checked;
@@ -40,15 +43,18 @@ export function checkTime(text: string): Checked<string> {
   );
 }
 
-/** Where the reading of the expression stands. */
+/** The state of the regular expression check after a token. */
 interface Reading {
-  /** Of each open group, outermost first, whether it repeats something inside. */
+  /** For each open group, outermost first, whether it contains a quantifier. */
   readonly groups: readonly boolean[];
-  /** What a quantifier would repeat now: nothing, one character or plain group, or a group that repeats inside. */
+  /**
+   * What a quantifier would apply to here. `repeating` is a group that already contains a
+   * quantifier.
+   */
   readonly before: "nothing" | "atom" | "repeating";
 }
 
-/** One member of a `[…]`, or the range of two. A hyphen that stands for itself is escaped, first or last. */
+/** One character or range in `[…]`. A literal hyphen must be escaped, first or last. */
 const MEMBER = String.raw`(\\(?:[dDwWsS]|[^A-Za-z0-9])|[^\]\\-])(?:-(\\[^A-Za-z0-9]|[^\]\\-]))?`;
 
 const TOKEN = new RegExp(
@@ -67,10 +73,11 @@ const EXPECTED =
   "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";
 
 /**
- * Checks the `manager` of an allow rule: an exact name, `prefix*` or `/regex/`. Regular expressions are a subset of
- * JavaScript's, read here because the core can ask the engine only by an exception; what passes compiles without flags.
- * A repeated group that repeats inside is refused: matching it can take for ever, and names of managers are other
- * people's text.
+ * Validates the `manager` of an allow rule: an exact name, `prefix*` or `/regex/`.
+ *
+ * Regular expressions are limited to a subset of JavaScript's that always compiles without flags.
+ * Nested quantifiers are rejected, because they can take exponential time and field manager names
+ * are untrusted.
  */
 export function checkManagerPattern(text: string): Checked<string> {
   const fault = findFault(text);
@@ -103,7 +110,7 @@ function findRegexFault(source: string): string | undefined {
   return reading.groups.length === 1 ? undefined : "has an unclosed group";
 }
 
-/** Where the reading stands after the token, or what is wrong with it. */
+/** Returns the state after the token, or an error message. */
 function readToken(token: string, { groups, before }: Reading): Reading | string {
   if (token === ")") {
     return groups.length === 1 ? "has an unmatched closing parenthesis" : closeGroup(groups);
@@ -132,13 +139,13 @@ function tokensOf(source: string): readonly string[] | undefined {
   return tokens.join("") === source ? tokens : undefined;
 }
 
-/** `{3,1}` */
+/** Detects a quantifier such as `{3,1}`. */
 function isBackwards(quantifier: string): boolean {
   const [, least, most] = /^\{(\d+),(\d+)\}/.exec(quantifier) ?? [];
   return least !== undefined && most !== undefined && Number(least) > Number(most);
 }
 
-/** `[z-a]` */
+/** Detects a character class such as `[z-a]`. */
 function isClassBackwards(token: string): boolean {
   if (!token.startsWith("[")) return false;
   const members = token
@@ -152,7 +159,7 @@ function lastOf(character: string): number {
   return character.replace(/^\\/, "").codePointAt(0) ?? 0;
 }
 
-/** A path of member names, `spec.template`, with a bound on its length. @returns the names. */
+/** Splits a dotted path such as `spec.template` into its field names. */
 export function checkMemberPath(text: string): Checked<readonly string[]> {
   if (text.length <= 256 && /^[A-Za-z][A-Za-z0-9]*(?:\.[A-Za-z][A-Za-z0-9]*)*$/.test(text)) {
     return { ok: true, value: text.split(".") };
@@ -163,7 +170,6 @@ export function checkMemberPath(text: string): Checked<readonly string[]> {
   );
 }
 
-/** Checks a condition on an object, and reads it. */
 export function checkExpression(text: string): Checked<Expression> {
   const parsed = parseExpression(text);
   return parsed.ok
@@ -171,7 +177,6 @@ export function checkExpression(text: string): Checked<Expression> {
     : invalid(parsed.what, `a condition such as status.phase == "Ready" && status.replicas >= 3`);
 }
 
-/** Checks a path into an object, and reads it. */
 export function checkFieldPath(text: string): Checked<FieldPath> {
   const parsed = parseFieldPath(text);
   return parsed.ok ? parsed : invalid(parsed.what, "a path such as spec.image.tag");

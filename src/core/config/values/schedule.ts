@@ -28,7 +28,10 @@ const FIELDS: readonly Field[] = [
 const EXPECTED =
   'five cron fields, or six with the seconds first: "*/1 * * * *"; a field accepts *, numbers or names, ranges, */steps and lists of these';
 
-/** Checks a cron expression by its shape, narrower than node-cron: what passes here is a schedule there. */
+/**
+ * Validates a cron expression. It accepts a subset of node-cron's syntax, so node-cron accepts
+ * whatever passes.
+ */
 export function checkSchedule(text: string): Checked<string> {
   const written = text.trim().split(/\s+/);
   if (written.length !== 5 && written.length !== 6) {
@@ -57,7 +60,7 @@ function valuesOfItem(item: string, field: Field): readonly number[] | undefined
   if (more.length > 0 || (step !== undefined && !/^[1-9]\d?$/.test(step))) return undefined;
   const ends =
     range === "*" ? [field.min, field.max] : range.split("-").map((end) => numberOf(end, field));
-  // A step needs a range to step through: node-cron refuses `5/10`.
+  // A step needs a range: node-cron rejects `5/10`.
   if (ends.length > 2 || (ends.length === 1 && step !== undefined)) return undefined;
   const [from, to] = [ends[0], ends.at(-1)];
   if (from === undefined || to === undefined || from > to) return undefined;

@@ -5,7 +5,7 @@ import { checkBranch } from "./git.ts";
 import type { Listen } from "./network.ts";
 import { checkExternalHost, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
-/** The checks of texts that need one line each, by what the text is. */
+/** Checks for string values, by the type of value. */
 export const CHECK_TEXT = {
   label: (text: string) => checkLabel(text, 63),
   stackName: (text: string) => checkLabel(text, 40),
@@ -40,7 +40,9 @@ function checkPlain(text: string): Checked<string> {
   return invalid("is empty, too long or unprintable", "a string of 1 to 1024 characters");
 }
 
-/** A folder of a repository, in the result without `./` and slashes at its ends; `.` is the root. */
+/**
+ * Normalises a folder in a repository: no `./` and no leading or trailing slash. `.` is the root.
+ */
 function checkFolder(text: string): Checked<string> {
   const parts = text.split("/").filter((part) => part !== "" && part !== ".");
   const isInside =
@@ -72,7 +74,10 @@ function checkListen(text: string): Checked<Listen> {
   );
 }
 
-/** The hosts that the certificate of the embedded cluster names. Whoever reaches it needs only a token, so other machines are not to. */
+/**
+ * Accepts only the hosts in the embedded cluster's certificate. The cluster is protected by just a
+ * token, so it must not be reachable from other machines.
+ */
 function checkLoopbackListen(text: string): Checked<Listen> {
   const checked = checkListen(text);
   const expected = `one of ${LOOPBACK_HOSTS.join(", ")} and a port, such as 127.0.0.1:6443 (0: any free port)`;
@@ -124,7 +129,7 @@ function checkPathPattern(text: string): Checked<string> {
   );
 }
 
-/** A branch in which `{cluster}` and `{stack}` stand for the names. */
+/** Validates a branch name that may contain `{cluster}` and `{stack}`. */
 function checkBranchPattern(text: string): Checked<string> {
   const filled = text.replaceAll("{cluster}", "c").replaceAll("{stack}", "s");
   if (/[{}]/.test(filled)) {
@@ -134,7 +139,6 @@ function checkBranchPattern(text: string): Checked<string> {
   return checked.ok ? { ok: true, value: text } : checked;
 }
 
-/** Keys with a meaning of their own. */
 const TAKEN = /^(?:lockstep\.dev|applyset\.kubernetes\.io)\//;
 
 const NAME = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;

@@ -18,11 +18,14 @@ import {
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
 
 interface FoundAfter extends AnnotatedEdges {
-  /** What `@none` switches off: edges of other sources between these two. */
+  /** Pairs whose other edges `@none` disables. */
   readonly off: readonly Ends[];
 }
 
-/** What an object's annotation `lockstep.dev/after` says. An item that names the object itself is left out, with a lint. */
+/**
+ * Reads the edges of an object's `lockstep.dev/after`. A reference to the object itself is dropped
+ * with a warning.
+ */
 export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter {
   const { text, problems } = readAnnotation(object, CONTROL_KEYS.after);
   if (text === undefined) return { edges: [], off: [], problems, lints: [] };
@@ -56,13 +59,16 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter 
   };
 }
 
-/** Of what Git has, with the namespace or without it. */
+/** Suggests the closest id in Git, with or without its namespace. */
 function suggestId(written: string, { byKey, objects }: ObjectSet): string | undefined {
   const short = objects.map(({ id }) => `${kindKey(id)}/${id.name}`);
   return suggestKey(written, [...byKey.keys(), ...short]);
 }
 
-/** No object of Git has that kind, and one of a kind that is spelled nearly so has the name: the cluster would wait for nothing. */
+/**
+ * Warns if Git has no object of the target's kind, but has the same name under a similar kind. With
+ * such a typo the dependent would wait forever.
+ */
 function findMistypedKind(
   { id, where }: GraphObject,
   target: ObjectId,
@@ -91,7 +97,10 @@ function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationFau
     : [{ what: `refers to the unknown kind ${written}`, expected: meant }];
 }
 
-/** `Deployment/shop/db` names a kind of the core group; when Git has that very object in another one, it was meant. */
+/**
+ * Detects `Deployment/shop/db`, which names the core group, when Git has that object in another
+ * group.
+ */
 function findMissingGroup(target: ObjectId, set: ObjectSet): readonly AnnotationFault[] {
   if (set.isPartial || target.group !== "" || set.byKey.has(objectKey(target))) return [];
   const meant = [...set.byKind.keys()]
@@ -102,18 +111,18 @@ function findMissingGroup(target: ObjectId, set: ObjectSet): readonly Annotation
   return [{ what: `refers to ${objectKey(target)} without its API group`, expected: meant }];
 }
 
-/** One item of `lockstep.dev/after`. Gate `none` switches other edges to the target off. */
+/** One item of `lockstep.dev/after`. The gate `none` disables other edges to the target. */
 interface AfterItem {
   readonly target: ObjectId;
   readonly gate: Gate | { readonly kind: "none" };
 }
 
-/** The annotation's value and what its ids are relative to. */
+/** The annotation's value, and the context for resolving its ids. */
 interface WrittenAfter {
   readonly object: ObjectId;
   readonly value: string;
   readonly scopeOf: ScopeOf;
-  /** The id that was most likely meant by a text that is none. */
+  /** Suggests a correction for an invalid id. */
   readonly suggestId?: (text: string) => string | undefined;
 }
 
@@ -123,11 +132,11 @@ const GRAMMAR =
   "Kind[.group]/[namespace/]name, optionally followed by @exists, @ready, @rolled-out, @lockstep, @none or @<semver range>; items are separated by commas";
 
 /**
- * Reads the annotation `lockstep.dev/after`: `Deployment.apps/shop/db, StatefulSet.apps/mq@>=3.13 <5`.
- * The same item twice counts once.
+ * Parses `lockstep.dev/after`: `Deployment.apps/shop/db, StatefulSet.apps/mq@>=3.13 <5`. Duplicates
+ * count once.
  *
- * @returns Items in the order of the text. Each item that cannot be read is a fault, and so is a target that is named
- * with two gates; the other items are returned all the same.
+ * @returns The valid items in order, and an error for each invalid item and each target listed with
+ * two gates.
  */
 export function parseAfter(written: WrittenAfter): {
   readonly items: readonly AfterItem[];
@@ -178,8 +187,8 @@ function parseSuffix(text: string): AfterItem["gate"] | undefined {
 }
 
 /**
- * RBAC takes any path segment as a name (`system:node`, `anna@example.org`); the names of all other kinds are made of
- * lower-case letters, digits, `-` and `.`, so that a second `@` or a missing comma is seen as the mistake that it is.
+ * RBAC names may be any path segment (`system:node`, `anna@example.org`). Other names must be DNS
+ * names, which catches a second `@` or a missing comma.
  *
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
  */

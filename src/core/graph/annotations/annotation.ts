@@ -3,13 +3,15 @@ import { valueAt } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
 import type { GraphObject } from "../model/object-set.ts";
 
-/** What is wrong with an annotation, in words that follow its name. */
+/**
+ * An error in an annotation. `what` continues a sentence that starts with the annotation's name.
+ */
 export interface AnnotationFault {
   readonly what: string;
   readonly expected: string;
 }
 
-/** An annotation's text. Absent and null are none; any other value than text is a problem. */
+/** Reads an annotation. Null counts as absent, and any other non-string value is an error. */
 export function readAnnotation(
   object: GraphObject,
   key: string,

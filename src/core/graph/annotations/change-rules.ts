@@ -9,13 +9,13 @@ import { type AnnotationFault, annotationProblem, readAnnotation } from "./annot
 const GROUP_KEY = "kapp.k14s.io/change-group";
 const RULE_KEY = "kapp.k14s.io/change-rule";
 
-/** A rule makes an edge for each object of its group, so these edges are not linear in the objects. */
+/** A rule creates an edge to each member of its group, so the number of edges can be quadratic. */
 const EDGES_MAX = 100_000;
 
 /**
- * The order of `kapp.k14s.io/change-group` and `change-rule`, each also with a suffix `.<any>`: an upsert before or
- * after upserting a group waits as by `lockstep.dev/after` without a suffix. Rules about deletes are checked and make
- * no edge: deletes go in reverse order anyway.
+ * Reads the edges of `kapp.k14s.io/change-group` and `change-rule`, each with an optional
+ * `.<suffix>`. A rule about upserts becomes a `rolled-out` edge. Rules about deletes are validated
+ * but add no edge, because Lockstep deletes in reverse order anyway.
  *
  * @see https://carvel.dev/kapp/docs/latest/apply-ordering/
  */
@@ -39,7 +39,6 @@ export function findChangeRuleEdges(set: ObjectSet): SetEdges {
   return { edges, problems, lints };
 }
 
-/** One annotation that has text. */
 interface Note {
   readonly object: GraphObject;
   readonly key: string;
@@ -51,7 +50,7 @@ interface Notes {
   readonly problems: readonly ObjectProblem[];
 }
 
-/** The annotations of one name, with and without a suffix, in the order of objects and keys. */
+/** Finds the annotations with this name, with or without a suffix, sorted by object and key. */
 function findNotes(set: ObjectSet, name: string): Notes {
   const read = set.objects.flatMap((object) =>
     Object.keys(objectAt(object.body, "metadata", "annotations") ?? {})
@@ -95,7 +94,7 @@ function parseRule({ text, object }: Note): Rule | AnnotationFault {
   return { order: order === "before" ? "before" : "after", group };
 }
 
-/** Fills kapp's placeholders in with what the object is. */
+/** Replaces kapp's placeholders, such as `{name}`, with the object's values. */
 function fillIn(text: string, { id, body }: GraphObject): string {
   return text
     .replaceAll("{api-group}", id.group)

@@ -5,10 +5,10 @@ import { suggestionText, suggestKey } from "../../base/spelling.ts";
 import type { ObjectProblem, ObjectSet } from "../model/object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
 
-/** YAML reads some words as yes or no. */
+/** YAML 1.1 reads an unquoted `off` as false. */
 const UNQUOTED = '; quote "off", because YAML reads it as false otherwise';
 
-/** What the annotations of ours say that say one of a few words. */
+/** Lockstep's annotations that accept only certain values. */
 const FAULTS: readonly { readonly key: string; readonly faultOf: FaultOf }[] = [
   { key: CONTROL_KEYS.mode, faultOf: (text) => findFault(text, MODES) },
   { key: CONTROL_KEYS.restart, faultOf: (text) => findFault(text, ["on", "off"]) },
@@ -17,10 +17,13 @@ const FAULTS: readonly { readonly key: string; readonly faultOf: FaultOf }[] = [
   { key: CONTROL_KEYS.takeOver, faultOf: findNameFault },
 ];
 
-/** The name of a stack, or of the ApplySet of another tool: a label's value. */
+/** The name of a stack or of another tool's ApplySet. It must be a valid label value. */
 const OWNER_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/;
 
-/** Objects with an annotation that says none of its words: what their author meant to forbid is not known, so nothing of them is written. */
+/**
+ * Finds invalid values in Lockstep's annotations. Such an object is not written, because the author
+ * may have meant to forbid something.
+ */
 export function findWordFaults({ objects }: ObjectSet): readonly ObjectProblem[] {
   return objects.flatMap((object) =>
     FAULTS.flatMap(({ key, faultOf }): readonly ObjectProblem[] => {
@@ -34,7 +37,7 @@ export function findWordFaults({ objects }: ObjectSet): readonly ObjectProblem[]
   );
 }
 
-/** What is wrong with the text of an annotation; it is `undefined` for what is no text. */
+/** Validates an annotation's value. `text` is `undefined` if the value is not a string. */
 type FaultOf = (text: string | undefined) => AnnotationFault | undefined;
 
 function findFault(

@@ -15,13 +15,13 @@ import { type AnnotationFault, annotationProblem, readAnnotation } from "./annot
 import { findChangeRuleEdges } from "./change-rules.ts";
 import { findWaveEdges, type Waves } from "./waves.ts";
 
-/** What users wrote of the order in annotations. */
+/** The ordering that users declared in annotations. */
 export interface UserEdges {
   /** Edges of `lockstep.dev/after`. */
   readonly after: readonly Edge[];
-  /** What `@none` switches off. */
+  /** Pairs whose edges `@none` disables. */
   readonly off: readonly Ends[];
-  /** Edges of the field's own annotations: depends-on, sync waves, change rules. */
+  /** Edges from other tools' annotations: depends-on, sync waves and change rules. */
   readonly field: readonly Edge[];
   readonly waves: Waves;
   readonly problems: readonly ObjectProblem[];
@@ -55,12 +55,15 @@ export function findUserEdges(set: ObjectSet): UserEdges {
 const ORDER_KEY =
   /^(?:lockstep\.dev\/after|config\.kubernetes\.io\/depends-on|argocd\.argoproj\.io\/sync-wave|kapp\.k14s\.io\/change-(?:group|rule)(?:\..+)?)$/;
 
-/** Whether an annotation says something of the order. */
+/** Whether the annotation declares an ordering. */
 export function isOrderKey(key: string): boolean {
   return ORDER_KEY.test(key);
 }
 
-/** An order that stands on the pod template orders nothing: pods are no objects of Git. */
+/**
+ * Warns about ordering annotations on a pod template. They have no effect, because those pods are
+ * not in Git.
+ */
 function findMisplaced({ id, body, where }: GraphObject): readonly Lint[] {
   const annotations = objectAt(podTemplateOf(body), "metadata", "annotations") ?? {};
   return Object.keys(annotations)
@@ -73,9 +76,9 @@ function findMisplaced({ id, body, where }: GraphObject): readonly Lint[] {
 }
 
 /**
- * The built-in edges that annotations leave in force. `lockstep.dev/after` replaces them in both directions and
- * `@none` switches them off. The field's own annotations say an order and no condition: they replace a built-in edge
- * that goes the other way, while one of the same way stays beside them, so that no version gate is lost.
+ * Drops the built-in edges that annotations override. `lockstep.dev/after` replaces them in both
+ * directions, and `@none` disables them. Other tools' annotations replace only an edge in the
+ * opposite direction: they cannot express a version gate, so one in the same direction must stay.
  */
 export function chooseBuiltIn(builtIn: readonly Edge[], users: UserEdges): readonly Edge[] {
   const { after, off, field } = users;
@@ -83,7 +86,7 @@ export function chooseBuiltIn(builtIn: readonly Edge[], users: UserEdges): reado
   return builtIn.filter((edge) => !gone.has(pairOf(edge)) && !isAgainst(users.waves, edge));
 }
 
-/** The edges of the field's own annotations that `lockstep.dev/after` on the same object neither replaces nor switches off. */
+/** Drops the edges from other tools' annotations that `lockstep.dev/after` replaces or disables. */
 export function chooseField({ after, off, field }: UserEdges): readonly Edge[] {
   const gone = pairsOf([...after, ...off]);
   return field.filter((edge) => !gone.has(pairOf(edge)));
@@ -97,7 +100,7 @@ function reverse({ dependent, target }: Ends): Ends {
   return { dependent: target, target: dependent };
 }
 
-/** Waves order all their objects, not only those of neighbouring waves. */
+/** Compares wave numbers, because wave edges connect only neighbouring waves. */
 function isAgainst(waves: Waves, { dependent, target }: Edge): boolean {
   const own = waves.get(objectKey(dependent));
   const other = waves.get(objectKey(target));
@@ -109,8 +112,8 @@ const GRAMMAR =
   "<group>/<Kind>/<name> or <group>/namespaces/<namespace>/<Kind>/<name>, separated by commas, each once; the core group is empty";
 
 /**
- * What an object's annotation `config.kubernetes.io/depends-on` says: each target is waited for as by
- * `lockstep.dev/after` without a suffix. An item that names the object itself is left out, with a lint.
+ * Reads `config.kubernetes.io/depends-on` as `rolled-out` edges. A reference to the object itself
+ * is dropped with a warning.
  *
  * @see https://github.com/kubernetes-sigs/cli-utils for the annotation
  */

@@ -14,10 +14,12 @@ import { annotationProblem, readAnnotation } from "./annotation.ts";
 
 const KEY = "argocd.argoproj.io/sync-wave";
 
-/** Each object of a wave waits for each of the wave before, so these edges are not linear in the objects. */
+/**
+ * Each object waits for every object of the previous wave, so the number of edges can be quadratic.
+ */
 const EDGES_MAX = 100_000;
 
-/** The wave of each object of the set; empty when no object names one. */
+/** The wave of each object. Empty if no object declares one. */
 export type Waves = ReadonlyMap<ObjectKey, number>;
 
 interface FoundWaves extends SetEdges {
@@ -25,9 +27,9 @@ interface FoundWaves extends SetEdges {
 }
 
 /**
- * The order of `argocd.argoproj.io/sync-wave`: once any object of the set names a wave, those that name none are in
- * wave 0, and each wave waits until the one before it is rolled out. A Namespace and a CRD are in the earliest wave of
- * the objects that need them.
+ * Reads the edges of `argocd.argoproj.io/sync-wave`. Each wave waits until the previous one is
+ * rolled out. If any object declares a wave, the others are in wave 0. A Namespace or CRD moves to
+ * the earliest wave of the objects that need it.
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */
@@ -115,7 +117,7 @@ function tooManyEdges(object: GraphObject): ObjectProblem {
   return { object, problem: annotationProblem(object, KEY, fault) };
 }
 
-/** A Namespace or CRD that names a later wave than an object which needs it. */
+/** Warns about a Namespace or CRD that declares a later wave than an object that needs it. */
 function findOverruled(
   writers: readonly GraphObject[],
   { written, waves }: { readonly written: Waves; readonly waves: Waves },

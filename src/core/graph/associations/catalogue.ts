@@ -6,7 +6,9 @@ import type { AssociationEntry, ReferenceEntry } from "../../catalogue/schema/in
 import { parseKind } from "../../object/object-id.ts";
 import type { Edge } from "../model/edge.ts";
 
-/** How a field is read. `source` is a field pattern of `secrets.references`. */
+/**
+ * How a field is read. `source` marks a Secret or ConfigMap reference from `secrets.references`.
+ */
 export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
 
 /** A field that refers to another object, from the catalogue or the configuration. */
@@ -25,7 +27,9 @@ export interface Association
   /** Orders only objects of the same stack, and never rejects an object. */
   readonly optional?: boolean | undefined;
   readonly selector?: SelectorName | undefined;
-  /** For the selector `source`: whether the dependent may carry the uid label of its target. */
+  /**
+   * For Secret and ConfigMap references: whether the dependent may carry its target's uid label.
+   */
   readonly uidLabel?: boolean;
 }
 
@@ -120,7 +124,7 @@ export function expandReference(entry: ReferenceEntry): readonly CatalogueEntry[
   ]);
 }
 
-/** Kinds whose reference fields may make a lockstep edge to an object of the kind `target` (both by kind key), sorted. */
+/** The sorted kind keys whose associations can have a `lockstep` edge to the kind `target`. */
 export function findDependentKinds(
   target: string,
   associations: readonly Association[],

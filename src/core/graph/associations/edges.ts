@@ -13,12 +13,14 @@ import type { Catalogue, CatalogueEntry, SelectorName } from "./catalogue.ts";
 import { type Fault, type Reference, readReference } from "./reference.ts";
 
 /**
- * The edges of an object's reference fields, and the problems of references that break the rules.
+ * Reads the edges of an object's reference fields, and the errors of invalid references.
  *
- * @param object A manifest, or a live object: rule (L) of the skew needs the references of what runs.
- * @param set What Git wants: label selectors choose from it, and a client certificate makes an edge only within it.
- * @returns One edge for each reference, targets not looked for: a target may be missing or nobody's. References of an
- * object to itself are left out.
+ * @param object A manifest or a live object. The downgrade rule needs the references of what is
+ * running.
+ * @param set The objects in Git. Label selectors and client certificates resolve only against
+ * these.
+ * @returns One edge for each reference except self-references. A target may be missing or
+ * unmanaged.
  */
 export function findAssociationEdges(
   object: GraphObject,
@@ -35,7 +37,7 @@ export function findAssociationEdges(
     return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), faults: [] };
   });
   const self = objectKey(object.id);
-  // Two associations may lead through the same misshapen field.
+  // Two associations may report the same malformed field.
   const faults = uniqueBy(
     found.flatMap((each) => each.faults),
     ({ path, what }) => `${path} ${what}`,
@@ -121,7 +123,7 @@ function hasOwnEntry({ entry, entries }: Field, kind: string): boolean {
   );
 }
 
-/** The reference's own kind and group, as far as it gives them. */
+/** The target's kind and group. Those in the reference override the association's default. */
 function kindOf({ entry, entries, value: { value } }: Field): Pick<ObjectId, "kind" | "group"> {
   const usual = parseKind(entry.target);
   if (entry.selector !== "any") return usual;
@@ -147,7 +149,10 @@ function secretOf({ object }: Field, name: string): ObjectId {
   return { group: "", kind: "Secret", namespace: object.id.namespace, name };
 }
 
-/** The certificate is shown by the dependent's own pods, so its Secret is in the dependent's namespace. */
+/**
+ * The dependent's pods present the client certificate, so its Secret is in the dependent's
+ * namespace.
+ */
 function certificateEdges(field: Field, reference: Reference): readonly Edge[] {
   const target = secretOf(field, reference.clientCertificateSecretName);
   if (!field.set.byKey.has(objectKey(target))) return [];
@@ -155,7 +160,7 @@ function certificateEdges(field: Field, reference: Reference): readonly Edge[] {
   return [makeEdge({ dependent, target, gate: { kind: "exists" }, origin: "structure:Secret" })];
 }
 
-/** A label selector, or a plain map of labels, chooses among the objects of the set. */
+/** Resolves a label selector, or a plain map of labels, against the objects in Git. */
 function readLabels(field: Field): FoundInField {
   const { entry, object, set, value } = field;
   if (!isJsonObject(value.value)) {

@@ -3,20 +3,19 @@ import { isJsonObject, type JsonObject, textAt, valueAt } from "../../object/jso
 import type { ArgoSelector } from "./argo-references.ts";
 import type { SelectorName } from "./catalogue.ts";
 
-/** What one reference names; empty text for nothing. */
+/** The fields of one reference. An unset field is the empty string. */
 export interface Reference {
   readonly name: string;
-  /** Of the target; empty: the dependent's. */
+  /** The target's namespace. Empty means the dependent's. */
   readonly namespace: string;
-  /** A Secret that describes a target outside the cluster. Never beside `name`. */
+  /** A Secret that describes a target outside the cluster. It excludes `name`. */
   readonly secretName: string;
-  /** A Secret that the dependent shows to its target. */
+  /** The Secret with the client certificate that the dependent presents to its target. */
   readonly clientCertificateSecretName: string;
 }
 
-/** A broken rule of a reference. */
 export interface Fault {
-  /** Where in the body: `spec.elasticsearchRef.namespace`. */
+  /** The path of the invalid field: `spec.elasticsearchRef.namespace`. */
   readonly path: string;
   readonly what: string;
   readonly expected: string;
@@ -40,7 +39,7 @@ const FIELDS = [
   "clientCertificateSecretName",
 ] as const satisfies readonly (keyof Fields)[];
 
-/** How many of `FIELDS`, from the first, a selector has. */
+/** Each selector type allows this many of the first entries of `FIELDS`. */
 const FIELD_COUNT: Readonly<Record<Selector, number>> = {
   name: 1,
   LocalObjectSelector: 3,

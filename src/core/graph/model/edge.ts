@@ -13,7 +13,7 @@ export type Gate =
   | { readonly kind: "range"; readonly range: string }
   | { readonly kind: "lockstep" };
 
-/** "The dependent comes after the target." */
+/** A dependency: the dependent is applied after the target. */
 export interface Edge {
   readonly dependent: ObjectId;
   readonly target: ObjectId;
@@ -24,17 +24,20 @@ export interface Edge {
   readonly informational: boolean;
   /** How versions of a `lockstep` edge compare: full semver, or major and minor only. */
   readonly compare: "full" | "minor";
-  /** What an unknown version of the target does: hold (default), or let through and say so. */
+  /** Whether an unknown target version holds the dependent (the default), or is only reported. */
   readonly unknownVersion: "hold" | "allow";
   /** `pods`: trust the visible pods when `status.version` lags behind them. */
   readonly trust: "status" | "pods";
-  /** The kind (`Kibana.kibana.k8s.elastic.co`) of what is outside the cluster, when the target is the Secret that describes it (`secretName`); else empty. */
+  /**
+   * For a target outside the cluster, its kind (`Kibana.kibana.k8s.elastic.co`), and `target` is
+   * the Secret that describes it. Otherwise empty.
+   */
   readonly external: string;
   /** Dropped if it is part of a dependency cycle. */
   readonly isOptional?: boolean;
 }
 
-/** The edges of a set of objects, ordered. */
+/** The dependency graph of a set of objects. */
 export interface Graph {
   /** Absent without sync waves. `overridden`: the pairs (`pairOf`) for which `lockstep.dev/after` decides. */
   readonly waves?: {
@@ -43,13 +46,19 @@ export interface Graph {
   };
   /** Sorted by dependent, then target, then origin; one per (dependent, target). */
   readonly edges: readonly Edge[];
-  /** Longest path over gated edges from an object that waits for nothing in the set; targets outside the set count as no step. */
+  /**
+   * Each object's longest path of gated edges to an object without dependencies. Targets outside
+   * the set do not count.
+   */
   readonly tiers: ReadonlyMap<ObjectKey, number>;
   /** Each a list `A, B, …` in which each waits for the next and the last for the first. */
   readonly cycles: readonly Cycle[];
-  /** Objects of the set that an edge asks for their version, and that declare none. */
+  /** Objects that declare no version although a gate needs one. */
   readonly unversioned: ReadonlySet<ObjectKey>;
-  /** Objects that may not be written: malformed references and annotations, members of a cycle. With their own problems only; the planner holds what depends on them. */
+  /**
+   * Objects that must not be written because of invalid references, invalid annotations or a cycle.
+   * Their dependents are not listed; the planner holds those.
+   */
   readonly refused: ReadonlyMap<ObjectKey, readonly Problem[]>;
   readonly lints: readonly Lint[];
   /** Present if the set has hooks. */
@@ -58,11 +67,11 @@ export interface Graph {
 
 export interface Cycle {
   readonly ids: readonly ObjectId[];
-  /** `A → B (annotation:…) → A (association:…)`, for people. */
+  /** For messages: `A → B (annotation:…) → A (association:…)`. */
   readonly text: string;
 }
 
-/** An edge that is waited for, with the strict choice wherever the caller names none. */
+/** Creates a gated edge. Each option defaults to its strictest value. */
 export function makeEdge(
   essence: Pick<Edge, "dependent" | "target" | "gate" | "origin">,
   choices: Partial<Edge> = {},
@@ -78,16 +87,19 @@ export function makeEdge(
   };
 }
 
-/** A gate as people write and read it: `lockstep`, `rolled-out`, `ready`, `exists`, or the semver range. */
+/**
+ * Formats a gate as users write it: `lockstep`, `rolled-out`, `ready`, `exists`, or the semver
+ * range.
+ */
 export function gateText(gate: Gate): string {
   return gate.kind === "range" ? gate.range : gate.kind;
 }
 
 /**
- * Reads what `gateText` writes.
+ * The inverse of `gateText`.
  *
- * @returns `undefined` for text that is neither a gate's name nor a semver range. Empty text is
- * none either, although semver would take it for "any version".
+ * @returns `undefined` unless the text is a gate name or a semver range. The empty string is
+ * rejected, although semver reads it as "any version".
  */
 export function parseGate(text: string): Gate | undefined {
   const trimmed = text.trim();
@@ -100,7 +112,7 @@ export function parseGate(text: string): Gate | undefined {
     case "lockstep":
       return { kind: trimmed };
     default:
-      // `satisfies` answers false for a broken range, without a word: it is asked about here.
+      // Validate here, because `semver.satisfies` silently returns false for an invalid range.
       return semver.validRange(trimmed) === null ? undefined : { kind: "range", range: trimmed };
   }
 }
@@ -108,7 +120,7 @@ export function parseGate(text: string): Gate | undefined {
 /** The two objects of an edge. */
 export type Ends = Pick<Edge, "dependent" | "target">;
 
-/** Them as a map key. */
+/** A dependent and its target as a map key. */
 type Pair = `${ObjectKey} after ${ObjectKey}`;
 
 export function pairOf({ dependent, target }: Ends): Pair {
@@ -116,8 +128,9 @@ export function pairOf({ dependent, target }: Ends): Pair {
 }
 
 /**
- * One edge for each dependent and target, sorted by dependent, target and origin: the strictest gate wins, a gate wins
- * over none. Origins of equally strict edges are joined with `, `; of their other choices each stricter one counts.
+ * Merges edges to one for each dependent and target, sorted by dependent, target and origin. The
+ * strictest gate wins, and any gated edge beats an informational one. Equally strict edges join
+ * their origins with `, ` and keep the stricter value of each option.
  */
 export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
   const merged = new Map<Pair, Edge>();
@@ -159,7 +172,7 @@ function strictness({ informational, gate }: Edge): number {
   return informational ? STRICTNESS[gate.kind] - 10 : STRICTNESS[gate.kind];
 }
 
-/** An edge with what it is sorted by, made once: a sort asks for it many times. */
+/** An edge with its sort keys precomputed. */
 interface Keyed {
   readonly edge: Edge;
   readonly pair: Pair;

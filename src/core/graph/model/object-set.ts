@@ -11,41 +11,40 @@ import type { Edge } from "./edge.ts";
 export interface GraphObject {
   readonly id: ObjectId;
   readonly body: JsonObject;
-  /** Where its problems are: `shop/web.yaml:12:5`; for a live object its id. */
+  /** The location for errors: `shop/web.yaml:12:5`, or the id of a live object. */
   readonly where: string;
 }
 
-/** A problem, and the object that it keeps from being written. */
+/** A validation error, and the object that it prevents from being written. */
 export interface ObjectProblem {
   readonly object: GraphObject;
   readonly problem: Problem;
 }
 
-/** What one source of edges says about one object. */
+/** The edges and errors found in one object. */
 export interface FoundEdges {
   readonly edges: readonly Edge[];
   readonly problems: readonly Problem[];
 }
 
-/** What one annotation says about one object; lints are about what has no effect. */
+/** The result of reading one annotation. Warnings are about entries that have no effect. */
 export interface AnnotatedEdges extends FoundEdges {
   readonly lints: readonly Lint[];
 }
 
-/** What a source of edges says about a whole set. */
+/** The edges, errors and warnings found in a whole set. */
 export interface SetEdges {
   readonly edges: readonly Edge[];
   readonly problems: readonly ObjectProblem[];
   readonly lints: readonly Lint[];
 }
 
-/** An annotation by which an object comes after itself. */
 export function selfLint({ id, where }: GraphObject, key: string): Lint {
   const what = `${objectKey(id)}: ${key} refers to the object itself, which has no effect`;
   return { where, what };
 }
 
-/** The objects that Git wants, found by id, by kind and by label, so that no source of edges compares all with all. */
+/** The objects in Git, indexed by id, kind and label so that finding edges is not quadratic. */
 export interface ObjectSet {
   /** Objects that sync waves leave out, because hooks determine their order. */
   readonly outsideWaves?: ReadonlySet<ObjectKey>;
@@ -56,7 +55,10 @@ export interface ObjectSet {
   readonly byKind: ReadonlyMap<string, readonly GraphObject[]>;
   /** The objects of a kind key by their own labels. */
   readonly labelled: (kind: string) => LabelIndex<GraphObject>;
-  /** What was handed in, else what the CRDs and the objects of the set show. */
+  /**
+   * The caller's answer if it has one, and otherwise the scope inferred from the set's CRDs and
+   * objects.
+   */
   readonly scopeOf: ScopeOf;
   /** Whether objects of the revision are missing, because their files cannot be read. */
   readonly isPartial: boolean;
@@ -91,7 +93,7 @@ export function indexObjects(
   };
 }
 
-/** An index is built when the first selector asks for the kind: most kinds are never selected. */
+/** Builds each kind's label index on first use, because most kinds are never selected. */
 function labelledKinds(
   byKind: ReadonlyMap<string, readonly GraphObject[]>,
 ): (kind: string) => LabelIndex<GraphObject> {
@@ -113,11 +115,12 @@ function scopesIn(
 ): ReadonlyMap<string, "namespaced" | "cluster"> {
   const scopes = new Map<string, "namespaced" | "cluster">();
   for (const [kind, [first]] of byKind) {
-    // The CRD that says otherwise may be in a file that cannot be read; the groups of CRDs have a dot.
+    // A custom kind (its group has a dot) may have its CRD in an unreadable file, so do not guess
+    // its scope.
     if (first === undefined || (isPartial && first.id.group.includes("."))) continue;
     scopes.set(kind, first.id.namespace === "" ? "cluster" : "namespaced");
   }
-  // What the CRDs of the set say.
+  // CRDs override the inferred scopes.
   for (const { body } of byKind.get(CRD) ?? []) {
     scopes.set(
       definedKind(body),

@@ -1,13 +1,13 @@
-/** A directed graph: where each node leads. Every node is a key; what is no key is no node. */
+/** A directed graph as adjacency lists. Successors that are not keys of the map are ignored. */
 export type Successors<Node> = ReadonlyMap<Node, readonly Node[]>;
 
 interface Visit<Node> {
   readonly node: Node;
   readonly successors: Iterator<Node>;
   readonly order: number;
-  /** The lowest order that is reached from here without leaving the open nodes. */
+  /** Tarjan's low-link: the lowest `order` reachable from here through open nodes. */
   low: number;
-  /** Not yet given to a component. */
+  /** Not yet assigned to a component. */
   isOpen: boolean;
 }
 

@@ -1,14 +1,14 @@
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Cycle, Edge, Ends } from "../model/edge.ts";
 
-/** Cycles that are named for one knot of objects. */
+/** The most cycles reported for one strongly connected component. */
 const CYCLES_MAX = 10;
 
 /**
- * Cycles in a set of objects each of which waits for itself by some way. Each cycle is a shortest one through its
- * object; together they cover all members, up to `CYCLES_MAX`. A cycle begins with its first object in text order.
+ * Finds cycles that cover all members of a strongly connected component, up to `CYCLES_MAX`. Each
+ * is a shortest cycle through one member, and starts at its smallest key.
  *
- * @param members Keys of the knot, sorted.
+ * @param members The component's keys, sorted.
  * @param linksOf The links of a member, sorted by target.
  */
 export function findCycles<L extends Ends>(
@@ -29,7 +29,7 @@ export function findCycles<L extends Ends>(
   return cycles;
 }
 
-/** The links of a shortest way from `start` back to it, breadth first. */
+/** Finds a shortest path from `start` back to itself by breadth-first search. */
 function shortestCycle<L extends Ends>(
   start: ObjectKey,
   linksOf: (member: ObjectKey) => readonly L[],
@@ -70,9 +70,9 @@ function turned<L extends Ends>(links: readonly L[]): readonly L[] {
 }
 
 /**
- * Names the cycles (`findCycles`) of a knot of objects, each edge with its origin.
+ * Like `findCycles`, with a description that gives each edge's origin.
  *
- * @param members Keys of the knot, sorted.
+ * @param members The component's keys, sorted.
  * @param edgesOf The gated edges of a member, sorted by target.
  */
 export function nameCycles(
@@ -85,10 +85,10 @@ export function nameCycles(
   }));
 }
 
-/** Objects that a cycle's text spells out. */
+/** The most objects shown in a cycle's description. */
 const SPELLED_MAX = 12;
 
-/** A cycle for people: `A → B (…) → A (…)`, with what there is to say of each link. */
+/** Formats a cycle as `A → B (…) → A (…)`. `describe` supplies the text in parentheses. */
 export function spellCycle<L extends Ends>(
   links: readonly L[],
   describe: (link: L) => string,

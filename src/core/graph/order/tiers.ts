@@ -3,7 +3,7 @@ import type { Cycle, Edge } from "../model/edge.ts";
 import { findComponents } from "./components.ts";
 import { nameCycles } from "./cycles.ts";
 
-/** Objects each of which waits for itself. */
+/** A strongly connected component of more than one object. */
 export interface Knot {
   /** Sorted by key. */
   readonly members: readonly ObjectKey[];
@@ -12,11 +12,12 @@ export interface Knot {
 }
 
 /**
- * Tiers and knots of the gated edges between the objects of a set.
+ * Computes tiers and cyclic components from the gated edges.
  *
- * @param keys The set, sorted.
- * @param edges Sorted by dependent and target, without references of objects to themselves.
- * @returns Tiers of all keys, in the order of `keys`; the members of a knot share one. Knots sorted by first member.
+ * @param keys The objects, sorted.
+ * @param edges Sorted by dependent and target, without self-references.
+ * @returns Tiers in the order of `keys`, and components sorted by first member. A component's
+ * members share a tier.
  */
 export function findOrder(
   keys: readonly ObjectKey[],
@@ -30,7 +31,7 @@ export function findOrder(
   const knots: Knot[] = [];
   for (const component of findComponents(successors)) {
     const targets = component.flatMap((member) => successors.get(member) ?? []);
-    // Members of the component have no tier yet, so only what it waits for counts.
+    // The component's own members have no tier yet, so only its outside targets count.
     const tier = targets.reduce((top, target) => Math.max(top, (tiers.get(target) ?? -1) + 1), 0);
     for (const member of component) tiers.set(member, tier);
     if (component.length === 1) continue;

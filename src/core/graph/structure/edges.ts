@@ -9,9 +9,10 @@ import { crdsByKind, type GraphObject, type ObjectSet } from "../model/object-se
 import { findNeeds, type Need } from "./needs.ts";
 
 /**
- * The edges that Kubernetes' own structure makes, as a rule between two objects of the set. Gate `exists`, but `ready` for
- * a CRD (established), and for the Service, and the workloads that it leads to, behind an admission webhook that must answer or
- * behind an aggregated API: a Service alone answers nobody. The same two objects may have several edges.
+ * Finds the edges that Kubernetes itself implies, such as an object's Namespace or a pod's
+ * ConfigMaps. The gate is `exists`, except that these must be `ready`: a CRD, and the Service and
+ * workloads behind an aggregated API or a fail-closed admission webhook. Two objects may have
+ * several edges.
  */
 export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   const crds = crdsByKind(set);
@@ -47,7 +48,7 @@ function namespaceOf({ id }: GraphObject): readonly Need[] {
 
 type PodMakers = ReadonlyMap<string, LabelIndex<GraphObject>>;
 
-/** What makes pods (or is one), by namespace and then by the labels that the pods get. */
+/** Indexes workloads and Pods by namespace, and then by their pods' labels. */
 function podsByNamespace(set: ObjectSet): PodMakers {
   if (!SELECTING.some((kind) => set.byKind.has(kind))) return new Map();
   const makers = set.objects.filter((object) => podLabelsOf(object) !== undefined);
@@ -73,10 +74,13 @@ const SELECTING = [
   "APIService.apiregistration.k8s.io",
 ];
 
-/** Kinds that they name, or are in. */
+/** Kinds that those objects reference by name rather than by labels. */
 const NAMED: ReadonlySet<string> = new Set(["Namespace", "Service"]);
 
-/** Whether nothing but labels leads from one to the other: any other object with the same would do. */
+/**
+ * Whether the edge rests only on a label selector, so that any other matching object would do as
+ * well.
+ */
 export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
   return (
     origin === `structure:${target.kind}` &&
@@ -85,10 +89,12 @@ export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
   );
 }
 
-/** Groups of Kubernetes' own kinds whose pods go on serving; a Job's end. */
+/**
+ * API groups of the built-in workloads that keep running. Jobs are excluded because they finish.
+ */
 const SERVING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
 
-/** The workloads whose pods answer behind a Service that has to be ready. One without a selector is somebody else's to fill. */
+/** The workloads behind a Service that must be ready. A Service without a selector has none. */
 function answering({ id, gate }: Need, set: ObjectSet, pods: PodMakers): readonly Need[] {
   const service = gate === "ready" ? set.byKey.get(objectKey(id)) : undefined;
   const matchLabels = objectAt(service?.body, "spec", "selector") ?? {};
@@ -142,7 +148,7 @@ export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
     );
 }
 
-/** Such an edge is only an order: the workload can do without its target. */
+/** Such an edge only sets an order: the workload can run without its target. */
 export function isPodSetup({ origin }: Edge): boolean {
   return origin === ORIGIN;
 }

@@ -10,7 +10,7 @@ import {
 import type { Gate } from "../model/edge.ts";
 import type { GraphObject } from "../model/object-set.ts";
 
-/** An object that must be there before another one is of use. */
+/** An object that must exist, or be ready, before another one works. */
 export interface Need {
   readonly id: ObjectId;
   readonly gate: Extract<Gate["kind"], "exists" | "ready">;
@@ -120,7 +120,10 @@ function ofWebhooks({ body }: GraphObject): readonly Need[] {
     .flatMap((webhook) => readyService(objectAt(webhook, "clientConfig", "service")));
 }
 
-/** Until its policy exists, the API server accepts a binding with parameters only from a user who may read every kind. */
+/**
+ * Until its policy exists, the API server accepts a binding with parameters only from a user who
+ * may read every kind.
+ */
 function ofPolicyBinding({ id, body }: GraphObject): readonly Need[] {
   if (objectAt(body, "spec", "paramRef") === undefined) return [];
   return need({ ...id, kind: id.kind.replace(/Binding$/, "") }, textAt(body, "spec", "policyName"));

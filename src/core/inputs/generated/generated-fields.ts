@@ -76,11 +76,11 @@ export function withoutGeneratedValues(
 export interface GeneratedObject {
   readonly body: JsonObject;
   readonly fields: readonly GeneratedField[];
-  /** Versions of the live object, newest first: a field that was deleted is taken from an older one. */
+  /** Versions of the live object, newest first. A deleted field is taken from an older version. */
   readonly live: readonly JsonObject[];
 }
 
-/** Pairs of a rendered value and the live value in its place. */
+/** Pairs each generated value with the live value that replaces it. */
 export function findReplacements(object: GeneratedObject): readonly (readonly [string, string])[] {
   return object.fields.flatMap((field) => {
     const rendered = generatedValues(field.pattern ?? []);
@@ -90,10 +90,12 @@ export function findReplacements(object: GeneratedObject): readonly (readonly [s
 }
 
 /**
- * The body with the live values in its generated fields.
+ * Replaces the generated fields of the body with their live values.
  *
- * @param replacements Those of the whole render, so that a new field repeats the password that another object already has.
- * @returns `conflicts`: fields whose fixed text changed so much that the live value cannot be located.
+ * @param replacements The pairs from the whole render, so that a new field reuses a password that
+ * another object already has.
+ * @returns Also `conflicts`: fields whose fixed text changed so much that the live value cannot be
+ * located.
  */
 export function keepLiveValues(
   object: GeneratedObject,
@@ -149,7 +151,7 @@ export function findLiveField(
     .find((value) => value !== undefined);
 }
 
-/** Items of a list may have moved: they are found by their name, and arguments by the flag before the value. */
+/** List items may have moved, so they are matched by name, and arguments by the preceding flag. */
 function follow(
   body: Json | undefined,
   live: Json | undefined,

@@ -18,7 +18,10 @@ const LINE = /(?:-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----|[^\n])*\n?/g;
 /** Fixed text ends with a key and its separator. A shorter common prefix may be chance, or part of a timestamp. */
 const BEFORE = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
 
-/** Fixed text resumes at a separator that is followed by more than chance would give. */
+/**
+ * Fixed text resumes at a separator followed by at least three characters. A shorter common suffix
+ * may be chance.
+ */
 const AFTER = /[@&;,"'< ].{3,}$/s;
 
 export function findTextPattern(first: string, second: string): TextPattern {
@@ -28,7 +31,7 @@ export function findTextPattern(first: string, second: string): TextPattern {
   const hasFixedText = pattern.some(
     (line) => (typeof line === "string" ? line : line.before + line.after).trim() !== "",
   );
-  // Random bytes have line breaks in other places each time.
+  // Random bytes have line breaks at different positions in each render.
   return lines.length === others.length && hasFixedText
     ? pattern
     : [{ before: "", value: first, after: "" }];

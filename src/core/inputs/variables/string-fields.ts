@@ -32,7 +32,7 @@ const SELECTOR_PARTS: ReadonlySet<Step> = new Set([
   "nodeSelectorTerms",
 ]);
 
-/** Chart values and JSON Schemas: their keys are the author's own, whatever they are called. */
+/** Chart values and JSON Schemas have free-form keys, so a familiar name there implies no type. */
 const FREE_FORM = /^(?:values|valuesObject|helmValues|openAPIV3Schema)$/;
 
 /** Whether Kubernetes takes only a string at this path of an object. */

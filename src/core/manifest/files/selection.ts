@@ -28,13 +28,18 @@ interface SelectOptions {
   readonly markers: readonly string[];
   /** The stack's folder or its only file; `.` for the repository's root. */
   readonly path: string;
-  /** Where drift reports are written: never source. */
+  /** The folder for drift reports, which is never read as manifests. */
   readonly reportsPath: string;
-  /** The text of an entry for which `isTextNeeded`; of a symlink its target, as Git stores it. */
+  /**
+   * The content of an entry for which `isTextNeeded` is true. For a symlink, that is its target.
+   */
   readonly textOf: (path: string) => string | undefined;
 }
 
-/** What becomes of the entries of a stack. Paths start at the repository's root and pass through no linked folder. */
+/**
+ * How each entry of a stack is used. Paths are relative to the repository's root, with folder links
+ * resolved.
+ */
 export interface Selection {
   /** Files to read as manifests. */
   readonly plain: readonly SelectedFile[];
@@ -46,13 +51,13 @@ export interface Selection {
   readonly overrides: readonly SelectedFile[];
   /** Input that is not read and holds pruning. */
   readonly unread: readonly LeftOut[];
-  /** With any of these, the rest is read only to report further problems. */
+  /** If there are any errors, the other files are read only to report more errors. */
   readonly problems: readonly Problem[];
 }
 
 export interface SelectedFile {
   readonly path: string;
-  /** The entry that holds the text: where a symlink leads in the end, else the file's own. */
+  /** The entry that holds the content: the file itself, or a symlink's final target. */
   readonly entry: TreeEntry;
 }
 
@@ -244,14 +249,14 @@ function checkLimit(count: number, max: number, noun: string): readonly Problem[
   return count > max ? [{ where: ".", what: `the stack has ${count} ${noun}`, expected }] : [];
 }
 
-/** The name of the files that say which files are no source, in the syntax of `.gitignore`. */
+/** Lists files to skip, in `.gitignore` syntax. */
 const IGNORE_FILE = ".lockstepignore";
 
 /**
- * Makes the question "is this path ignored?" of a repository's ignore files. As with Git, a deeper
- * file wins over a higher one, and nothing comes back below an ignored folder.
+ * Builds a predicate from a repository's ignore files. As in Git, a deeper file wins, and a path
+ * below an ignored folder cannot be re-included.
  *
- * @param files - The text of each ignore file, by the path of the folder that it lies in.
+ * @param files - The text of each ignore file, by its folder.
  * @see https://git-scm.com/docs/gitignore
  */
 export function findIgnored(
@@ -290,7 +295,10 @@ export function findIgnored(
 interface KustomizeChoice {
   /** Sorted. */
   readonly roots: readonly string[];
-  /** Neither built nor part of what is built: they lie inside another one that does not name them. Sorted. */
+  /**
+   * Kustomizations that are never built, because they are inside another one that does not refer to
+   * them. Sorted.
+   */
   readonly unused: readonly string[];
 }
 
@@ -298,12 +306,12 @@ interface KustomizeChoice {
 const REFERENCES = ["resources", "bases", "components", "generators", "transformers"] as const;
 
 /**
- * Decides which folders with a kustomization are built on their own. A folder that another one
- * refers to is built as a part of that one. A folder inside another one's folder is that one's
- * business, as its plain files are, unless it builds on it (an overlay below its base).
- * Folders that refer to each other are all roots, so that kustomize says so and nothing is lost.
+ * Decides which kustomizations are built on their own. One that another refers to is built as part
+ * of it. One inside another's folder is left to that parent, unless it refers to the parent (an
+ * overlay below its base). Kustomizations that refer to each other are all roots, so that kustomize
+ * reports the cycle.
  *
- * @param kustomizations - The text of each kustomization, by folder; at most some thousand.
+ * @param kustomizations - The text of each kustomization, by folder. At most `KUSTOMIZATIONS_MAX`.
  * @see https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/
  */
 function chooseKustomizeRoots(
@@ -326,7 +334,9 @@ function chooseKustomizeRoots(
   return { roots, unused: folders.filter((folder) => !used.has(folder)) };
 }
 
-/** By folder, all that it refers to, by way of others too; itself only when it is in a circle. */
+/**
+ * For each folder, those that it refers to, directly or not. It includes itself only in a cycle.
+ */
 type Reached = ReadonlyMap<string, ReadonlySet<string>>;
 
 function isIndependent(folder: string, reached: Reached): boolean {
@@ -339,7 +349,10 @@ function isPartOf(folder: string, user: string, reached: Reached): boolean {
   return reached.get(user)?.has(folder) === true && reached.get(folder)?.has(user) !== true;
 }
 
-/** Paths inside the repository that a kustomization names. One that is no YAML names none: kustomize will say why. */
+/**
+ * The repository folders that a kustomization refers to. Invalid YAML gives none, and kustomize
+ * reports the error.
+ */
 function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
   const [document] = parseYaml(text);
   return REFERENCES.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {

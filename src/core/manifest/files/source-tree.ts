@@ -67,25 +67,25 @@ export interface TreeEntry {
   readonly oid: string;
 }
 
-/** The folder of a path, `.` for one in the repository's root. */
+/** The parent folder of a path, or `.` for the repository's root. */
 export function folderOf(path: string): string {
   const slash = path.lastIndexOf("/");
   return slash < 0 ? "." : path.slice(0, slash);
 }
 
-/** The folders that a path lies in, the deepest first, `.` last. */
+/** The ancestors of a path, from the deepest to `.`. */
 export function foldersAbove(path: string): readonly string[] {
   const folders: string[] = [];
   for (let here = path; here !== "."; here = folderOf(here)) folders.push(folderOf(here));
   return folders;
 }
 
-/** Whether `path` is `folder` or lies in it. */
+/** Whether `path` is `folder` or is inside it. */
 export function isWithin(path: string, folder: string): boolean {
   return folder === "." || path === folder || path.startsWith(`${folder}/`);
 }
 
-/** A folder as the config or a kustomization writes it, without `./` and slashes at its ends; `.` for the root. */
+/** Removes `./` and leading or trailing slashes. The root is `.`. */
 export function plainFolder(written: string): string {
   return stepsOf(written).join("/") || ".";
 }

@@ -13,7 +13,9 @@ export interface DecodedText {
   readonly invalidLine?: number;
 }
 
-/** Decodes a file as kubectl does: UTF-16 if a byte order mark says so, otherwise UTF-8. */
+/**
+ * Decodes a file as kubectl does: as UTF-16 if it has that byte order mark, and otherwise as UTF-8.
+ */
 export function decodeText(bytes: Uint8Array): DecodedText {
   const encoding = encodingOf(bytes);
   try {
@@ -24,7 +26,10 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   }
 }
 
-/** The text of a manifest file. Invalid bytes are a problem: replacing them would change a value silently. */
+/**
+ * Decodes a manifest file. Invalid bytes are an error, because replacing them would silently change
+ * a value.
+ */
 export function decodeManifest(path: string, bytes: Uint8Array): Parsed<string> {
   const { text, invalidLine } = decodeText(bytes);
   if (invalidLine === undefined) return { ok: true, value: text };

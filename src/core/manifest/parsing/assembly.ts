@@ -30,11 +30,13 @@ export const OBJECTS_MAX = 100_000;
 const APPLY_SET_PREFIX = "applyset.kubernetes.io/";
 
 export interface AssembleOptions {
-  /** For namespaced objects that name none. */
+  /** For namespaced objects without a namespace. */
   readonly defaultNamespace: string;
-  /** What the cluster serves; asked last. A kind that nobody knows is taken as namespaced. */
+  /**
+   * The scopes from the cluster's discovery, consulted last. An unknown kind counts as namespaced.
+   */
   readonly scopeOf: ScopeOf;
-  /** Our inventory, Lease and key objects: no manifest may name them. */
+  /** Lockstep's state ConfigMap, Lease and key Secrets, which no manifest may define. */
   readonly ownObjects: ReadonlySet<ObjectKey>;
 }
 
@@ -49,7 +51,10 @@ export interface AssembledManifests {
   readonly lints: readonly Lint[];
 }
 
-/** With problems, `rest` has the first manifest of each object: to look for more problems, never to be applied. */
+/**
+ * On errors, `rest` has the first manifest of each object. It is used to find more errors, and
+ * never applied.
+ */
 export type Assembly =
   | { readonly ok: true; readonly value: AssembledManifests }
   | {
@@ -59,10 +64,10 @@ export type Assembly =
     };
 
 /**
- * Makes the desired state of a revision of what its files say: namespaces filled in, contradictions
- * between files found. The order of `written` does not matter.
+ * Combines the parsed files into a revision's desired state: fills in namespaces and finds
+ * conflicts between files. The order of `written` does not matter.
  *
- * @returns The manifests; or all problems, sorted by place.
+ * @returns The manifests, or all validation errors.
  */
 export function assembleManifests(
   written: readonly WrittenManifest[],
@@ -106,7 +111,7 @@ function findDefinedScopes(written: readonly WrittenManifest[]): Scopes {
   );
 }
 
-/** Kubernetes' own kinds first, then the definitions in the set, then what the cluster says. */
+/** Resolves a scope from the built-in kinds, then the revision's CRDs, then the cluster. */
 export function scopeWithin(defined: Scopes, ask: ScopeOf): ScopeOf {
   return (kind) =>
     CLUSTER_SCOPED_KINDS.has(kindKey(kind)) ? "cluster" : (defined.get(kindKey(kind)) ?? ask(kind));
@@ -137,7 +142,7 @@ function withNamespace(
   };
 }
 
-/** Two manifests for one object, each later one with the place of the first. */
+/** Reports each repeated definition of an object, with the location of the first. */
 function findTwins(manifests: readonly Manifest[]): readonly Problem[] {
   const firsts = new Map<ObjectKey, ManifestPlace>();
   return manifests.flatMap(({ id, place }) => {
@@ -175,7 +180,7 @@ function findFaults(manifest: Manifest, ownObjects: ReadonlySet<ObjectKey>): rea
   }));
 }
 
-/** Labels and annotations that say whose an object is. Only the agent may write them. */
+/** Finds ownership labels and annotations, which only the agent may write. */
 function marksOf({ body }: Manifest): readonly string[] {
   const keys = Object.keys(objectAt(body, "metadata", "labels") ?? {});
   return [
@@ -221,7 +226,7 @@ function comparePlaces(a: ManifestPlace, b: ManifestPlace): number {
   return compareUtf16(a.file, b.file) || a.line - b.line || a.column - b.column;
 }
 
-/** A list whose items the server tells apart by keys. */
+/** A list whose items the server identifies by these keys. */
 interface KeyedList {
   readonly path: readonly string[];
   readonly keys: readonly string[];
@@ -252,10 +257,10 @@ const SERVICE_LISTS: readonly KeyedList[] = [
   { path: ["spec", "ports"], keys: ["port", "protocol"] },
 ];
 
-/** What a key is when the item leaves it out. Others have no default. */
+/** The defaults of list keys that an item may omit. */
 const DEFAULTS: ReadonlyMap<string, Json> = new Map([["protocol", "TCP"]]);
 
-/** Where the kinds of Kubernetes keep a pod spec. */
+/** The path of the pod spec in each built-in kind. */
 const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
   ["/Pod", ["spec"]],
   ["/PodTemplate", ["template", "spec"]],
@@ -269,11 +274,12 @@ const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /**
- * Items that the server would refuse as duplicates, each as a sentence with its path:
- * `spec.template.spec.containers[0].env: two items named "A"`. Only kinds whose lists are known
- * by heart: pods, their templates, Services.
+ * Finds list items that the server would reject as duplicates:
+ * `spec.template.spec.containers[0].env: two items named "A"`. Only pods, pod templates and
+ * Services are checked.
  *
- * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy (listType: map)
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy (listType:
+ * map)
  */
 function findDuplicateItems(id: ObjectId, body: JsonObject): readonly string[] {
   const place = `${id.group}/${id.kind}`;
@@ -306,7 +312,7 @@ function duplicatesIn(
   });
 }
 
-/** Nothing for an item without its keys: that is for the server to say. */
+/** An item without its keys is skipped and left for the server to validate. */
 function keyTextOf(item: Json, keys: readonly string[]): readonly string[] {
   if (!isJsonObject(item)) return [];
   const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));

@@ -8,20 +8,22 @@ import type { TextPlace, YamlDocument, YamlProblem } from "../yaml/document.ts";
 import { OBJECTS_MAX, tooManyObjects } from "./assembly.ts";
 import { describeObject, isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
 
-/** Length of a text without any key of an object that is read all the same, to tell slips and why it does not parse. */
+/**
+ * A file without `apiVersion`, `kind` or `metadata` is still parsed up to this length, to report
+ * typos and syntax errors.
+ */
 const STRANGER_LENGTH_MAX = 256 * 1024;
-/** So many problems of one file are told; a person mends the first ones first. */
+/** The most errors reported for one file. */
 const PROBLEMS_MAX = 100;
-/** The characters that kubectl's YAML does not take anywhere. */
+/** Control characters that kubectl's YAML parser always rejects. */
 const FORBIDDEN = /[^\P{Cc}\t\n\r\u{85}]/u;
 
 /**
- * Reads the Kubernetes objects of one file, YAML or JSON, of any number of documents. Documents
- * that are no Kubernetes objects are left out. Never throws. Depends on nothing but its arguments, so
- * the answer can be kept per blob.
+ * Parses the Kubernetes objects in a YAML or JSON file, and skips other documents. It never throws
+ * and is pure, so results can be cached by blob.
  *
- * @returns All problems of the file, each with `path:line:column`. Of a file with a problem
- * nothing may be applied.
+ * @returns The objects, or all errors with `path:line:column`. Nothing in a file with errors may be
+ * applied.
  */
 export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
   const steps = parseFileInSteps(file, variables);
@@ -30,7 +32,7 @@ export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
   }
 }
 
-/** `parseFile` with a pause after each document. */
+/** Like `parseFile`, but yields after each document. */
 export function* parseFileInSteps(
   file: SourceFile,
   variables?: Variables,
@@ -46,7 +48,10 @@ export function* parseFileInSteps(
   return yield* readDocuments(file, isMentioned, variables);
 }
 
-/** Ends with the first document that is broken where no object can be meant, or at the limit of problems or objects. */
+/**
+ * Stops at the limit on errors or objects, or at the first syntax error in a file without object
+ * keys.
+ */
 function* readDocuments(
   file: SourceFile,
   isMentioned: boolean,
@@ -76,7 +81,7 @@ function joinReadings(readings: readonly DocumentReading[], path: string): Parse
     return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), rest: manifests };
   }
   const unread = readings.find((reading) => reading.fault !== undefined)?.fault;
-  // A file without any object is none of ours; a stray document among objects is a surprise.
+  // A file without objects is skipped silently. A non-object document among objects gets a warning.
   if (readings.every((reading) => reading.isStray)) {
     return leaveOut(unread ?? { where: path, fault: null });
   }
@@ -88,7 +93,10 @@ function leaveOut(file: LeftOut): ParsedFile {
   return { ok: true, value: { manifests: [], lints: [], leftOut: [file] } };
 }
 
-/** A fault of the whole text is a problem only where an object may be meant. */
+/**
+ * An unreadable file is an error only if it has object keys. Otherwise it is skipped and holds
+ * pruning.
+ */
 function refuse(fault: YamlProblem, file: SourceFile, isMentioned: boolean): ParsedFile {
   const problem = problemOf(fault, file, null);
   if (!isMentioned) return leaveOut({ where: problem.where, fault: problem.what });
@@ -96,9 +104,8 @@ function refuse(fault: YamlProblem, file: SourceFile, isMentioned: boolean): Par
 }
 
 interface DocumentReading extends ParsedObjects {
-  /** Whether the document is no Kubernetes object. */
   readonly isStray: boolean;
-  /** Why the document was not understood, where that is no problem but holds pruning. */
+  /** Why the document was not understood, if that holds pruning instead of being an error. */
   readonly fault?: LeftOut;
 }
 
@@ -140,7 +147,7 @@ function readDocument(
   return {
     ...objects,
     lints: [...documentLints(document, file), ...objects.lints],
-    // What could not be taken is null in the value: more problems might follow from that alone.
+    // Invalid values were replaced with null, which could cause misleading errors later.
     manifests: problems.length === 0 ? objects.manifests : [],
     problems: [...problems, ...(causes.length > 0 ? causes : objects.problems)],
     isStray: false,
@@ -191,7 +198,10 @@ function readStray({ value, placeOf }: YamlDocument, file: SourceFile): Document
   };
 }
 
-/** In a text without any of these keys, of whatever case, no object can be meant, however broken it is. */
+/**
+ * Whether the text has `apiVersion`, `kind` or `metadata` as a key, in any case. If not, it is not
+ * meant as a manifest.
+ */
 function mentionsObject(text: string): boolean {
   return /(?<![\w-])(?:api[_-]?version|kind|metadata)["']?\s*:/i.test(text);
 }

@@ -15,20 +15,19 @@ import {
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { groupOf } from "../../object/object-id.ts";
 
-/** A manifest without what only the server may say, and what there is to tell about it. */
+/** A manifest without server-set fields, and the warnings and errors from stripping it. */
 interface StrippedManifest {
   readonly body: JsonObject;
   readonly lints: readonly PathNote[];
   readonly problems: readonly PathProblem[];
 }
 
-/** A remark about a member of a manifest. */
 interface PathNote {
   readonly path: readonly Step[];
   readonly what: string;
 }
 
-/** Something wrong at a path of a manifest. */
+/** A validation error at a path of a manifest. */
 export interface PathProblem extends PathNote {
   readonly expected: string;
 }
@@ -44,20 +43,20 @@ const SERVER_FIELDS: readonly (readonly string[])[] = [
   ["metadata", "selfLink"],
 ];
 
-/** What people say on live objects: in Git it would be said again and again. */
+/** Requests that users put on live objects. In Git they would be repeated by every apply. */
 const LIVE_ONLY: readonly (readonly ["labels" | "annotations", string])[] = [
   ["labels", CONTROL_KEYS.skip],
   ["annotations", CONTROL_KEYS.skipUntil],
   ["annotations", CONTROL_KEYS.revert],
 ];
 
-/** Names of marks by how they begin, in the maps in which they stand. */
+/** Prefixes of the labels and annotations to strip. */
 const PREFIXES: readonly {
   readonly field: readonly string[];
   readonly prefix: string;
   readonly why: string;
 }[] = [
-  // What kustomize and kpt keep for themselves while they build.
+  // Bookkeeping of kustomize and kpt.
   {
     field: ["metadata", "annotations"],
     prefix: "internal.config.kubernetes.io/",
@@ -83,9 +82,9 @@ const PREFIXES: readonly {
 ];
 
 /**
- * Takes out of a manifest what is never sent: fields that the server sets, marks of the build
- * tools, and a Secret's `stringData`, which goes into `data` (the server does the same but keeps
- * removed keys). Messages never repeat a value.
+ * Removes what is never sent: server-set fields, build tools' annotations and Lockstep's reserved
+ * keys. A Secret's `stringData` is merged into `data`, because the server would keep keys that are
+ * later removed from it. Messages never quote a value.
  */
 export function stripManifest(body: JsonObject): StrippedManifest {
   const fields = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
@@ -125,15 +124,18 @@ function without(body: JsonObject, path: readonly string[]): JsonObject {
   return isJsonObject(child) ? { ...body, [key]: without(child, rest) } : body;
 }
 
-/** A label or annotation that is left out. */
+/** A label or annotation to strip. */
 interface Mark {
-  /** The path of the map in which it stands. */
+  /** The path of the map that contains it. */
   readonly field: readonly string[];
   readonly key: string;
   readonly why: string;
 }
 
-/** Where pod templates have annotations, wherever a kind has such a template: the config of restarts may name any place. */
+/**
+ * Finds the annotations of embedded templates at any depth, because `secrets.templates` can name
+ * any path.
+ */
 function findTemplatePlaces(
   value: JsonObject,
   path: readonly string[],
@@ -170,7 +172,7 @@ function findMarks(body: JsonObject): readonly Mark[] {
   return [...byPrefix, ...ofLive];
 }
 
-/** A map that becomes empty goes altogether: an empty map would be a field that we own. */
+/** A map that becomes empty is removed too, because Lockstep would own an empty map as a field. */
 function withoutMarks(body: JsonObject, marks: readonly Mark[]): JsonObject {
   const bare = marks.reduce((rest, { field, key }) => without(rest, [...field, key]), body);
   return marks.reduce((rest, { field }) => withoutEmpty(rest, field), bare);
@@ -186,7 +188,7 @@ function isSecret(body: JsonObject): boolean {
 }
 
 /**
- * A key of both wins from `stringData`.
+ * `stringData` wins for a key that is in both.
  *
  * @see https://kubernetes.io/docs/concepts/configuration/secret/#restriction-names-data
  */
@@ -224,7 +226,7 @@ function notMap(field: string): PathProblem {
   return { path: [field], what: `${field} is not a map`, expected: "a map of strings" };
 }
 
-/** A key without a value is an empty text to the server. */
+/** The server treats a null value as the empty string. */
 function textOf(value: Json): string {
   return typeof value === "string" ? value : "";
 }
@@ -233,7 +235,7 @@ const PREFIX = "lockstep.dev/";
 
 const { after, version, mode, recreate, takeOver, restart, prune } = CONTROL_KEYS;
 
-/** A map of a manifest, as people call what stands in it, with the keys of ours that say something there. */
+/** A label or annotation map, its name in messages, and the Lockstep keys that are valid in it. */
 interface Place {
   readonly field: readonly string[];
   readonly name: string;
@@ -249,7 +251,9 @@ const OBJECT_PLACES: readonly Place[] = [
   { field: ["metadata", "labels"], name: "label", keys: [CONTROL_KEYS.watchedBy] },
 ];
 
-/** An order that stands there is a lint of the graph. */
+/**
+ * `after` is listed only to avoid a second warning: the graph already warns about it on a template.
+ */
 const TEMPLATE_PLACES: readonly Place[] = [
   {
     field: ["spec", "template", "metadata", "annotations"],
@@ -265,16 +269,17 @@ const TEMPLATE_PLACES: readonly Place[] = [
 
 const PLACES = [...OBJECT_PLACES, ...TEMPLATE_PLACES];
 
-/** What only the agent writes is a problem, and told as such. */
+/** These keys are reported as errors during assembly, so they need no warning. */
 const REFUSED: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revision];
 
 /**
- * Labels and annotations under Lockstep's name that say nothing where they stand: whoever wrote one meant something, and would
- * wait for it in vain.
+ * Warns about `lockstep.dev/` labels and annotations that are misspelt or misplaced, and so have no
+ * effect.
  */
 export function findIdleMarks(body: JsonObject): readonly PathNote[] {
   const family = workloadFamilyOf(body);
-  // A Pod is its own template. What other kinds call a template may make any object.
+  // A Pod is its own template, so its keys are not checked. In other non-workload kinds,
+  // `spec.template` may not be a pod.
   if (family === "Pod") return [];
   return (family === undefined ? OBJECT_PLACES : PLACES).flatMap((place) =>
     Object.keys(objectAt(body, ...place.field) ?? {})

@@ -25,18 +25,18 @@ import type { TextPlace } from "../yaml/document.ts";
 import { describeCharacter } from "../yaml/pasted-text.ts";
 import { type PathProblem, stripManifest } from "./normalization.ts";
 
-/** The objects of one document, and all that is to say about them. */
+/** The objects of one document, with its warnings and errors. */
 export interface ParsedObjects {
   readonly manifests: readonly WrittenManifest[];
   readonly lints: readonly Lint[];
   readonly problems: readonly Problem[];
 }
 
-/** Where a value came from. */
+/** The file that a value comes from, and how to locate its fields. */
 interface ValueSource {
   readonly file: string;
   readonly isBuilt?: boolean | undefined;
-  /** The object's label, in a program's output. */
+  /** The object's kind and name, for locations in rendered output. */
   readonly object?: string;
   readonly variables?: Variables | undefined;
   readonly placeOf: (steps: readonly Step[]) => TextPlace;
@@ -44,24 +44,27 @@ interface ValueSource {
 
 const NOTHING: ParsedObjects = { manifests: [], lints: [], problems: [] };
 
-/** Whether a document means to be a Kubernetes object: only then it is worth a problem. */
+/** Whether a document is meant to be a Kubernetes object. Only those are validated. */
 export function isObjectLike(value: Json): value is JsonObject {
   return (
     isJsonObject(value) &&
     saysWhichObject(value) &&
-    // The build instructions of kustomize are no objects of any server.
+    // A kustomization is build input, not a cluster object.
     groupOf(textAt(value, "apiVersion") ?? "") !== "kustomize.config.k8s.io"
   );
 }
 
-/** One of the three keys is enough; of words that are only near to them, which other formats know too, it takes two. */
+/**
+ * One exact identity key is enough. Near misses also occur in other formats, so it takes two, or a
+ * variant of `apiVersion`.
+ */
 function saysWhichObject(value: JsonObject): boolean {
   if (IDENTITY_KEYS.some((key) => Object.hasOwn(value, key))) return true;
   const { misspelt } = mendKeys(value);
   return misspelt.size > 1 || isSameKey(misspelt.get("apiVersion") ?? "", "apiVersion");
 }
 
-/** Reads one object, or the items of a `List`. What is broken is left out of `manifests`. */
+/** Parses one object, or the items of a `List`. Invalid ones are left out of `manifests`. */
 export function parseObject(written: JsonObject, parent: ValueSource): ParsedObjects {
   const { value, misspelt } = mendKeys(written);
   const source = parent.isBuilt === true ? { ...parent, object: describeObject(value) } : parent;
@@ -90,7 +93,7 @@ export function describeObject(value: Json): string {
   return visibleText(truncate(parts.filter(Boolean).join("/"), LABEL_LENGTH_MAX));
 }
 
-/** The steps as they stand in the text. */
+/** Maps a path back to the misspelt key that is in the file. */
 function respell(steps: readonly Step[], misspelt: ReadonlyMap<string, string>): readonly Step[] {
   const [first, ...rest] = steps;
   return first === undefined ? steps : [misspelt.get(String(first)) ?? first, ...rest];
@@ -122,7 +125,7 @@ function parseItem(item: Json, list: JsonObject, source: ValueSource): ParsedObj
   return parseObject(withKindOfList(item, list), source);
 }
 
-/** Items of a `ConfigMapList` may leave out what their list says. */
+/** Items of a typed list such as `ConfigMapList` may omit `apiVersion` and `kind`. */
 function withKindOfList(item: JsonObject, list: JsonObject): JsonObject {
   const kind = (textAt(list, "kind") ?? "").replace(/List$/, "");
   if (kind === "" || item["kind"] !== undefined || item["apiVersion"] !== undefined) return item;
@@ -208,20 +211,24 @@ function placeOf(source: ValueSource, path: readonly Step[]): ManifestPlace {
   return { file, ...source.placeOf([]), object };
 }
 
-/** The keys that say which object a manifest is. */
 const IDENTITY_KEYS: readonly string[] = ["apiVersion", "kind", "metadata"];
 
-/** Keys without their case and dashes: `api_version` is no other word than `apiVersion`. */
+/**
+ * The identity keys without case, dashes and underscores, so that `api_version` matches
+ * `apiVersion`.
+ */
 const PLAIN_KEYS: readonly string[] = IDENTITY_KEYS.map(plain);
 
-/** An object with the keys that its author most likely meant. */
 interface MendedObject {
   readonly value: JsonObject;
-  /** By right key, the one that is written in its place. Empty when all are right or nothing is near. */
+  /** Maps each correct key to the typo written in its place. */
   readonly misspelt: ReadonlyMap<string, string>;
 }
 
-/** Puts `apiVersion`, `kind` and `metadata` right where they are missing and a key of another case or with a slip stands there. */
+/**
+ * Corrects misspelt `apiVersion`, `kind` and `metadata` keys, so that the rest of the object can
+ * still be validated.
+ */
 function mendKeys(value: JsonObject): MendedObject {
   const written = Object.keys(value);
   const misspelt = new Map(
@@ -236,12 +243,15 @@ function mendKeys(value: JsonObject): MendedObject {
   return { value: Object.fromEntries(mended), misspelt };
 }
 
-/** Whether two texts are the same key but for case and dashes. */
+/** Whether two keys differ only in case, dashes and underscores. */
 function isSameKey(written: string, right: string): boolean {
   return plain(written) === plain(right);
 }
 
-/** Slips seldom hit the first letter, and `find:` or `version:` are words of their own. */
+/**
+ * The first letter must match, so that real words such as `find` and `version` are not taken for
+ * typos.
+ */
 function isMeantAs(written: string, right: string): boolean {
   const key = plain(written);
   return key[0] === plain(right)[0] && suggestKey(key, PLAIN_KEYS) === plain(right);
@@ -287,7 +297,7 @@ const FIELDS: readonly Field[] = [
 ];
 
 /**
- * All that is wrong with what says which object a manifest is.
+ * Validates `apiVersion`, `kind`, name and namespace.
  *
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#path-segment-names
  */
@@ -311,7 +321,7 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
       what: "metadata.generateName would create a new object on every apply",
       expected: "metadata.name",
     },
-    // A generated name is why there is none.
+    // The error above already explains the missing name.
     ...fields.filter(({ path }) => path[1] !== "name" || metadata["name"] !== undefined),
   ];
 }

@@ -54,7 +54,9 @@ function outlineOf({ manifests, lints, skipped }: AssembledManifests): string {
   return JSON.stringify([manifests.map(({ id, hook }) => [id, hook]), lints, [...skipped]]);
 }
 
-/** `next`, made of the objects of `base` wherever they are equal. */
+/**
+ * Returns `next`, reusing the manifests of `base` that are equal so that they keep their identity.
+ */
 export function reuseUnchanged(
   base: AssembledManifests,
   next: AssembledManifests,

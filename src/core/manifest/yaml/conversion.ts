@@ -26,18 +26,21 @@ import {
   UNKNOWN_TAG,
 } from "./scalars.ts";
 
-/** Something that the text says and that we do not take, at an offset in the text. */
+/** An error or warning at an offset in the text. */
 export interface ContentProblem extends YamlFault {
   readonly offset: number;
 }
 
-/** Aliases in one document. */
+/** The most aliases in one document. */
 const ALIASES_MAX = 1_000;
-/** Values that the aliases of one document stand for, all together. */
+/** The most values that the aliases of one document may expand to. */
 const ALIASED_VALUES_MAX = 100_000;
-/** Problems that are told of one document. */
+/** The most errors reported for one document. */
 const PROBLEMS_MAX = 100;
-/** Maps of texts that may be secret. What looks like a map or list there is most likely such a text without quotes. */
+/**
+ * Maps of possibly secret strings. A nested map or list there is probably an unquoted secret, so
+ * errors do not show it.
+ */
 const TEXT_MAPS: ReadonlySet<Step> = new Set(["data", "stringData"]);
 
 interface Path {
@@ -45,7 +48,7 @@ interface Path {
   readonly step: Step;
 }
 
-/** An anchor's value, or none while its own node is still being read. */
+/** An anchor's value, which is `undefined` while its node is still being read. */
 interface Anchored {
   readonly value: Json | undefined;
   readonly size: number;
@@ -63,11 +66,11 @@ interface Walk {
 }
 
 /**
- * The value of a YAML document's root node as kubectl would send it as JSON: merge keys resolved,
- * aliases followed, keys made text. What cannot be taken is null in the value and a problem.
+ * Converts a YAML document to the JSON that kubectl would send: merge keys and aliases are
+ * resolved, and keys become strings. An invalid value becomes null and is reported.
  *
- * @param root - A node of the `yaml` package read with its failsafe schema, no deeper than the
- * stack allows.
+ * @param root - A node parsed with the `yaml` package's failsafe schema. Its depth must already be
+ * checked.
  */
 export function convertYaml(
   root: unknown,
@@ -135,7 +138,7 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: Walk): Json {
     return null;
   }
   if (anchored?.value !== undefined) return anchored.value;
-  // The name is not repeated: a password that begins with `*` is read as an alias.
+  // The alias name is not quoted: a password that begins with `*` is read as an alias.
   report(walk, alias, {
     what: `${pathBefore(path)}an alias ${anchored === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
     expected: "an anchor that ends before the alias, or quotes around a value that begins with `*`",
@@ -143,7 +146,7 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: Walk): Json {
   return null;
 }
 
-/** One problem for all the aliases that are too many. */
+/** Reports the alias limit once for each document. */
 function reportFlood(alias: Alias, walk: Walk): void {
   const expected = `at most ${String(ALIASES_MAX)} aliases in a document, for at most ${String(ALIASED_VALUES_MAX)} values and 4 MiB of text`;
   if (walk.problems.some((problem) => problem.expected === expected)) return;
@@ -195,7 +198,7 @@ function isMergeKey(key: unknown): key is Scalar {
   );
 }
 
-/** The maps that a merge key names, the strongest first. */
+/** The maps that a merge key names, highest precedence first. */
 function mergeSources(value: unknown, at: At): readonly JsonObject[] {
   const step = { parent: at.path, step: "<<" };
   const known = at.walk.problems.length;
@@ -230,7 +233,7 @@ function addMerged(
   }
 }
 
-/** A key as JSON has it, or `undefined` (and a problem) when it has no such form. */
+/** Converts a key to a string. If that is impossible, reports an error and returns `undefined`. */
 function keyOf(key: unknown, path: Path | undefined, walk: Walk): string | undefined {
   if (isScalar(key)) {
     const scalar = parseTaggedScalar(key);
@@ -278,7 +281,6 @@ function isSchemaBound(path: Path | undefined): boolean {
   return false;
 }
 
-/** A problem of the value at `path`. */
 function below(path: Path | undefined, { what, expected }: YamlFault): YamlFault {
   return { what: pathBefore(path) + what, expected };
 }
@@ -291,12 +293,15 @@ function twice(key: string, path: Path | undefined): YamlFault {
   };
 }
 
-/** A key of the map at `path`, unless the map is a text that may be secret. */
+/** Names a key for a message, unless it may be part of a secret. */
 function shownKey(key: string, path: Path | undefined): string {
   return isWithinText(path) ? "a key" : `key ${quoted(key)}`;
 }
 
-/** The path as the begin of a message: `spec.ports[0]: `. What may be a part of a secret text is left out. */
+/**
+ * Formats a path as a message prefix: `spec.ports[0]: `. Steps that may be part of a secret are
+ * omitted.
+ */
 function pathBefore(path: Path | undefined): string {
   const steps: Step[] = [];
   for (let here = path; here !== undefined; here = here.parent) {
@@ -305,7 +310,7 @@ function pathBefore(path: Path | undefined): string {
   return steps.length === 0 ? "" : `${pathText(steps)}: `;
 }
 
-/** Whether the map or list at `path` stands where a text of `data` or `stringData` should. */
+/** Whether `path` is at or below a value of `data` or `stringData`. */
 function isWithinText(path: Path | undefined): boolean {
   for (let here = path?.parent; here !== undefined; here = here.parent) {
     if (TEXT_MAPS.has(here.step)) return true;
@@ -314,7 +319,7 @@ function isWithinText(path: Path | undefined): boolean {
 }
 
 function report(walk: Walk, node: unknown, problem: YamlFault): void {
-  // Warnings must not use up the room: an unreported problem would let the document through.
+  // Warnings may use only half the limit: an unreported error would let the document through.
   if (walk.problems.length >= (problem.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
     return;
   }

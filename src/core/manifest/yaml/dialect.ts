@@ -2,7 +2,10 @@
 
 import { CST, Lexer, type YAMLError } from "yaml";
 
-/** Stands between two JSON objects that follow each other without `---`. The lexer yields no such piece. */
+/**
+ * Separates two JSON objects that follow each other without `---`. The lexer itself never yields
+ * it.
+ */
 export const NEXT_JSON_OBJECT: unique symbol = Symbol("next JSON object");
 
 /** kubectl reads a text that starts like this as a stream of JSON objects. */
@@ -15,7 +18,7 @@ export function isTolerated(error: YAMLError): boolean {
   return error.code === "MISSING_CHAR" && error.message.startsWith("Comments must be separated");
 }
 
-/** The lexical pieces of a text, adjusted so that the parser reads them as kubectl does. Line numbers are kept. */
+/** Lexes a text, adjusted so that the parser reads it as kubectl does. Line numbers are kept. */
 export function* lexAsKubectl(written: string): Generator<string | typeof NEXT_JSON_OBJECT, void> {
   // Concatenated Windows files have a byte order mark next to `---`.
   const text = written

@@ -1,19 +1,24 @@
 import { isMap, isNode, isScalar, isSeq } from "yaml";
 import type { Json, Step } from "../../object/json.ts";
 
-/** A place in a text. Both count from 1. */
+/** Lines and columns start at 1. */
 export interface TextPlace {
   readonly line: number;
   readonly column: number;
 }
 
-/** What is wrong in a YAML text. Never repeats a value: the text may be a Secret. */
+/**
+ * An error or warning in a YAML text. It never quotes a value, because the text may be a Secret.
+ */
 export interface YamlFault {
   readonly what: string;
   readonly expected: string;
-  /** The key, when it is written twice in its map and that is all. Not to be shown: it may be a piece of a value. */
+  /**
+   * Set if the only issue is a duplicate key. Do not show it, because it may be part of a secret
+   * value.
+   */
   readonly repeatedKey?: string;
-  /** The value is unambiguous all the same, so a warning is enough. */
+  /** The value is still unambiguous, so a warning is enough. */
   readonly isHarmless?: boolean;
   /** A pasted character, which is the likely cause if the object turns out to be invalid. */
   readonly isPasted?: boolean;
@@ -25,10 +30,10 @@ export type YamlProblem = YamlFault & TextPlace;
 export interface YamlDocument {
   /** Null when `isBroken`. Values behind aliases are shared, not copied. */
   readonly value: Json;
-  /** Whether it is no YAML at all; else `problems` are about what it says. */
+  /** The text has a syntax error. Otherwise `problems` are about its content. */
   readonly isBroken: boolean;
   readonly problems: readonly YamlProblem[];
-  /** Where the key or item at `steps` is written, or the nearest parent that is. */
+  /** The position of the key or item at `steps`, or of its nearest written parent. */
   readonly placeOf: (steps: readonly Step[]) => TextPlace;
 }
 

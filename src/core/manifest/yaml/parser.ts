@@ -15,24 +15,24 @@ import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dia
 import { locateNode, type TextPlace, type YamlDocument, type YamlProblem } from "./document.ts";
 import { explainPastedLine, findOddSpaces } from "./pasted-text.ts";
 
-/** Levels of maps and lists in each other. */
+/** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
-/** What the parser has open beside maps and lists: the document and a scalar, and some more to be sure. */
+/** The parser's stack also holds the document and a scalar. The rest is a safety margin. */
 const STACK_MAX = DEPTH_MAX + 8;
-/** Words, marks, blanks and line ends of one document. Each takes about a kilobyte while it is read. */
+/** The most lexemes in one document. Each takes about a kilobyte during parsing. */
 const PIECES_MAX = 1_000_000;
 /** The API server accepts requests of up to 3 MiB. */
 const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
-/** Syntax errors that are told of one document: the rest often follows from the first. */
+/** The most syntax errors reported for one document. Later ones often follow from the first. */
 const ERRORS_MAX = 20;
 
 /**
- * Reads a YAML or JSON text as kubectl does, one document at a time, so that a large file never
- * stands in memory as a whole. Never throws; what kubectl would quietly read otherwise than the
- * author means is a problem (duplicate keys, documents after `...`, integers beyond 2^53).
+ * Parses YAML or JSON as kubectl does, one document at a time to bound memory. Never throws. Input
+ * that kubectl would silently misread is an error: duplicate keys, documents after `...`, and
+ * integers beyond 2^53.
  *
- * @param piecesMax - Words, marks, blanks and line ends of the whole text, for a reader whom others wait for.
- * @param aliasedLengthMax - Characters that the aliases of one document may stand for.
+ * @param lexemesMax - Limits the whole text, for callers that must not block for long.
+ * @param aliasedLengthMax - The most characters that the aliases of one document may expand to.
  * @see https://yaml.org/spec/1.2.2/
  */
 export function* parseYaml(
@@ -78,8 +78,8 @@ export function* parseYaml(
 }
 
 /**
- * The documents and what stands between them. What is too large is a problem and the last one; where it grows beyond all
- * measure that is seen before it is whole, because by then it would fill the memory.
+ * Yields the top-level tokens, and stops with an error at the first exceeded limit. Limits are
+ * checked while lexing, because a complete oversized document could exhaust memory.
  */
 function* tokensOf(
   text: string,
@@ -223,7 +223,7 @@ function tooLong(start: TextPlace, piecesMax: number): YamlProblem {
   };
 }
 
-/** A directive is harmless when it names a version of YAML: both are read the same way here. */
+/** `%YAML 1.1` and `%YAML 1.2` are accepted and read the same way. */
 function isForeignDirective(token: CST.Token): boolean {
   return token.type === "directive" && !/^%YAML[ \t]+1\.[12](?:[ \t]|$)/.test(token.source);
 }
@@ -236,7 +236,10 @@ function foreignDirective(token: CST.Token, lines: LineCounter): YamlProblem {
   };
 }
 
-/** Whether maps and lists stand deeper in each other than `max`. Itself not recursive: the text may be an attack. */
+/**
+ * Whether maps and lists nest deeper than `max`. Iterative, so that hostile input cannot overflow
+ * the stack.
+ */
 function isDeeper(token: CST.Token, max: number): boolean {
   let level: readonly CST.Token[] = [token];
   for (let depth = 0; level.length > 0; depth += 1) {
@@ -255,8 +258,8 @@ function childrenOf(token: CST.Token): readonly CST.Token[] {
 }
 
 /**
- * The YAML package's error codes in words. Its own messages repeat pieces of the text, which may
- * be a Secret's.
+ * Our messages for the YAML package's error codes. Its own messages quote the text, which may be a
+ * Secret.
  */
 const TEXTS: ReadonlyMap<string, string> = new Map([
   ["ALIAS_PROPS", "an alias with an anchor or a tag"],
@@ -278,7 +281,6 @@ const TEXTS: ReadonlyMap<string, string> = new Map([
   ["UNEXPECTED_TOKEN", "unexpected token"],
 ]);
 
-/** What a syntax error of the YAML package is about, in words of ours. */
 function syntaxText(code: string): string {
   return `not valid YAML: ${TEXTS.get(code) ?? "syntax error"}`;
 }

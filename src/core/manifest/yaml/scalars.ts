@@ -1,6 +1,6 @@
 import { Scalar } from "yaml";
 
-/** What a scalar without quotes means to kubectl. */
+/** An unquoted scalar as kubectl reads it. */
 export type PlainScalar =
   | { readonly kind: "null" }
   | { readonly kind: "boolean"; readonly value: boolean }
@@ -24,7 +24,7 @@ const FALSES: ReadonlySet<string> = new Set(
 const NOT_FINITE = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 const INTEGER = /^([-+]?)(?:(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+)|0([0-7]+)|(0|[1-9][0-9]*))$/;
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
-/** 64-bit values are the widest that kubectl reads in another base than ten. */
+/** kubectl reads hexadecimal, octal and binary integers only up to 64 bits. */
 const WIDEST = 2n ** 64n;
 const EXACT = 2n ** 53n;
 
@@ -56,7 +56,8 @@ function numberOrText(text: string): PlainScalar {
   if (integer !== undefined) return integer;
   const float = FLOAT.test(bare) ? Number(bare) : Number.NaN;
   if (!Number.isFinite(float)) return { kind: "text", value: text };
-  // Digits alone are an integer to a person, also where kubectl falls back to a float: `08`, 30 digits.
+  // Treat plain digits as an integer even where kubectl falls back to a float, as for `08` or 30
+  // digits.
   return /^[-+]?[0-9]+$/.test(bare) ? exactInteger(BigInt(bare.replace("+", ""))) : numberOf(float);
 }
 
@@ -86,7 +87,7 @@ function numberOf(float: number): PlainScalar {
 
 export const STANDARD_TAG = "tag:yaml.org,2002:";
 
-/** What a scalar means to kubectl: its tag decides, then its quotes, then its text. */
+/** Resolves a scalar as kubectl does: by its tag, then its quotes, then its text. */
 export function parseTaggedScalar(scalar: Scalar): PlainScalar {
   const text = typeof scalar.value === "string" ? scalar.value : "";
   switch (scalar.tag) {
@@ -118,13 +119,13 @@ function demanded(text: string, tag: string, kinds: readonly PlainScalar["kind"]
   };
 }
 
-/** What is told of a tag that is none of YAML's own. It is not repeated: a password that begins with `!` is read as one. */
+/** The error does not quote the tag: a password that begins with `!` is read as one. */
 export const UNKNOWN_TAG = {
   what: "unknown YAML tag",
   expected: "a value without a tag, or quotes around a value that begins with `!`",
 } as const;
 
-/** A scalar as the key of a JSON object, or `undefined` when it has no exact text. */
+/** Converts a scalar to a JSON key, or `undefined` if it has no exact string form. */
 export function keyText(scalar: PlainScalar): string | undefined {
   switch (scalar.kind) {
     case "text":
@@ -133,7 +134,8 @@ export function keyText(scalar: PlainScalar): string | undefined {
     case "integer":
       return String(scalar.value);
     case "float":
-      // kubectl rewrites a float in single precision: only what it would leave alone is taken.
+      // kubectl formats float keys in single precision, so accept only those that it leaves
+      // unchanged.
       return /^-?(?:0|[1-9]\d{0,2})\.\d{0,2}[1-9]$/.test(String(scalar.value))
         ? String(scalar.value)
         : undefined;

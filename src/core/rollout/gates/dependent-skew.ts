@@ -18,10 +18,11 @@ import { type Bound, ceilOf, knownVersions, wantedVersion } from "./version-boun
 type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isMadeAnew">;
 
 /**
- * Rule (L): a write that lowers the target's lowest version needs every live dependent at or below what is written.
+ * The downgrade rule (see `checkSkew`): a write that lowers the target's lowest version is held
+ * while a live dependent runs a higher version than the written one.
  *
  * @param write The write of the target.
- * @param end An edge that ends at it, with the dependent.
+ * @param end An edge that points to the target, with its dependent.
  */
 export function checkDependent(
   write: LoweringWrite,
@@ -67,7 +68,7 @@ function checkLowering(downward: Downward, ceil: Bound, known: Version | undefin
   return unknownVersionGate(edge, party, want, explainBareMajor(known, written));
 }
 
-/** Whether a write may give the object a lower version than it runs somewhere, or takes its version away. */
+/** Whether a write may set a version below one that the object runs, or removes its version. */
 export function mayBeLower(
   { self, body, isMadeAnew }: LoweringWrite,
   paths: VersionPaths,
@@ -79,7 +80,9 @@ export function mayBeLower(
   return mayExceed(highest, written, "full");
 }
 
-/** Whether a write may lower the lowest version of its object, however a dependent compares and trusts. */
+/**
+ * Whether a write may lower the object's lowest version, under any `compare` and `trust` setting.
+ */
 export function lowersFloor(write: LoweringWrite, paths: VersionPaths): boolean {
   const written = parseVersion(declaredVersion(write.body, paths));
   return (["status", "pods"] as const).some((trust) =>
@@ -87,12 +90,15 @@ export function lowersFloor(write: LoweringWrite, paths: VersionPaths): boolean 
   );
 }
 
-/** What an edge says of trust is about its target; a dependent is judged without. */
+/** An edge's `trust` applies only to its target, so dependents use the default. */
 function options(paths: VersionPaths): VersionOptions {
   return { paths, trust: "status" };
 }
 
-/** Where the lowest version is not known for sure, a write below anything that is known may lower it. */
+/**
+ * Compares with the lowest known version. If none is known, any write of a version may be a
+ * downgrade.
+ */
 function mayLower(
   write: LoweringWrite,
   edge: Pick<EdgeEnd["edge"], "compare" | "trust">,
@@ -106,7 +112,10 @@ function mayLower(
   return mayExceed(known, written, edge.compare);
 }
 
-/** The target is about to lose its version: nobody can say then whether the dependent is above it. */
+/**
+ * The write leaves the target without a valid version, so it cannot be compared with the
+ * dependent's.
+ */
 function unknownTargetGate(
   { edge, party }: EdgeEnd,
   text: string | undefined,
@@ -128,7 +137,7 @@ function isNeverSatisfiable({ write, end, paths, written }: Downward): boolean {
   return wanted !== undefined && compareVersions(wanted, written, edge.compare) > 0;
 }
 
-/** A dependent without a declared version is as on a `rolled-out` edge: it sets its target no limit. */
+/** A dependent without a declared version does not limit its target's version. */
 function declaresVersion({ party }: EdgeEnd, paths: VersionPaths): boolean {
   const live = party.reading?.object ?? party.intent;
   return live !== undefined && parseVersion(declaredVersion(live, paths)) !== undefined;

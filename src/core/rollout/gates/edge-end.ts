@@ -3,24 +3,32 @@ import type { JsonObject } from "../../object/json.ts";
 import type { Party } from "../party.ts";
 import type { ExternalAnswer } from "../versions/external.ts";
 
-/** One edge and what is known of its other end: of the target, seen from the dependent, or the other way round. */
+/**
+ * An edge with the state of its far endpoint: the target when checking a dependent, and the other
+ * way round.
+ */
 export interface EdgeEnd {
   readonly edge: Edge;
   readonly party: Party;
-  /** For an edge whose target is outside the cluster: what it answered. `undefined`: not asked yet. */
+  /**
+   * The result of polling a target outside the cluster. `undefined` if it has not been polled yet.
+   */
   readonly external?: ExternalAnswer | undefined;
 }
 
-/** An intended write of one object and all that the skew rule must know of it. */
+/** A planned write of one object, with everything that `checkSkew` needs. */
 export interface SkewWrite {
-  /** `change`: a pending change of Git; `revert`: anything that keeps to the last applied intent (revert, restart, what was deleted). */
+  /**
+   * `change` applies a change from Git. `revert` writes the last applied state again: a revert, a
+   * restart or a restore.
+   */
   readonly kind: "change" | "revert";
   readonly self: Party;
   /** The body to be written. */
   readonly body: JsonObject;
   /**
-   * It is deleted and created by a later pass. Then it comes as something new, whatever it runs now, and for its dependents it
-   * may be lower than anything for a while.
+   * The object is deleted now and created in a later pass. That counts as a new object towards its
+   * targets, and as a downgrade towards its dependents.
    */
   readonly isMadeAnew?: boolean;
   /** The edges that start at the object. Only gated `lockstep` ones count. */

@@ -4,24 +4,24 @@ import type { EdgeEnd } from "./edge-end.ts";
 import { type GateFinding, gateOfVerdict, OPEN, shutGate, unknownVersionGate } from "./finding.ts";
 import { assessPresence } from "./rolled-out.ts";
 
-/** What is asked of a target outside the cluster. */
+/** The requirement on a target outside the cluster. */
 export interface ExternalQuestion {
-  /** The version or the gate that is wanted; `undefined` when it only has to answer. */
+  /** The required version or range. `undefined` if the target only has to respond. */
   readonly want: string | undefined;
-  /** The reason for shutting when the version does not do. */
+  /** The reason code if the version does not meet the requirement. */
   readonly reason: "VersionBehind" | "VersionOutOfRange";
   readonly isUnfit: (version: Version) => boolean;
 }
 
 /**
- * The gate towards a target outside the cluster, which has nothing but the version that it answered. Without an answer it
- * is shut; the Secret that describes it matters only then.
+ * Checks the gate to a target outside the cluster, using only the version that it reported. Without
+ * a version the gate is closed, and the state of its Secret may explain why.
  */
 export function checkExternal(end: EdgeEnd, question: ExternalQuestion): GateFinding {
   const { edge, party, external = { kind: "unpolled" } } = end;
   const want = question.want ?? "reachable";
   if (party.change !== "none") {
-    // What was answered was asked with the Secret as it was before.
+    // The last poll used the Secret's previous content.
     const have = "its Secret is being changed";
     return shutGate(edge, party, { reason: "TargetNotApplied", want, have });
   }

@@ -4,19 +4,21 @@ import type { Party } from "../party.ts";
 import { reasonInfo } from "../reasons.ts";
 import type { Blocker, ReasonCode, Verdict } from "../verdict.ts";
 
-/** What looking at gates found: those that are shut, and those that were let open against the rule. */
+/**
+ * The result of checking gates: those that are closed, and those that are open only by an override.
+ */
 export interface GateFinding {
   /** At most one for each edge. */
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
 }
 
-/** A gate that is open only because `unknownVersion: allow` says so; to be recorded in the report. */
+/** A gate that is open only because of `unknownVersion: allow`. It is recorded in the report. */
 export interface GateOverride {
   readonly to: ObjectId;
   readonly gate: string;
   readonly origin: string;
-  /** What is not known, in words. */
+  /** Describes which version is unknown. */
   readonly detail: string;
 }
 
@@ -28,7 +30,10 @@ export interface ShutGate {
   readonly have: string;
 }
 
-/** A shut gate towards `party`, which is the other end of the edge. Shows the stall that it waits behind. */
+/**
+ * A closed gate to the edge's far endpoint. If that endpoint is stalled, the reason may become
+ * `Stalled`.
+ */
 export function shutGate(edge: Edge, party: Party, gate: ShutGate): GateFinding {
   const { stall } = party;
   const essence = { to: party.id, gate: gateText(edge.gate), origin: edge.origin, want: gate.want };
@@ -39,7 +44,7 @@ export function shutGate(edge: Edge, party: Party, gate: ShutGate): GateFinding 
   return { blockers: [blocker], overrides: [] };
 }
 
-/** The gate that a verdict shuts; open when it is `ok`. */
+/** Converts a verdict to a gate result. Only `ok` is open. */
 export function gateOfVerdict(
   edge: Edge,
   party: Party,
@@ -58,7 +63,7 @@ export function gateOfVerdict(
   }
 }
 
-/** An unknown version shuts the gate, unless the edge allows it: then it is only recorded. */
+/** An unknown version closes the gate, unless the edge has `unknownVersion: allow`. */
 export function unknownVersionGate(
   edge: Edge,
   party: Party,
@@ -72,7 +77,7 @@ export function unknownVersionGate(
   return { blockers: [], overrides: [{ ...override, detail }] };
 }
 
-/** The gate towards a target whose own write, or whole component, was refused. */
+/** The gate to a target whose write, or whose whole component, was rejected. */
 export function refusedGate(edge: Edge, target: Party, refusal: string): GateFinding {
   return shutGate(edge, target, { reason: "Refused", want: "applied", have: refusal });
 }

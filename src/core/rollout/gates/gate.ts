@@ -26,10 +26,11 @@ import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
 import { ceilOf, sentVersion, wantedVersion } from "./version-bounds.ts";
 
 /**
- * Looks at the gate of one edge before a pending change of its dependent. `lockstep` edges are `checkSkew`'s, informational
- * ones are never waited for: both are open here.
+ * Checks the gate of one edge before a change of its dependent. Informational edges are always
+ * open, and so are `lockstep` edges, which `checkSkew` handles.
  *
- * @param end The edge and its target. The caller sees to it that the reading is fresh before it acts on an open gate.
+ * @param end The edge and its target. The caller must make sure that the rollout status is fresh
+ * before it acts on an open gate.
  */
 export function evaluateGate(end: EdgeEnd, paths: VersionPaths): GateFinding {
   const { edge, party: target } = end;
@@ -51,8 +52,9 @@ export function evaluateGate(end: EdgeEnd, paths: VersionPaths): GateFinding {
 }
 
 /**
- * Nothing will come of the target that its dependent could wait for: it is done; or its own write waits under rule (L) for a
- * dependent to go down first, be it for this one. The same exception as (R) has. A range is about what the target runs.
+ * Whether waiting is pointless: the target is a finished Job, or its own downgrade is held until a
+ * dependent goes first. The rollout rule has the same exception. It does not apply to a range,
+ * which is about the running version.
  */
 function isNotAwaited({ edge, party }: EdgeEnd): boolean {
   if (party.isDone === true || edge.gate.kind === "range") return party.isDone === true;
@@ -68,7 +70,7 @@ function externalGate(end: EdgeEnd, gate: Gate): GateFinding {
   });
 }
 
-/** The gate `rolled-out`; for a target without a declared version the same as `ready`. */
+/** Checks the gate `rolled-out`. For a target without a declared version it equals `ready`. */
 export function rolledOutGate(edge: Edge, target: Party, paths: VersionPaths): GateFinding {
   const want = wantedVersion(target, paths) ?? "ready";
   const verdict = assessRolledOut(target, { paths, trust: edge.trust });
@@ -84,7 +86,10 @@ function assessExists(target: Party): Verdict {
   return waiting("TargetNotApplied", "its own change is not applied yet");
 }
 
-/** Every running version, that of the live spec, and that of an intent sent in this pass must lie in the range. */
+/**
+ * Every running version, the live spec's version and any version written in this pass must be in
+ * the range.
+ */
 function rangeGate(
   { edge, party: target }: EdgeEnd,
   range: string,
@@ -108,7 +113,7 @@ function rangeGate(
     const have = notObservedText(target.reading.object);
     return shutGate(edge, target, { reason: "NotObserved", want, have });
   }
-  // A status says the lowest version only: what runs above it is known once nothing moves any more.
+  // A status reports only the lowest version, so higher ones are unknown until the rollout ends.
   if (!isOpenUpwards(range) && ceilOf(target, { paths, trust: edge.trust }).kind === "highest") {
     const have = "not rolled out, so its highest version is not known";
     return shutGate(edge, target, { reason: "RollingOut", want, have });

@@ -17,7 +17,9 @@ import {
   type Version,
 } from "../versions/version.ts";
 
-/** Whether a target is there and stays there. One that this pass has just created counts as there. */
+/**
+ * Whether a target exists and is not being deleted. One created in this pass counts as existing.
+ */
 export function assessPresence(party: Party): Verdict {
   switch (party.sighting) {
     case "unreadable":
@@ -48,8 +50,8 @@ function assessAbsence(party: Party): Verdict {
 }
 
 /**
- * Whether a target is there, carries Git's intent and is ready, by a read made at or after our last write to it. Says
- * nothing about versions.
+ * Whether a target exists, matches Git and is ready, according to a read made after our last write.
+ * Versions are not checked.
  */
 export function assessReady(party: Party): Verdict {
   if (party.hookVerdict !== undefined) return party.hookVerdict;
@@ -72,10 +74,9 @@ export function assessReady(party: Party): Verdict {
 }
 
 /**
- * The rule "rolled out": ready, and every running version is the declared one. A target that declares no
- * version need only be ready. A recreated object is judged by what it reports itself, like any other.
- *
- * The message of a version reason is the running version that differs.
+ * Whether a target is ready and every running version is the declared one. A target without a
+ * declared version only has to be ready. For a version reason, the message is the running version
+ * that differs.
  */
 export function assessRolledOut(party: Party, options: VersionOptions): Verdict {
   const ready = assessReady(party);
@@ -104,7 +105,10 @@ function assessVersions(reading: RolloutReading, options: VersionOptions, memos:
   ]);
 }
 
-/** What is known to differ is said before what is not known: only the latter can be allowed. */
+/**
+ * Known differences are reported before unknown versions, because only the latter can be
+ * overridden.
+ */
 function assessDistance(others: readonly string[], wanted: Version): Verdict {
   const byVersion = parseVersions(others).toSorted((a, b) => compareVersions(a, b, "full"));
   const [lowest, highest] = [byVersion[0], byVersion.at(-1)];

@@ -5,10 +5,14 @@ import type { GateFinding } from "./finding.ts";
 import { checkTarget } from "./target-skew.ts";
 
 /**
- * The skew rule: no write of ours makes a dependent run a version above the lowest version that its target
- * runs. Looks at **every** lockstep edge in both directions; the write may go ahead when there is no blocker.
+ * Enforces version skew: no write may make a dependent run a higher version than the lowest that
+ * its target runs. It checks every `lockstep` edge in both directions, and the write may proceed if
+ * there is no blocker.
  *
- * Targets are judged by (U), upwards, and (R), their own rollout; dependents by (L), downwards.
+ * - Upgrade rule: a dependent's version is raised only once the target runs at least that version
+ * everywhere.
+ * - Rollout rule: a dependent's change waits until the target's own change is rolled out.
+ * - Downgrade rule: a target's version is lowered only once no live dependent runs a higher one.
  */
 export function checkSkew(write: SkewWrite, paths: VersionPaths): GateFinding {
   const findings = [

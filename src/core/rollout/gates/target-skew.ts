@@ -35,11 +35,10 @@ interface Upward {
 }
 
 /**
- * Rules (U) and (R) for one target: a write that raises the dependent's version needs the target to run at least that
- * everywhere, and a pending change waits for the target's own change.
+ * Applies the upgrade rule and the rollout rule (see `checkSkew`) to one target.
  *
  * @param write The write of the dependent.
- * @param end An edge that starts at it, with the target.
+ * @param end An edge that starts at the dependent, with its target.
  */
 export function checkTarget(write: SkewWrite, end: EdgeEnd, paths: VersionPaths): GateFinding {
   const { edge, party } = end;
@@ -57,8 +56,9 @@ export function checkTarget(write: SkewWrite, end: EdgeEnd, paths: VersionPaths)
 }
 
 /**
- * The refusal that a change of the dependent waits behind. It may go back while the server refuses its target's own
- * change, as while that hangs; not where the refused change would lower the target, because then it would go down in vain.
+ * The target's error, if it blocks the dependent's change. A dependent may be downgraded although
+ * the server rejects the target's change, unless that change is a downgrade too: then the dependent
+ * would be downgraded for nothing.
  */
 function findRefusal(
   { edge, party }: EdgeEnd,
@@ -73,7 +73,10 @@ function findRefusal(
   return compareVersions(wanted, lowest, edge.compare) < 0 ? refusal : undefined;
 }
 
-/** (U) for a target outside the cluster. It has no change of ours that (R) could wait for. */
+/**
+ * The upgrade rule for a target outside the cluster. Lockstep never changes it, so the rollout rule
+ * does not apply.
+ */
 function checkOutside(
   end: EdgeEnd,
   written: Version | undefined,
@@ -108,7 +111,7 @@ function checkChange(upward: Upward): GateFinding {
   return mergeOverrides(rise, checkRollout(upward));
 }
 
-/** (U) A write that raises the dependent's highest version. */
+/** The upgrade rule, for a write that raises the dependent's highest version. */
 function checkRise(upward: Upward): GateFinding {
   const { end, paths, written, direction } = upward;
   const { edge, party } = end;
@@ -131,7 +134,10 @@ function checkRise(upward: Upward): GateFinding {
   }
 }
 
-/** A status of an older generation says what ran then: meanwhile somebody may have taken the target back and forth. */
+/**
+ * A status from an older generation is not trusted: the target may have been downgraded and
+ * upgraded since.
+ */
 function observedGate({ end, written, paths }: Upward): GateFinding {
   const { edge, party } = end;
   const { reading, memos } = party;
@@ -144,7 +150,10 @@ function observedGate({ end, written, paths }: Upward): GateFinding {
   });
 }
 
-/** What is known to be too low is said even where other parts of the target are silent: only silence can be allowed. */
+/**
+ * A version known to be too low is reported even if others are unknown, because only unknown
+ * versions can be overridden.
+ */
 function unknownFloorGate({ end, written, paths }: Upward, detail: string): GateFinding {
   const { edge, party } = end;
   const want = written.text;
@@ -173,7 +182,7 @@ function behindGate({ end, written, paths }: Upward, floor: Version): GateFindin
     : shutGate(edge, party, { reason: "VersionBehind", want, have: floor.text });
 }
 
-/** (R) The target's own change must be rolled out. */
+/** The rollout rule: the target's own change must be rolled out. */
 function checkRollout({ end, paths }: Upward): GateFinding {
   const { edge, party } = end;
   const rollout = rolledOutGate(edge, party, paths);
@@ -185,8 +194,8 @@ function checkRollout({ end, paths }: Upward): GateFinding {
 }
 
 /**
- * The exception to (R): the target's own write waits under (L), be it for this very dependent or for another one. A
- * foreign change that has to be reverted waits in the same way as a pending one.
+ * The exception to the rollout rule: the target's write is itself held by the downgrade rule, for
+ * this dependent or another. That write may be a change from Git or a revert.
  */
 function isHeldByDependents(
   write: SkewWrite,
@@ -209,8 +218,8 @@ function mergeOverrides(rise: GateFinding, rollout: GateFinding): GateFinding {
 type Direction = "raises" | "keeps" | "lowers";
 
 /**
- * Judged against the versions that the dependent runs for sure: where its highest one is not known, a write above all
- * that is known may raise it, and one at or below cannot. A write without a version raises nothing.
+ * Compares the written version with the highest that the dependent certainly runs. If none is
+ * known, the write counts as an upgrade. A write without a version never does.
  */
 function findDirection(
   write: SkewWrite,

@@ -15,11 +15,11 @@ import {
 /** The lowest or highest version that an object runs or is about to run. */
 export type Bound =
   | { readonly kind: "version"; readonly version: Version }
-  /** Nothing is there: below every version. */
+  /** The object does not exist, which ranks below every version. */
   | { readonly kind: "lowest" }
-  /** It may run anything: above every version. */
+  /** The object may run any version, which ranks above every version. */
   | { readonly kind: "highest" }
-  /** Something is there and does not say what; `detail` in words. */
+  /** The object exists but its version is unknown, for the reason in `detail`. */
   | { readonly kind: "unknown"; readonly detail: string };
 
 /** The lowest version of a target. `unknown` counts as below every version. */
@@ -46,14 +46,14 @@ export function ceilOf(party: Party, options: VersionOptions): Bound {
   return silenceOf(versions) ?? boundOf(textsOf(party, options), highestOf);
 }
 
-/** The versions of an object that are known for sure; there may be others. Empty when nothing is there. */
+/** The versions that an object is known to have. There may be others. */
 export function knownVersions(party: Party, options: VersionOptions): readonly Version[] {
   return parseVersions(textsOf(party, options));
 }
 
 /**
- * The highest version that an object runs or is about to run for sure. A status may be of before, when more ran: of kinds whose
- * pods cannot be seen only the spec is sure.
+ * The highest version that an object certainly runs or is about to run. A status may be outdated,
+ * so without visible pods only the spec counts.
  */
 export function surelyHighest(party: Party, options: VersionOptions): Version | undefined {
   const versions = party.reading && readVersions(party.reading, options, party.memos);
@@ -64,7 +64,7 @@ export function surelyHighest(party: Party, options: VersionOptions): Version | 
   return highestOf(parseVersions(texts));
 }
 
-/** Running and live spec; and what was sent after the reading was made. */
+/** The running versions, the live spec's version, and any version written since the read. */
 function textsOf(party: Party, options: VersionOptions): readonly string[] {
   const seen =
     party.reading === undefined ? [] : readVersions(party.reading, options, party.memos).all;
@@ -72,7 +72,10 @@ function textsOf(party: Party, options: VersionOptions): readonly string[] {
   return sentText === undefined ? seen : [...seen, sentText];
 }
 
-/** Where only a lowest version is reported, the highest is known only once nothing moves any more. */
+/**
+ * If the status reports only the lowest version, the highest is known only once the rollout has
+ * ended.
+ */
 function isSettled({ reading, memos }: Party, { declared = "", running }: VersionReading): boolean {
   return (
     running.length > 0 &&
@@ -103,13 +106,13 @@ function boundOf(
     : { kind: "version", version };
 }
 
-/** `git(X)` of the skew rule: the version text that Git wants, or the live spec of an object that is not ours. */
+/** The version in Git, or in the live spec of an unmanaged object. */
 export function wantedVersion(party: Party, paths: VersionPaths): string | undefined {
   const body = party.intent ?? party.reading?.object;
   return body === undefined ? undefined : declaredVersion(body, paths);
 }
 
-/** The version text of a write that was decided after the reading was made; `undefined` when there is none. */
+/** The version of a write that was planned after the read, if there is one. */
 export function sentVersion(party: Party, paths: VersionPaths): string | undefined {
   const body = party.planned ?? (party.change === "sent" ? party.intent : undefined);
   return body === undefined ? undefined : declaredVersion(body, paths);

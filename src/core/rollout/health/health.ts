@@ -31,10 +31,11 @@ import { assessOwned } from "./owned-workloads.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
- * Whether an object is as ready as its own controller can make it, by one read: the generic checks first, then the
- * strict rule of its kind, and for a custom resource also what it runs. Says nothing about versions.
+ * Assesses an object's health from one read: generic checks first, then the rule of its kind, and
+ * for a custom resource also its workloads. Versions are not checked.
  *
- * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules that ours tighten
+ * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules
+ * that ours tighten
  */
 export function assessHealth(reading: RolloutReading): Verdict {
   const generic = assessGeneric(reading);
@@ -47,14 +48,17 @@ export function assessHealth(reading: RolloutReading): Verdict {
   return combine(isObserved(reading) ? reported : withFailure(reading, reported, owned), owned);
 }
 
-/** The worse of what the operator reports and what its workloads show, with the words of both. */
+/** The worse of the operator's verdict and its workloads' verdict, with both messages. */
 function combine(reported: Verdict, owned: Verdict): Verdict {
   if (reported.kind === "ok" || owned.kind === "ok") return firstShut([reported, owned]);
   const message = `${reported.message}; ${owned.message}`;
   return { ...(owned.kind === "failed" ? owned : reported), message };
 }
 
-/** An old generation does not hide a failure. While the workloads roll, the operator is at work and the failure is past. */
+/**
+ * Reports a failure even if the observed generation is old. While the workloads are rolling, the
+ * failure counts as past.
+ */
 function withFailure(reading: RolloutReading, unobserved: Verdict, owned: Verdict): Verdict {
   const { object } = reading;
   if (unobserved.kind === "ok" || conditionStatus(object, "Reconciling") === "True") {
@@ -114,7 +118,10 @@ function assessCustomKind(reading: RolloutReading): Verdict {
   return verdict.kind === "ok" && rule.ready === undefined ? assessByConventions(reading) : verdict;
 }
 
-/** Names the pod that holds a rollout up; one that cannot get better by waiting fails at once, unless it is paused. */
+/**
+ * Adds the pod that blocks a rollout. An error that waiting cannot fix fails at once, unless the
+ * workload is paused.
+ */
 function withCause(reading: RolloutReading, verdict: Verdict): Verdict {
   if (verdict.kind === "ok" || valueAt(reading.object, "spec", "paused") === true) return verdict;
   const cause = findStallCause(reading);
@@ -126,8 +133,9 @@ function withCause(reading: RolloutReading, verdict: Verdict): Verdict {
 }
 
 /**
- * Whether a custom resource should report its health and says nothing about it, good or bad. It opens no gate, and
- * gets the condition `HealthUnknown` after a while. A kind in the catalogue is known to report, so it stalls instead.
+ * Whether a custom resource should report its health but reports nothing. It opens no gate, and
+ * eventually gets the condition `HealthUnknown`. A kind in the catalogue is known to report, so it
+ * stalls instead.
  */
 export function isHealthUnknown(reading: RolloutReading): boolean {
   const { object, rule } = reading;
@@ -182,7 +190,10 @@ function assess(
   return mistyped === undefined ? OK : waiting("NotReady", `${mistyped} has an unexpected type`);
 }
 
-/** A status field with a conventional name and another type. What cannot be read might contradict the rest of the status. */
+/**
+ * Finds a conventional status field with an unexpected type. An unreadable field might contradict
+ * the rest of the status.
+ */
 export function findMalformedField(object: JsonObject): string | undefined {
   const status = valueAt(object, "status") ?? {};
   if (!isJsonObject(status)) return "status";

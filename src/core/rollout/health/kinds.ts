@@ -20,12 +20,12 @@ import {
   assessStatefulSet,
 } from "./workloads.ts";
 
-/** Says how far an object of its kind is; the generic checks are behind it. */
+/** The health check of one kind. It runs after the generic checks have passed. */
 type KindRule = (reading: RolloutReading) => Verdict;
 
 /**
- * Kinds with a rule of their own. `isThere`: nobody has to write a status. That is so of an Ingress, too: its controller
- * need not publish an address, so who waits for one says it in a health rule of the config.
+ * Kinds with their own health check. An Ingress is always ready, because its controller need not
+ * publish an address. Users who want to wait for one can configure a health rule.
  */
 const RULES: ReadonlyMap<string, KindRule> = new Map<string, KindRule>([
   ["Deployment.apps", assessDeployment],
@@ -66,7 +66,7 @@ function assessByConditions({ object }: RolloutReading): Verdict {
   return type === undefined ? OK : awaitCondition(object, type);
 }
 
-/** Conditions under which the volume is not of the size or class that the claim asks for. */
+/** Conditions that mean that the volume does not yet have the requested size or class. */
 const CHANGING: readonly string[] = [
   "ControllerResizeError",
   "NodeResizeError",
@@ -77,10 +77,11 @@ const CHANGING: readonly string[] = [
 ];
 
 /**
- * A PersistentVolumeClaim is ready when it is bound and its volume is of the size that it asks for. One whose volume is
- * gone has failed.
+ * A PersistentVolumeClaim is ready when it is bound and has the requested size. It has failed if
+ * its volume is lost.
  *
- * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
+ * @see
+ * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
 function assessClaim(reading: RolloutReading): Verdict {
   const { object } = reading;
@@ -93,7 +94,7 @@ function assessClaim(reading: RolloutReading): Verdict {
   return firstShut([assessResize(object), changing]);
 }
 
-/** What the storage says of a resize by resource: `NodeResizeInfeasible` and the like are final. */
+/** Resize states such as `NodeResizeInfeasible` are permanent failures. */
 function assessResize(body: JsonObject): Verdict {
   const states = objectAt(body, "status", "allocatedResourceStatuses") ?? {};
   const infeasible = Object.values(states).find(
@@ -103,8 +104,8 @@ function assessResize(body: JsonObject): Verdict {
 }
 
 /**
- * A PersistentVolume is ready when a claim may take it or has taken it. One that was released keeps the data of a claim
- * that is gone, and nobody can take it.
+ * A PersistentVolume is ready when it is Available or Bound. A Released one still holds a deleted
+ * claim's data and cannot be bound.
  *
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#phase
  */
@@ -119,8 +120,8 @@ function assessVolume({ object }: RolloutReading): Verdict {
 }
 
 /**
- * Such a claim is only bound once a pod uses it, so waiting for it would hold that very pod. The scheduler's annotation
- * shows that a pod has come and provisioning has begun.
+ * Such a claim is bound only once a pod uses it, so waiting for it would hold that very pod. The
+ * scheduler's annotation shows that a pod exists and provisioning has begun.
  *
  * @see https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */
@@ -133,9 +134,10 @@ function waitsForFirstPod({ object, related = [] }: RolloutReading): boolean {
 }
 
 /**
- * A CustomResourceDefinition is ready when it is established. Names that others hold are a failure.
+ * A CustomResourceDefinition is ready when it is established. A name conflict is a failure.
  *
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
  */
 function assessCrd({ object }: RolloutReading): Verdict {
   if (conditionStatus(object, "NamesAccepted") === "False") {
@@ -150,7 +152,7 @@ function assessCrd({ object }: RolloutReading): Verdict {
 }
 
 /**
- * An APIService is ready when the API server reaches what serves it.
+ * An APIService is ready when the API server can reach its backend.
  *
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/
  */
@@ -159,7 +161,7 @@ function assessApiService(reading: RolloutReading): Verdict {
 }
 
 /**
- * Annotations by which somebody asks for a CA to be put in.
+ * Annotations that request CA bundle injection.
  *
  * @see https://cert-manager.io/docs/concepts/ca-injector/
  */
@@ -171,8 +173,8 @@ const ASKS_FOR_CA = [
 ];
 
 /**
- * A webhook configuration, or whatever else the API server calls others by, has no status. It works as soon as it is there,
- * but where an annotation asks for a CA only when that is put in: until then each call fails.
+ * If an annotation requests a CA bundle, a webhook configuration or APIService is not ready until
+ * it is injected, because every call fails until then.
  */
 function assessInjection({ object }: RolloutReading): Verdict {
   const annotations = objectAt(object, "metadata", "annotations") ?? {};
@@ -182,7 +184,9 @@ function assessInjection({ object }: RolloutReading): Verdict {
   return waiting("NotReady", `the CA bundle requested by annotation ${asking} is not injected yet`);
 }
 
-/** Where a bundle belongs: in each webhook's `clientConfig`, or in the spec of an APIService. */
+/**
+ * The objects that hold a `caBundle`: each webhook's `clientConfig`, or the spec of an APIService.
+ */
 function callsOf(body: JsonObject): readonly Json[] {
   const webhooks = listAt(body, "webhooks").map((each) => objectAt(each, "clientConfig") ?? {});
   const spec = objectAt(body, "spec");
@@ -190,7 +194,7 @@ function callsOf(body: JsonObject): readonly Json[] {
 }
 
 /**
- * A Service of type LoadBalancer is ready when the load balancer has an address; other types are at once.
+ * A LoadBalancer Service is ready when it has an address. Other types are ready at once.
  *
  * @see https://kubernetes.io/docs/concepts/services-networking/service/#loadbalancer
  */
@@ -205,7 +209,7 @@ function assessService({ object }: RolloutReading): Verdict {
 }
 
 /**
- * A Namespace takes objects while it is active.
+ * A Namespace is ready while it is Active.
  *
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
  */
@@ -214,17 +218,18 @@ function assessNamespace({ object }: RolloutReading): Verdict {
   return phase === "Active" ? OK : waiting("NotReady", `phase ${phase ?? "unknown"}, not Active`);
 }
 
-/** Reasons for which an autoscaler never scales, as its spec is. */
+/** Reasons that keep an autoscaler from scaling until its spec changes. */
 const HOPELESS: ReadonlySet<string | undefined> = new Set([
   "InvalidSelector",
   "InvalidMetricSourceType",
 ]);
 
 /**
- * An autoscaler is ready when it reaches what it scales. Whether there are metrics just now is no part of it: they come and
- * go with the pods, and there are none at replicas 0.
+ * An autoscaler is ready when it can scale its target. Missing metrics are ignored: they come and
+ * go with the pods, and there are none at zero replicas.
  *
- * @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/#appendix-horizontal-pod-autoscaler-status-conditions
+ * @see
+ * https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/#appendix-horizontal-pod-autoscaler-status-conditions
  */
 function assessAutoscaler(reading: RolloutReading): Verdict {
   const object = withAnnotatedConditions(reading.object);
@@ -236,8 +241,8 @@ function assessAutoscaler(reading: RolloutReading): Verdict {
 }
 
 /**
- * A PodDisruptionBudget is ready when its controller has counted the pods under it (`isObserved` asks that). How many may go just
- * now is the workload's matter.
+ * A PodDisruptionBudget is ready once its controller has counted its pods, which `isObserved`
+ * checks. The number of allowed disruptions does not matter.
  *
  * @see https://kubernetes.io/docs/tasks/run-application/configure-pdb/
  */

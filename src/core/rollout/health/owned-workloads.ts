@@ -9,8 +9,8 @@ import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
 import { findStallCause } from "./stall-cause.ts";
 
 /**
- * Whether all that a custom resource runs is rolled out, whatever its operator reports. A failure always has a cause, which
- * tells it from one that the operator reports.
+ * Whether all workloads of a custom resource are rolled out, regardless of its own status. A
+ * failure from here always has a `cause`, unlike one that the operator reports.
  */
 export function assessOwned(
   reading: RolloutReading,
@@ -23,7 +23,7 @@ export function assessOwned(
   }
   const workloads = findWorkloads(reading);
   const template = assessTemplate(reading, workloads);
-  // Until the operator has seen a new template, its workloads say nothing about that.
+  // Until the operator has observed a new template, its workloads still reflect the old one.
   if (template.kind === "waiting" && template.reason === "NotObserved") return template;
   const verdicts = workloads
     .filter((each) => !isOldReplicaSet(each))

@@ -7,8 +7,8 @@ import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 const RESIZES: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
 
 /**
- * A Pod is ready when it runs and is Ready, or has succeeded. One that failed has failed, unless a Job owns it, which
- * then decides. An unschedulable Pod waits: a node may come.
+ * A Pod is ready when it is Running and Ready, or has succeeded. The failure of a Job's Pod is left
+ * to the Job. An unschedulable Pod waits, because a node may be added.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/
  */
@@ -35,7 +35,7 @@ export function assessPod({ object }: RolloutReading): Verdict {
   }
 }
 
-/** One that is being resized does not run as its spec says yet. */
+/** A Pod that is being resized does not match its spec yet. */
 function assessRunning(body: JsonObject): Verdict {
   const resize = RESIZES.find((type) => conditionStatus(body, type) === "True");
   if (resize !== undefined) return waiting("RollingOut", conditionText(body, resize));
@@ -49,8 +49,8 @@ function isOfJob(object: JsonObject): boolean {
 }
 
 /**
- * A Job opens gates by completion only: started or suspended is not enough, nor is its success policy met while pods of it
- * still stop. That it fails is certain before they have.
+ * A Job is ready only when Complete; meeting its success policy while pods still terminate is not
+ * enough. FailureTarget already counts as failed.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */

@@ -9,7 +9,10 @@ import { conditionsOf } from "../status.ts";
 import { readVersions, type VersionOptions } from "../versions/running.ts";
 import { findStateFields } from "./conventions/fields.ts";
 
-/** The parts of a status that move when a rollout moves. Retries and times move without it, and are left out. */
+/**
+ * Status fields that change as a rollout progresses. Retry counts and timestamps are left out,
+ * because they change without progress.
+ */
 const STATUS_FIELDS = [
   "active",
   "availableNodes",
@@ -36,9 +39,9 @@ const STATUS_FIELDS = [
 ];
 
 /**
- * A fingerprint of how far an object is: as long as it stays the same, nothing progresses. It holds counts, versions, the
- * observed generation, the state of conditions and what the user's rule looks at; pods by number, not by name, so that one that is replaced again and
- * again does not look like progress.
+ * A fingerprint that changes when a rollout progresses. It covers counts, versions, the observed
+ * generation, conditions and the fields in the user's rule. Pods are counted rather than named, so
+ * that replacing one repeatedly is not progress.
  */
 export function assessProgress(reading: RolloutReading, options: VersionOptions): string {
   const { object, rule } = reading;

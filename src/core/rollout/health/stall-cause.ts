@@ -20,8 +20,8 @@ const STUCK_CONTAINER: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Why a rollout does not get on: the first pod **of the new revision**, by name, that is stuck or cannot be scheduled;
- * else what keeps its ReplicaSet from making pods (quota, a webhook). Pods of older revisions are not to blame.
+ * Why a rollout is stuck: the first pod of the new revision that cannot start or be scheduled, or
+ * else why pods cannot be created (a quota or webhook). Pods of older revisions are ignored.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#failed-deployment
  */
@@ -47,7 +47,7 @@ function findOwnedCause(reading: RolloutReading): StallCause | undefined {
   return pod && { pod: idOf(pod).name, reason: "NotReady", message: conditionText(pod, "Ready") };
 }
 
-/** Whether the cause is worth failing at once, without waiting for the deadline. */
+/** Whether the cause fails the rollout at once, without waiting for the deadline. */
 export function isFailFast(cause: StallCause): boolean {
   return STUCK_CONTAINER.has(cause.reason);
 }

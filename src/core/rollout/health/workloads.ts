@@ -11,12 +11,15 @@ import {
 } from "../status.ts";
 import { failed, firstShut, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";
 
-/** `spec.progressDeadlineSeconds` that switches the deadline, and with it the condition, off. */
+/**
+ * The `spec.progressDeadlineSeconds` value that disables the deadline and the Progressing
+ * condition.
+ */
 const NO_DEADLINE = 2_147_483_647;
 
 /**
- * A Deployment is rolled out when the controller counts all replicas as updated and available **and** no pod of an older
- * template is there any more, be it terminating. A paused one never is.
+ * A Deployment is rolled out when all replicas are updated and available, and no old pod remains,
+ * not even a terminating one. A paused Deployment is never rolled out.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status
  */
@@ -65,8 +68,9 @@ function assessConditions(body: JsonObject): Verdict {
 }
 
 /**
- * A StatefulSet is rolled out when every pod is of the update revision and available. A partition or the strategy
- * OnDelete leaves pods of the older revision in place: that is a mixed set, and it is said so.
+ * A StatefulSet is rolled out when every pod has the update revision and is available. If a
+ * partition or OnDelete leaves old pods in place, it is not rolled out, and the message names the
+ * strategy.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#update-strategies
  */
@@ -90,8 +94,8 @@ export function assessStatefulSet(reading: RolloutReading): Verdict {
 }
 
 /**
- * A DaemonSet is rolled out when every node that wants a pod has an available one of the present revision and no older
- * one is left.
+ * A DaemonSet is rolled out when every eligible node has an available pod of the current revision,
+ * and no old pod remains.
  *
  * @see https://kubernetes.io/docs/tasks/manage-daemon/update-daemon-set/
  */
@@ -110,8 +114,8 @@ export function assessDaemonSet(reading: RolloutReading): Verdict {
 }
 
 /**
- * A ReplicaSet (or ReplicationController) is ready when its count of pods is there and available. It never replaces pods
- * after a change of its template: that shows only in their versions.
+ * A ReplicaSet or ReplicationController is ready when the desired number of pods is available. It
+ * does not replace pods after a template change, so only version checks detect old ones.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/
  */
@@ -130,7 +134,10 @@ export function assessReplicaSet(reading: RolloutReading): Verdict {
   ]);
 }
 
-/** Waits while a count of the status is below the wanted one: `2 of 3 pods ready`. An absent count is zero. */
+/**
+ * Returns a check that waits while a status count is below `want`: `2 of 3 pods ready`. A missing
+ * count is zero.
+ */
 function countAssessor(
   body: JsonObject,
   want: number,
@@ -147,8 +154,8 @@ function assessSurplus(body: JsonObject, want: number, podCount = 0): Verdict {
 }
 
 /**
- * Waits while pods of an older revision are there, terminating ones included, or fewer of the present one than wanted.
- * Counted from the pods of the reading, because a status does not count terminating pods.
+ * Waits while old pods remain or there are too few updated ones. It counts the pods themselves,
+ * because the status omits terminating pods.
  */
 function assessRevisions({ old, updatedToStay }: PodRevisions, want: number): Verdict {
   if (old.length === 0 && updatedToStay >= want) return OK;
@@ -160,8 +167,8 @@ function assessRevisions({ old, updatedToStay }: PodRevisions, want: number): Ve
 }
 
 /**
- * Whether a workload's controller replaces no pods until somebody acts: it is paused, its strategy is OnDelete, or all pods that
- * its partition lets go are new and ready.
+ * Whether the controller replaces no more pods without user action: the workload is paused, uses
+ * OnDelete, or has updated all pods that its partition allows.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#update-strategies
  */
@@ -182,7 +189,10 @@ function isPartitionDone(body: JsonObject, partition: number): boolean {
   );
 }
 
-/** Adds to a verdict that waits why it may do so for ever: a partition, or a strategy that leaves old pods in place. */
+/**
+ * Adds the partition or OnDelete strategy to a waiting verdict, since either can make it wait
+ * forever.
+ */
 function withStrategy(body: JsonObject, verdict: Verdict): Verdict {
   if (verdict.kind !== "waiting") return verdict;
   const partition = numberAt(body, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;

@@ -14,7 +14,10 @@ export interface AwaitedReaction {
   readonly untilMs?: number;
 }
 
-/** @param reading From before the write. */
+/**
+ * Starts waiting for the operator to react to a spec change. The rollout status must be from before
+ * the write.
+ */
 export function expectReaction(
   reading: RolloutReading | undefined,
   written: JsonObject,

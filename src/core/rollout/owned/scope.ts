@@ -4,15 +4,16 @@ import { idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import type { HealthRules } from "../health-rule.ts";
 
-/** The namespaces in which these objects are, or that they are. */
+/** The namespaces of these objects. A Namespace contributes its own name. */
 export function namespacesOf(ids: readonly ObjectId[]): readonly string[] {
   const names = new Set(ids.map((id) => (id.kind === "Namespace" ? id.name : id.namespace)));
   return [...names].filter((each) => each !== "").toSorted();
 }
 
 /**
- * Where the workloads of a custom resource are looked for. An owner reference cannot cross namespaces, but a cluster-scoped
- * resource may own objects anywhere: for it, the search is limited to the stack's namespaces.
+ * The namespaces to search for a custom resource's workloads. An owner reference cannot cross
+ * namespaces. A cluster-scoped resource may own objects anywhere, so its search is limited to the
+ * stack's namespaces.
  */
 export function findWorkloadNamespaces(
   object: JsonObject,

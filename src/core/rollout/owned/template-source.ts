@@ -23,7 +23,10 @@ export function findTemplateSource(object: JsonObject): ObjectKey | undefined {
   return objectKey({ group, kind, namespace: idOf(object).namespace, name });
 }
 
-/** Waits until the operator has seen the present template of that workload, and every copy of it is up to date. */
+/**
+ * Waits until the operator has observed the referenced workload's current template, and every copy
+ * of it is up to date.
+ */
 export function assessTemplate(
   { object, owned }: RolloutReading,
   workloads: readonly RolloutReading[],
@@ -50,7 +53,10 @@ export function assessTemplate(
   return waiting("RollingOut", `${id.kind} ${id.name} has an older template than ${name}`);
 }
 
-/** Operators change the labels and scheduling rules of their copy. */
+/**
+ * Only these fields are compared, because operators change the labels and scheduling rules of their
+ * copy.
+ */
 const COPIED_FIELDS = ["containers", "initContainers", "volumes"];
 
 /** A PodTemplate has its template at the top. */

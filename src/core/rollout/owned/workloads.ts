@@ -11,8 +11,8 @@ import { OK, type Verdict, waiting } from "../verdict.ts";
 const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: true };
 
 /**
- * What a custom resource runs, each as a reading of its own: its workloads, and its pods that belong to none. Left out are
- * pods that run to completion, and ReplicaSets that have no pods or are kept for a rollback.
+ * The rollout status of each workload and standalone pod of a custom resource. It omits pods that
+ * run to completion, and ReplicaSets that are scaled down and empty or kept for a rollback.
  */
 export function findWorkloads(reading: RolloutReading): readonly RolloutReading[] {
   const { owned, object, readAtMs, source } = reading;
@@ -23,7 +23,7 @@ export function findWorkloads(reading: RolloutReading): readonly RolloutReading[
   const workloads = owned.objects.filter((each) => workloadFamilyOf(each) !== undefined);
   const uids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
   const { keptAnnotation = "" } = rolloutFactsOf(object);
-  // Without the permission to list workloads, the pods that its label finds are all that can be judged.
+  // Without permission to list workloads, only the pods found by label can be assessed.
   const labelled = owned.isPartial && workloads.length === 0 ? reading.pods : [];
   return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelled]
     .map((each): RolloutReading => ({ ...parts, object: each }))
@@ -45,7 +45,9 @@ function isRunning(reading: RolloutReading): boolean {
   return !isFinished(object) && (textAt(object, "spec", "restartPolicy") ?? "Always") === "Always";
 }
 
-/** Its pods only have to go, so their state does not matter. */
+/**
+ * A ReplicaSet scaled to zero. Its pods only have to terminate, so their health does not matter.
+ */
 export function isOldReplicaSet({ object }: RolloutReading): boolean {
   return workloadFamilyOf(object) === "ReplicaSet" && numberAt(object, "spec", "replicas") === 0;
 }
@@ -65,7 +67,10 @@ export function assessReplicaSets(workloads: readonly RolloutReading[]): Verdict
     : waiting("RollingOut", `pods of several templates are running (ReplicaSets ${names})`);
 }
 
-/** Without the label that tells the templates apart, such as `pod-template-hash`. */
+/**
+ * The owner and selector, without the label that differs between templates, such as
+ * `pod-template-hash`.
+ */
 function selectorOf({ object }: RolloutReading): string {
   const labels = Object.entries(objectAt(object, "spec", "selector", "matchLabels") ?? {});
   const shared = labels.filter(([key]) => !/(?:hash|revision)$/i.test(key));

@@ -13,9 +13,10 @@ import { idOf, labelOf, uidOf } from "../../object/live-object.ts";
 import type { RolloutReading } from "../reading.ts";
 
 /**
- * The pods of a workload that may still run: selected by it and owned by its uid, a Deployment's through its
- * ReplicaSets. Pods in phase Succeeded or Failed do not count, terminating ones do: they go on serving until they are gone.
- * Sorted by name. A custom resource's pods are found by its `podLabel`, or else by owner references.
+ * A workload's pods that may still run, sorted by name. They match its selector and are owned by
+ * it, for a Deployment through its ReplicaSets. Finished pods are excluded, but terminating ones
+ * count because they may still serve. A custom resource's pods are found by its `podLabel`, or else
+ * by owner references.
  */
 export function ownPods(reading: RolloutReading, paths?: VersionPaths): readonly JsonObject[] {
   return ownedPods(reading, paths)
@@ -70,8 +71,8 @@ function podsOfCustomKind(
 }
 
 /**
- * With a short revision history a ReplicaSet is removed while its last pods still terminate. Such a pod names an owner
- * that is not there any more; by its owner's name it can only be a pod of this Deployment, and it counts.
+ * With a short revision history, a ReplicaSet can be deleted while its last pods still terminate.
+ * Such a pod is matched to the Deployment by its owner's name.
  */
 function isOwnedThroughReplicaSet(pod: JsonObject, reading: RolloutReading): boolean {
   const owner = controllerOf(pod);
@@ -86,10 +87,10 @@ function isOwnedThroughReplicaSet(pod: JsonObject, reading: RolloutReading): boo
 }
 
 /**
- * Of a Job that the status lists as active, or that is named as the controller names them: the status is written after the Job
- * was made, and forgets one whose pods still terminate.
+ * Whether the pod's Job is listed as active or has a name that the CronJob generates. The list
+ * alone is not enough: it lags behind new Jobs, and drops those whose pods still terminate.
  *
- * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#job-name for the name and the minutes after it
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#job-name
  */
 function isOfCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
   const owner = controllerOf(pod);
@@ -100,7 +101,7 @@ function isOfCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
   return isActive || (name.startsWith(`${ownName}-`) && MINUTES.test(name.slice(ownName.length)));
 }
 
-/** Since 1970, as the controller appends them. */
+/** The CronJob controller appends the scheduled time, in minutes since 1970, to each Job's name. */
 const MINUTES = /^-\d{8,}$/;
 
 function controllerOf(body: JsonObject): Json | undefined {

@@ -19,7 +19,7 @@ export interface CustomOwner {
   readonly apiVersion: string;
   readonly kind: string;
   readonly name: string;
-  /** That of the owned object. */
+  /** The namespace of the owned object. */
   readonly namespace: string;
 }
 
@@ -104,7 +104,10 @@ function referencesOf(object: JsonObject): readonly Json[] {
   return listAt(object, "metadata", "ownerReferences");
 }
 
-/** A ReplicaSet can be deleted while its last pods still terminate. Its name tells the Deployment, so that has a second handle. */
+/**
+ * The keys under which an object can be an owner. A Deployment is also indexed by name, because its
+ * ReplicaSet can be deleted while the last pods still terminate.
+ */
 function handlesOf(object: JsonObject): readonly string[] {
   const { group, kind, namespace, name } = idOf(object);
   const isDeployment = group === "apps" && kind === "Deployment";

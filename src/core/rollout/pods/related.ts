@@ -5,7 +5,7 @@ import { idOf, uidOf } from "../../object/live-object.ts";
 import { kindKey, objectKey } from "../../object/object-id.ts";
 import { OWNED_KINDS, OwnerIndex } from "./owner-index.ts";
 
-/** Other objects that are needed to judge one object. */
+/** Other objects that are needed to assess one object. */
 export interface Related {
   /** What to read. An empty `name` means every object of the kind in the namespace. */
   readonly sources: readonly {
@@ -13,14 +13,17 @@ export interface Related {
     readonly kind: string;
     readonly namespace: string;
     readonly name: string;
-    /** The other sources are of use even if this one cannot be read. */
+    /** The other reads are still useful if this one fails. */
     readonly isOptional?: boolean;
   }[];
-  /** Picks the related objects from the content of the sources, given in their order. */
+  /** Picks the related objects from the results of the reads, which are given in order. */
   readonly pick: (objects: readonly JsonObject[]) => readonly JsonObject[];
 }
 
-/** @param isVersionGated Only for the objects of `findVersionGated` do pods tell the version: another's image tag need not match its spec. */
+/**
+ * @param isVersionGated Pods are read for their version only if a gate needs it
+ * (`findVersionGated`). For other objects, the image tag need not match the spec.
+ */
 export function findRelated(
   object: JsonObject,
   paths: VersionPaths,
@@ -44,7 +47,10 @@ export function findRelated(
   };
 }
 
-/** The claims of a StatefulSet's pods, and the StorageClasses, which say whether a claim can grow. */
+/**
+ * The claims of a StatefulSet's pods, and the StorageClasses, which determine whether a claim can
+ * grow.
+ */
 function relatedToClaims(set: JsonObject): Related {
   const { namespace } = idOf(set);
   const classes = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };

@@ -7,14 +7,14 @@ import type { RolloutReading } from "../reading.ts";
 import { conditionStatus } from "../status.ts";
 import { findPodRevisions } from "./revisions.ts";
 
-/** Pods in one message. */
+/** The most pods named in one message. */
 const NAMES_MAX = 5;
 
 /** Pods of an older template that their controller does not replace. */
 export interface UnreplacedPods {
   /** Those that are not ready, and so stop a StatefulSet's rollout. */
   readonly blocking: readonly JsonObject[];
-  /** With the command that deletes the next one. */
+  /** Includes the command that deletes the next pod. */
   readonly message: string;
 }
 

@@ -23,7 +23,7 @@ import type { RolloutReading } from "../reading.ts";
 import { statusCount } from "../status.ts";
 import { controllerUidOf, ownPods, ownReplicaSets } from "./owned.ts";
 
-/** The live pods of a workload, told apart by the revision of its template. Terminating ones are in both lists. */
+/** A workload's live pods, split by template revision. Both lists include terminating pods. */
 export interface PodRevisions {
   readonly updated: readonly JsonObject[];
   readonly old: readonly JsonObject[];
@@ -48,10 +48,11 @@ export function findPodRevisions(reading: RolloutReading): PodRevisions {
 }
 
 /**
- * The ReplicaSet of a Deployment's present template: the one whose template is equal but for the hash label, the
- * oldest of several, as the Deployment controller chooses.
+ * The ReplicaSet whose template equals the Deployment's apart from the hash label. Of several it
+ * picks the oldest, as the Deployment controller does.
  *
- * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#pod-template-hash-label
+ * @see
+ * https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#pod-template-hash-label
  */
 export function presentReplicaSet(reading: RolloutReading): JsonObject | undefined {
   const template = podTemplateOf(reading.object);
@@ -88,9 +89,10 @@ function updatedTest(
 }
 
 /**
- * A DaemonSet's status does not name its revision. Its pods carry the generation of the template, which the object
- * names in an annotation; without those the newest pod tells. A template that came back to what it was has a new generation and
- * the old revision, so that its pods stay: then the status tells.
+ * Infers a DaemonSet's current revision, which its status does not name. Normally it is that of a
+ * pod whose template generation matches the DaemonSet's annotation. Without those markers, the
+ * newest pod decides. A rolled-back template has a new generation but reuses the old revision and
+ * its pods, so then the status decides.
  */
 function newestDaemonHash(
   reading: RolloutReading,
@@ -106,7 +108,10 @@ function newestDaemonHash(
   return made === undefined ? keptDaemonHash(reading, pods) : labelOf(made, REVISION_HASH);
 }
 
-/** The one revision of all pods, when the controller has seen the present template and counts all of them as updated; else empty. */
+/**
+ * The revision that all pods share, if the controller has observed the template and counts them all
+ * as updated. Otherwise empty.
+ */
 function keptDaemonHash(reading: RolloutReading, pods: readonly JsonObject[]): string | undefined {
   const { object } = reading;
   const updated = statusCount(object, "updatedNumberScheduled") ?? 0;
@@ -123,7 +128,10 @@ function withoutHash(template: JsonObject | undefined): Json {
   return { ...template, metadata: withoutNulls({ ...metadata, labels: Object.fromEntries(kept) }) };
 }
 
-/** The API server writes `creationTimestamp: null` into templates at times; it means nothing. */
+/**
+ * The API server sometimes adds `creationTimestamp: null` to templates, which must not count as a
+ * difference.
+ */
 function withoutNulls(body: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(body).filter(

@@ -3,15 +3,18 @@ import { type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts"
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 
-/** Which pods may be those of an object; `undefined`: it has none to look for. */
+/** How to list the candidate pods of an object. */
 export interface PodSelection {
-  /** As a LabelSelector. */
+  /** A `metav1.LabelSelector`. */
   readonly selector: JsonObject;
   /** Pods of a Deployment belong to it through ReplicaSets, which the same selector finds. */
   readonly hasReplicaSets: boolean;
 }
 
-/** The labels by which the pods of an object are found; the rules then check owner and selector. */
+/**
+ * The selector for an object's candidate pods, or `undefined` if it has none. `ownPods` then checks
+ * ownership.
+ */
 export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSelection | undefined {
   const family = workloadFamilyOf(object);
   if (family === "Pod") return undefined;
@@ -28,7 +31,7 @@ export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSel
 /** A CronJob has no selector; its pods are those of its Jobs. */
 const OF_A_JOB: JsonObject = { matchExpressions: [{ key: "job-name", operator: "Exists" }] };
 
-/** No object has a label without a name. */
+/** No label has an empty key. */
 const NOTHING: JsonObject = { matchExpressions: [{ key: "", operator: "Exists" }] };
 
 /**

@@ -7,15 +7,18 @@ import { type Json, textAt } from "../../object/json.ts";
 import { type ObjectRef, objectKey } from "../../object/object-id.ts";
 import { parseVersion } from "./version.ts";
 
-/** Something outside the cluster, as an edge names it. */
+/** A target outside the cluster. */
 export interface ExternalTarget {
   /** The Secret that describes it. */
   readonly ref: ObjectRef;
-  /** What it is: `Kibana.kibana.k8s.elastic.co`. */
+  /** Its kind key: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
 }
 
-/** Why no version came from a target outside the cluster, with the words for it. Fixed texts: what was read or answered is never part of them. */
+/**
+ * Why an external target's version could not be read. The messages are fixed, so they never leak
+ * the Secret or the response.
+ */
 export const EXTERNAL_FAULTS = {
   "not-allowed": "its host is not in external.allow",
   "address-refused": "its host resolves to a loopback or link-local address, or to the API server",
@@ -38,24 +41,27 @@ export const EXTERNAL_FAULTS = {
 
 export type ExternalFault = keyof typeof EXTERNAL_FAULTS;
 
-/** What is known of a target outside the cluster, described by a Secret (`secretName`). */
+/** The result of polling a target outside the cluster. */
 export type ExternalAnswer =
-  /** Nobody has asked it yet, or its Secret cannot be read. */
+  /** It has not been polled yet, or its Secret cannot be read. */
   | { readonly kind: "unpolled" }
   /** A version, or `serverless`. */
   | { readonly kind: "version"; readonly version: string }
   | { readonly kind: "unreachable"; readonly fault: ExternalFault };
 
-/** An answer as a decision sees it. */
+/** A poll result, with what the planner needs to decide whether it is still valid. */
 export interface ExternalReading {
   readonly answer: ExternalAnswer;
-  /** Of the Secret that it was asked with; empty when it could not be read. */
+  /** The version of the Secret that the poll used. Empty if the Secret could not be read. */
   readonly secretVersion: string;
-  /** `fresh`: young enough to open a gate. */
+  /** `fresh` means recent enough to open a gate. */
   readonly source: "fresh" | "cache";
 }
 
-/** Key of `Look.external`. One Secret may be named as more than one kind. */
+/**
+ * The key of a target in the snapshot's `external` map. One Secret may be referenced as more than
+ * one kind.
+ */
 export function externalKey({ ref, kind }: ExternalTarget): string {
   return `${objectKey(ref.id)}\n${kind}`;
 }
@@ -63,8 +69,8 @@ export function externalKey({ ref, kind }: ExternalTarget): string {
 const ENDPOINTS = CATALOGUE.flatMap(({ external }) => external?.endpoints ?? []);
 
 /**
- * Only what a release may be called gets through: whatever else a server puts into the text, such as the credentials
- * that it was asked with, stays outside.
+ * Accepts only a strict version format, so that a server cannot echo other text, such as
+ * credentials, into the status.
  */
 const RELEASE =
   /^(\d{1,5}\.\d{1,5}\.\d{1,5}(?:-(?:alpha|beta|rc)\d{1,3})?(?:-SNAPSHOT)?)(?:\+.*)?$/;

@@ -23,34 +23,36 @@ import { compareVersions, lowestOf, parseVersion, parseVersions } from "./versio
 
 export interface VersionOptions {
   readonly paths: VersionPaths;
-  /** `pods`: believe the visible pods of a kind whose `status.version` lags behind them. */
+  /** `pods` trusts the visible pods of a kind whose `status.version` lags behind them. */
   readonly trust: Edge["trust"];
 }
 
-/** What one reading says about versions. All are texts as found, which need not be versions. */
+/** The versions in one rollout status. They are raw strings, and may not be valid versions. */
 export interface VersionReading {
-  /** Of the live spec. */
+  /** The version in the live spec. */
   readonly declared: string | undefined;
   /**
-   * Sorted, each once. Of the live pods, or `status.version` where those cannot be seen. None of a CronJob: what its Jobs run is
-   * never replaced, and ends by itself.
+   * The versions of the live pods, or `status.version` if pods are not visible. Sorted and unique.
+   * Empty for a CronJob, whose Jobs are never updated and end on their own.
    */
   readonly running: readonly string[];
-  /** `versions(X)` of the skew rule: of all live pods and of the live spec. Sorted, each once. */
+  /** The versions of all live pods and of the live spec. Sorted and unique. */
   readonly all: readonly string[];
-  /** Who should say a version and does not: names of pods, or `status`. */
+  /** What should report a version but does not: pod names, or `status`. */
   readonly unknown: readonly string[];
-  /** The running pods can be seen, so that `all` is complete; else `running` is only the lowest one. */
+  /**
+   * The pods are visible, so `all` is complete. Otherwise `running` has only the lowest version.
+   */
   readonly seesPods: boolean;
-  /** `running` is of a status that has not seen the present generation: whatever runs may have changed since. */
+  /** `running` comes from a status of an older generation, so it may have changed since. */
   readonly isOutdated: boolean;
   /** `status.version` is lower than that of every visible pod. */
   readonly statusBehindPods: boolean;
-  /** Replicas 0 (or count 0) and no pod is left: then the spec's version counts as running. */
+  /** The object is scaled to zero and no pod is left. The spec's version then counts as running. */
   readonly nothingRuns: boolean;
 }
 
-/** Reads the declared version and those that really run, both from the same place. */
+/** Reads the declared and running versions, both from the same field. */
 export function readVersions(
   reading: RolloutReading,
   options: VersionOptions,
@@ -113,7 +115,10 @@ function readFromStatus(reading: RolloutReading, options: VersionOptions): Versi
   };
 }
 
-/** The spec asks for nothing, the controller has seen that, and its status counts nothing that still runs. */
+/**
+ * Whether the spec asks for zero replicas, the controller has observed that, and the status counts
+ * none.
+ */
 function isSettledAtNothing(reading: RolloutReading, paths: VersionPaths): boolean {
   const { object } = reading;
   const { runningReplicas } = versionRuleOf(object, paths);
@@ -135,7 +140,9 @@ function isBehind(reported: string | undefined, podTexts: readonly string[]): bo
   return compareVersions(status, lowestPod, "full") < 0;
 }
 
-/** A pod without a version at the place where its template says it must not be read from another place. */
+/**
+ * A pod must have its version where its template does. Another location would not be comparable.
+ */
 function isSilent(pod: JsonObject, place: VersionPlace | undefined): boolean {
   return place !== undefined && versionAtPlace(pod, place) === undefined;
 }
@@ -176,7 +183,10 @@ function readPodVersions(
   });
 }
 
-/** The names then apply to every pod, so that old pods still count after a move to another image. */
+/**
+ * The containers that run the image. Their names then apply to every pod, so that old pods still
+ * count after a switch to another image.
+ */
 function containersRunning(pod: JsonObject, image: string): readonly string[] {
   return listAt(pod, "spec", "containers")
     .filter((each) => imageName(textAt(each, "image") ?? "") === imageName(image))

@@ -1,15 +1,18 @@
 import semver from "semver";
 import type { Edge } from "../../graph/model/edge.ts";
 
-/** A version that can be compared. Made by `parseVersion` only. */
+/** A comparable version. Only `parseVersion` creates one. */
 export interface Version {
   /** As it was written: `v9.1`. */
   readonly text: string;
   /** The same as strict semver: `9.1.0`. */
   readonly canonical: string;
-  /** What stands behind a `+`; empty: nothing. It has no part in the order. */
+  /** The build metadata after `+`, or empty. It does not affect the order. */
   readonly build: string;
-  /** A suffix that is not a prerelease, such as `alpine` or a package revision. It has no part in the order. */
+  /**
+   * A suffix that is not a prerelease, such as `alpine` or a package revision. It does not affect
+   * the order.
+   */
   readonly variant: string;
   /** A tag such as `8`, which stands for any 8.x.y. `canonical` is the lowest of them. */
   readonly isBareMajor: boolean;
@@ -30,9 +33,9 @@ const BARE_MAJOR_DIGITS_MAX = 3;
 const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
 
 /**
- * Reads a version or an image tag. A leading `v` is dropped and `X.Y` means `X.Y.0`. Unlike in semver, a suffix is a
- * prerelease only if it says so (`-rc.1`, `beta2`): tags use the same place for variants (`-alpine`). Words, dates,
- * hashes and numbers with leading zeros are not versions.
+ * Parses a version or an image tag. A leading `v` is dropped and `X.Y` means `X.Y.0`. Unlike in
+ * semver, only known suffixes (`-rc.1`, `beta2`) are prereleases, because tags also use suffixes
+ * for variants (`-alpine`). Words, dates, hashes and numbers with leading zeros are not versions.
  *
  * @see https://semver.org/#spec-item-11 for the order
  */
@@ -60,7 +63,7 @@ export function parseVersion(text = ""): Version | undefined {
   };
 }
 
-/** Those of the texts that are versions. */
+/** Parses the texts, and drops those that are not versions. */
 export function parseVersions(texts: readonly (string | undefined)[]): readonly Version[] {
   return texts.flatMap((text) => parseVersion(text) ?? []);
 }
@@ -128,13 +131,13 @@ function releasesOf({ major }: Version): string {
   return `>=${major}.0.0 <${major + 1}.0.0-0`;
 }
 
-/** Whether everything above a version that is in the range is in it, too: it has neither an upper end nor gaps. */
+/** Whether the range has neither an upper bound nor gaps. */
 export function isOpenUpwards(range: string): boolean {
   const parts = new semver.Range(range).set;
   return parts.length === 1 && semver.satisfies(HIGHEST, range, { includePrerelease: true });
 }
 
-/** Above every version that anybody has. */
+/** Higher than any real version. */
 const HIGHEST = "999999999.0.0";
 
 export function lowestOf(versions: readonly Version[]): Version | undefined {

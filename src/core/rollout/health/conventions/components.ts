@@ -38,12 +38,16 @@ export function readComponentCounts(groups: Groups, object: JsonObject): readonl
     .flatMap(({ body, steps }) => (isJsonObject(body) ? readPartCounts(body, steps, object) : []));
 }
 
-/** `waiting` is clearly bad news. `unknown` is anything else that keeps the components from vouching for the object. */
+/**
+ * `waiting` means that a component is clearly unhealthy. `unknown` is any other state that is not
+ * clearly ready.
+ */
 export function readComponents(groups: Groups, object: JsonObject): readonly Sign[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   return groups.flatMap((group) => {
     const signs = group.map((component) => readComponent(component, generation));
-    // Go leaves out `ready: false`, so a silent item beside a ready one is in doubt.
+    // Go omits `ready: false`, so an item without a state next to one with a state may not be
+    // ready.
     const isUneven = signs.some((own) => own.length > 0) && signs.some((own) => own.length === 0);
     const doubt: Sign = { meaning: "unknown", message: "a component reports no state" };
     return isUneven ? [...signs.flat(), doubt] : signs.flat();

@@ -10,19 +10,19 @@ import {
   wordsOf,
 } from "./vocabulary.ts";
 
-/** `Ready` may be about the previous spec, so these must be true beside it. */
+/** These must be true even if `Ready` is, because `Ready` may describe the previous spec. */
 const REQUIRED =
   /^(?:Ready|Available|Healthy|Synced|Reconciled|UpToDate|Valid|Accepted|Programmed|ResolvedRefs)$/i;
-/** These must not be false beside it. */
+/** These must not be false, even if `Ready` is true. */
 const REQUIRED_PART =
   /(?:Applied|Healthy|Reconciled|Synced|Updated|UpToDate|^Configured|^Stable|^ReconcileSucce\w+)$/;
-/** They must be true, but readiness comes later. */
+/** These must be true, but do not prove readiness. */
 const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
 /** False for an idle or finished object too. */
 const OPTIONAL = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
-/** News of a later release says nothing about this one. */
+/** An available update does not affect the health of the running version. */
 const OFFER = /(?:Update|Upgrade|Version)s?Available$/;
-/** The reasons of a feature that was not asked for. */
+/** Reasons that mark a disabled feature. */
 const SWITCHED_OFF = /Disabled|Skipped|Not(?:Applicable|Enabled|Needed|Requested|Required|Used)/;
 /** Operators leave these true as a record of the first start. */
 const FIRST_START = /^(?:Creating|Initializing|(?:Provisioning|Installation)Started)$/;
@@ -39,14 +39,17 @@ interface Condition {
   readonly severity: string;
 }
 
-/** What the other conditions of the list say. */
+/** Facts from the other conditions in the list. */
 interface Context {
   readonly kind: string;
   readonly isReady: boolean;
   readonly hasEnded: boolean;
 }
 
-/** The signs in `status.conditions`. Unless `Ready` sums them up, also those one level down, as in `status.parents[]`. */
+/**
+ * The signals in `status.conditions`. Unless `Ready` is true, nested lists such as
+ * `status.parents[]` count too.
+ */
 export function readConditions(status: JsonObject, kind: string): readonly Sign[] {
   const own = readList(status, kind);
   if (isSummedUp(status)) return own;
@@ -136,7 +139,7 @@ function meaningUnlessTrue(condition: Condition, { isReady }: Context): Meaning 
     if (status === "false" && isFinal(condition)) return "failed";
     return isNeeded || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
   }
-  // An error as the reason gives away the polarity of a type that we do not know.
+  // For an unknown condition type, an error reason shows that false is the unhealthy value.
   return !isReady && !isNegative(type) && meaningOf(reason) === "failed" ? "waiting" : "unknown";
 }
 
@@ -152,7 +155,10 @@ function isNegative(type: string): boolean {
   return ["waiting", "failed"].includes(meaningOf(type));
 }
 
-/** `Succeeded` is the result of a run, which is not tried again. */
+/**
+ * Whether a false condition is permanent. `Succeeded` reports the result of a run, which is not
+ * retried.
+ */
 function isFinal({ type, reason, severity }: Condition): boolean {
   if (type === "Succeeded" && /Failed|Timeout|Cancel/.test(reason)) return true;
   return FINAL_REASON.test(reason) || (type === "Ready" && severity === "Error");

@@ -29,7 +29,10 @@ import { isRecord, isTask, type Sign } from "./vocabulary.ts";
 
 const QUOTED_FIELDS_MAX = 6;
 
-/** Judges a custom resource that has no rule. It is ready when some sign says so and none says otherwise. */
+/**
+ * Assesses a custom resource that has no health rule. It is ready if some signal is positive and
+ * none is negative.
+ */
 export function assessByConventions(reading: RolloutReading): Verdict {
   const { object } = reading;
   const signs = readSigns(reading);
@@ -64,12 +67,12 @@ export function readSigns(reading: RolloutReading): readonly Sign[] {
     // The pods of a task are ready long before it ends.
     ...counts.filter(({ meaning }) => meaning !== "ready" || !isTask(kind)),
     ...components.filter(({ meaning }) => meaning === "waiting"),
-    // Signs that the rest of the status is about an earlier spec.
+    // Signals that the rest of the status describes an earlier spec.
     ...readGenerations(reading),
     ...readVersions(reading),
   ];
   if (signs.length > 0 || isTask(kind)) return signs;
-  // Where the object says nothing about itself, its parts speak for it if they all agree.
+  // If the object has no signal of its own, it is ready when all its components are.
   const parts = [...components, ...readPartFlags(status, kind)];
   return parts.every(({ meaning }) => meaning === "ready") ? parts : [];
 }
@@ -116,7 +119,10 @@ const NESTED_GENERATIONS = ["observed", "reconciled"];
 const TARGET_VERSIONS = ["targetVersion", "desiredVersion"];
 const CURRENT_VERSIONS = ["currentVersion", "observedVersion", "version"];
 
-/** Without a status subresource, writing a generation would outdate it. */
+/**
+ * Without a status subresource, each status write bumps the generation, so these fields would
+ * always lag.
+ */
 function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
   if (!facts.hasStatusSubresource) return [];
   const generation = numberAt(object, "metadata", "generation") ?? 0;
@@ -149,11 +155,14 @@ function versionAt(object: JsonObject, key: string): string {
   return (textAt(object, "status", key) ?? "").replace(/^v/, "").replaceAll(/[-+]/g, ".");
 }
 
-/** What another system hands out when it has taken an object. */
+/** Fields for an id that an external system assigns when it accepts the object. */
 const IDENTIFIER = /(?:^id|^arn|Id|ID|Arn|ARN)$/;
 const DETAIL = /(?:^name|^url|Name|URL|Url|[Hh]ash|[Cc]hecksum|^last(?:Sync|Update|Applied)\w*)$/;
 
-/** Whether a status without any sign shows that the operator has done all that it will ever report. */
+/**
+ * Whether a status without signals, such as one with only an id, shows that the operator has
+ * finished.
+ */
 function isReceipt({ object, facts: { statusSchema } }: RolloutReading): boolean {
   const status = objectAt(object, "status") ?? {};
   if (reportsOnlyVersion(status)) return true;
@@ -162,7 +171,7 @@ function isReceipt({ object, facts: { statusSchema } }: RolloutReading): boolean
     (value) =>
       (typeof value === "string" && value !== "") || (typeof value === "number" && value > 0),
   );
-  // Where no schema rules out that conditions will follow, only a kind with nothing to start is trusted.
+  // If no schema rules out later conditions, trust only kinds that have nothing to start.
   const isAllThereIs =
     statusSchema === undefined || statusSchema.isOpen
       ? isRecord(idOf(object).kind)
@@ -170,13 +179,13 @@ function isReceipt({ object, facts: { statusSchema } }: RolloutReading): boolean
   return isAllThereIs && isFilledIn && keys.every(isReceiptField) && keys.some(isProof);
 }
 
-/** For a status that says nothing else, a running version is the positive sign. Version gates compare it. */
+/** If the status has only a running version, that counts as ready. Version gates compare it. */
 function reportsOnlyVersion(status: JsonObject): boolean {
   const { version, observedGeneration: _, ...rest } = status;
   return typeof version === "string" && version !== "" && Object.keys(rest).length === 0;
 }
 
-/** An outdated generation never gets here. */
+/** `observedGeneration` counts because an outdated one was rejected earlier. */
 function isProof(key: string): boolean {
   return key === "observedGeneration" || IDENTIFIER.test(key);
 }

@@ -120,7 +120,7 @@ function isWorker(unit: string): boolean {
   return REPLICAS.has(last) || WORKERS.has(last);
 }
 
-/** `undefined` if the field is no count of workers. A count that cannot be read is zero. */
+/** `undefined` if the field does not count workers. An unreadable count is zero. */
 function amountOf({ key, unit, value }: Count): number | undefined {
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;

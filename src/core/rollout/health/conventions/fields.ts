@@ -24,7 +24,10 @@ import {
 export const MAIN_KEYS = ["phase", "stage", "state", "status", "health", "healthStatus"];
 /** Such as `updateStatus` or `currentState`. */
 const OTHER_KEY = /(?:Phase|State|Status|Health|_state|_status|^condition|^outcome|^result)$/;
-/** What was, or what is wanted. The last operation on the object itself is its present state. */
+/**
+ * Fields about past or desired state. The last operation, reconciliation, sync or error still
+ * counts as current.
+ */
 const NOT_CURRENT = /^(?:last(?!Operation|Reconcil|Sync|Error)|prev|desired|target)/;
 
 const ERRORS = ["error", "errorMessage", "failureReason", "failureMessage"];
@@ -37,7 +40,7 @@ const COMPLAINT = /^(?:error|failed|unable to|cannot|could not)\b/i;
 interface StateField {
   readonly path: string;
   readonly text: string;
-  /** It is about the whole object, so a word that we do not know is a reason to wait. */
+  /** It describes the whole object, so an unknown value means waiting. */
   readonly isMain: boolean;
 }
 
@@ -55,7 +58,10 @@ function statePaths(status: JsonObject): readonly (readonly string[])[] {
     .flatMap((key) => [[key], ...MAIN_KEYS.map((inner) => [key, inner])]);
 }
 
-/** Whether a state that should be text may hide bad news. A list of objects describes components, and an object may hold details. */
+/**
+ * Whether a state that should be a string may hide a failure. A list of objects describes
+ * components, and an object may hold details.
+ */
 export function isMistypedState(value: Json | undefined): boolean {
   if (isJsonList(value)) return !value.every(isJsonObject);
   return (
@@ -110,7 +116,10 @@ function meaningOfState(text: string, kind: string): Meaning {
   return isOnlyAStep(text, kind) ? "unknown" : "ready";
 }
 
-/** Errors in free text. They hold the gate, but do not say whether the operator will try again. */
+/**
+ * Reads free-text errors. They hold the gate but do not count as failures, because the operator may
+ * retry.
+ */
 export function readErrors(status: JsonObject): readonly Sign[] {
   const isReady = isSummedUp(status);
   return currentKeys(status).flatMap((key): Sign[] => {
@@ -138,11 +147,11 @@ export function unreadable(...steps: readonly Step[]): Sign {
   return { meaning: "waiting", message: `${statusPath(...steps)} has an unexpected type` };
 }
 
-/** They must be true even beside the condition `Ready`. */
+/** These must be true even if the condition `Ready` is. */
 const REQUIRED = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid)$/;
 /** False for an idle object too. */
 const OPTIONAL = /^(?:is)?(?:active|running)$/i;
-/** They repeat a setting, or may be true of an object that has failed or not started. */
+/** Flags that repeat a setting, or may be true of an object that has failed or not started. */
 const SILENT = /(?:^configured|enabled|finished|idle|open|updated|upgraded)$/i;
 
 /** Flags about the whole object, such as `ready` or `isValid`, and those that report unfinished work. */

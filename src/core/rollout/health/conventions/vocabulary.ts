@@ -1,4 +1,4 @@
-/** What one part of a status says. */
+/** What one part of a status indicates about health. */
 export interface Sign {
   readonly meaning: Meaning;
   /** The part, quoted for the user. */
@@ -11,11 +11,11 @@ const FAILED = wordSet(`
   aborted broken crashed denied error errored errors failed failure fatal faulted invalid irrecoverable misconfigured
   rejected stalled terminal unrecoverable`);
 
-/** Bad news wherever it stands. */
+/** Unhealthy in any field. */
 const IMPAIRED = wordSet(`
   backoff crashloopbackoff degraded failing inprogress notready pending unavailable unhealthy unreachable unready`);
 
-/** Bad news about the object, but possibly normal for one of its parts. */
+/** Unhealthy for the object, but possibly normal for one of its components. */
 const WAITING = wordSet(`
   awaiting blocked canceled cancelled conflict conflicted critical deleted disconnected down drifted err evicted exceeded
   exhausted expired fail forbidden halted hibernated inactive incomplete insufficient lost mismatch missing needs
@@ -32,38 +32,38 @@ const BUSY = wordSet(`
   provisioning rebalancing reconciling recovering resizing restarting restoring scaling starting stopping terminating
   updating upgrading`);
 
-/** Work in progress if it stands alone or has `Started` behind it. */
+/** Work in progress if it stands alone or is followed by `Started`. */
 const OPERATIONS = wordSet("maintenance migration restart restore scale update upgrade");
 
-/** Good for every kind. */
+/** Ready for every kind. */
 const FINISHED = wordSet(`
   accomplished applied available complete completed done finished ok passed ready readyforuse readytouse
   succeed succeeded success successful`);
 
-/** Good for a server, and unfinished for a task. */
+/** Ready for a server, but unfinished for a task. */
 const UNDER_WAY = wordSet("accepted active admitted running");
 
-/** Good, but not the end of a task. */
+/** Ready, except for a task. */
 const SETTLED = wordSet(`
   alive attached balanced bound configured connected deployed enabled enforced established formed functional good green
   healthy injected installed insync issued joined listening live loaded met normal online operational programmed propagated
   provided provisioned published reachable reconciled registered resolved satisfied serving stable synced synchronized
   updated upgraded uptodate valid verified`);
 
-/** Good only when they stand alone: not in `ScaledUp` or `CircuitOpen`. */
+/** Ready only when they stand alone: not in `ScaledUp` or `CircuitOpen`. */
 const SETTLED_ALONE = wordSet("exists idle inuse open present up");
 
-/** Steps on the way for most kinds, and the end for a record. */
+/** Intermediate steps for most kinds, but final for a record (see `isRecordKind`). */
 const RECORDED = wordSet("added allocated approved assigned created generated granted validated");
 
-/** They say nothing at the end of `Cluster in healthy state`. */
+/** Ignored, so that `Cluster in healthy state` ends in `healthy`. */
 const FILLERS = wordSet("normally state status");
 
 /** As in `NotDegraded` and `CompletedWithoutErrors`. */
 const DENIED_TROUBLE =
   /(?:not?|without)[ _-]?(?:degraded|errors?|failed|failures?|paused|stalled)/gi;
 
-/** What an operator sees to before it starts anything. */
+/** What an operator prepares before it starts a workload. */
 const PREREQUISITES = wordSet(`
   certificate certificates credentials dependencies finalizer license pre preflight preliminary prerequisites rbac
   references refs requirements secret secrets spec validation`);
@@ -100,7 +100,10 @@ function isGood(words: readonly string[], kind: string): boolean {
   );
 }
 
-/** In `ReadyToStart` and `RunningHooks` the good word is not the subject. `UpToDate` is one word in three parts. */
+/**
+ * Only the end counts, so `ReadyToStart` and `RunningHooks` do not match. `UpToDate` is one word in
+ * three parts.
+ */
 function endsIn(words: readonly string[], set: ReadonlySet<string>): boolean {
   return [1, 2, 3].some((length) => set.has(words.slice(-length).join("")));
 }
@@ -113,7 +116,10 @@ function isBusy(words: readonly string[]): boolean {
   return (first.endsWith("ing") && !STEADY.has(first)) || BUSY.has(last);
 }
 
-/** Whether good news is only about a prerequisite, or a part of a task. `SecretSynced` is the whole of a kind named after Secrets. */
+/**
+ * Whether a positive state covers only a prerequisite or part of a task. Words in the kind's name
+ * are exempt: `SecretSynced` is final for an ExternalSecret.
+ */
 export function isOnlyAStep(text: string, kind: string): boolean {
   const name = kind.toLowerCase();
   const others = wordsOf(text).filter((word) => !name.includes(word.replace(/s$/, "")));
@@ -128,7 +134,7 @@ export function isWork(text: string): boolean {
   return meaningOf(text) === "waiting" && isBusy(wordsOf(text));
 }
 
-/** Whether the text is one word that is bad news in whichever field it stands. */
+/** Whether the text is a single word that means unhealthy in any field. */
 export function isBadWord(text: string): boolean {
   const word = text.length > TEXT_MAX ? "" : text.toLowerCase().replaceAll(/[ _-]/g, "");
   return FAILED.has(word) || BUSY.has(word) || IMPAIRED.has(word);
@@ -163,7 +169,7 @@ const TASK =
 
 const RECORD =
   /(?:Account|ACL|Acl|Alert|Binding|Bucket|Credentials?|Dashboard|Entry|Folder|Grant|Group|Index|Key|Mapping|Permission|Policy|Queue|Record|Role|Route|Rule|Schema|Secret|Subscription|Team|Template|Token|Topic|User|Zone)$/;
-/** Groups of machines have something to start. */
+/** Groups of machines match `RECORD`, but do have something to start. */
 const MACHINES = /(?:Instance|Node|Pod|Replication|Scaling|Server|Worker)Group$/;
 
 /** Whether the kind runs to completion, so that `Running` or `Accepted` means unfinished. */
