@@ -1,7 +1,10 @@
 import { z } from "zod";
 import type { Checked } from "../values/checked.ts";
 
-/** A mapping of which all keys are known. Its message for unknown ones lists the known ones: `describeIssue` reads it. */
+/**
+ * A mapping that rejects unknown keys. The error carries the list of known keys for
+ * `describeIssue`.
+ */
 export function section<Shape extends z.ZodRawShape>(
   shape: Shape,
 ): z.ZodObject<Shape, z.core.$strict> {
@@ -14,8 +17,9 @@ export function section<Shape extends z.ZodRawShape>(
 }
 
 /**
- * A text that `check` turns into a value, or complains about. Whoever wrote something else than a text is told the form,
- * too: no form takes the empty text. `describeIssue` reads it from the message.
+ * A string that `check` validates and converts. For a value of another type, the error carries the
+ * expected format for `describeIssue`. That format comes from checking the empty string, which
+ * every check rejects.
  */
 export function text<Value>(
   check: (written: string) => Checked<Value>,
@@ -45,20 +49,22 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
     });
 }
 
-/** What no message of the schema library begins with. */
+/** Distinguishes our notes from zod's own messages. */
 const MARK = "lockstep:";
 
-/** A message that is no sentence, but what `describeIssue` makes one of: the schema library hands messages through and nothing else. */
+/**
+ * Passes data to `describeIssue` inside the message, because zod preserves nothing else for these
+ * issues.
+ */
 function writeIssueNote(note: string): string {
   return `${MARK}${note}`;
 }
 
-/** `undefined` for a message of the schema library's own, which is nothing for a person. */
+/** Returns `undefined` for zod's own messages, which are never shown to users. */
 export function readIssueNote(message: string): string | undefined {
   return message.startsWith(MARK) ? message.slice(MARK.length) : undefined;
 }
 
-/** A list with a limit on its length. */
 export function shortList<Item extends z.ZodType>(
   item: Item,
   lengthMax: number,

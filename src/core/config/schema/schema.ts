@@ -37,10 +37,8 @@ import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations
 import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitute.ts";
 
-/** `stacks[].serviceAccount` */
 const serviceAccountConfig = text(checkServiceAccount);
 
-/** `stacks[].allow` */
 const allowConfig = section({
   namespaces: z.array(text(CHECK_TEXT.label)).default([]),
   kinds: z.array(text(CHECK_TEXT.kind)).default([]),
@@ -321,7 +319,7 @@ const stack = section({
   notifications: z.array(receiverConfig).optional(),
 });
 
-/** Every key of the config file: what is checked, and the defaults. */
+/** The schema of the configuration file: every key, its validation and its default. */
 export const writtenConfig = section({
   cluster,
   agent: agent.prefault({}),

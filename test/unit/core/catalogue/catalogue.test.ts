@@ -36,7 +36,7 @@ test.each(STATES.map((state) => [state.title, state] as const))("%s", (_title, s
 });
 
 test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
-  "$name has ready, waiting and failed states",
+  "$name has ready, waiting and failed fixtures",
   ({ health = [] }) => {
     const index = indexByKind(health);
     const labels = STATES.filter(({ kind }) => index.get(kind) !== undefined).map(
@@ -46,7 +46,7 @@ test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
   },
 );
 
-test("every result that a rule can give has a state", () => {
+test("every result that a rule can give has a fixture", () => {
   const index = indexByKind(ENTRIES);
   const tested = new Set(STATES.map(({ kind, label }) => `${index.get(kind)?.kind} ${label}`));
   const results = ENTRIES.flatMap(({ kind, ready, failed }) => [
@@ -111,7 +111,7 @@ test.each([
   expect(parseStack(keys)).toMatchObject({ problems: [{ what: expect.stringContaining(what) }] });
 });
 
-describe("a stack's own rule", () => {
+describe("a stack's health rule for a catalogue kind", () => {
   const kind = "Rollout.argoproj.io";
   test.each([
     ["ready replaces the entry", [{ kind, ready: "status.up" }], "phase: Degraded, up: true", "ok"],

@@ -48,7 +48,7 @@ test.each([
   "ready | | status: active, nodeStatus: [{name: a}]",
   "ready | | status: active, replicaStatus: {mode: streaming, lastResult: Failed}",
   "ready | | status: active, httpStatus: 200, previousState: [Failed]",
-])("a state of another type holds the gate if it may hide bad news: %s", (line) => {
+])("a state field of an unexpected type holds the gate if it may hide a failure: %s", (line) => {
   const state = parseState("Thing.example.com", line);
   expect(judgeState(state)).toBe(state.label);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { briefConfig, stackWith } from "../../../support/cli/config-text.ts";
 
-describe("F9: an allow rule that cannot be read is a problem with its place", () => {
+describe("an invalid allow rule is reported with its location", () => {
   const KINDS =
     "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
 
-describe("O12: entries of external.allow", () => {
+describe("entries of external.allow", () => {
   test.each([
     ["es.example", { host: "es.example", port: undefined }],
     ["ES.Example:9200", { host: "es.example", port: 9200 }],
@@ -11,7 +11,7 @@ describe("O12: entries of external.allow", () => {
     ["[fd00::5]:9200", { host: "fd00::5", port: 9200 }],
     ["[FD00::5]", { host: "fd00::5", port: undefined }],
     ["4chan.example", { host: "4chan.example", port: undefined }],
-  ])("%s", (text, value) => {
+  ])("%s is accepted", (text, value) => {
     expect(checkExternalHost(text)).toEqual({ ok: true, value });
   });
 
@@ -34,7 +34,7 @@ describe("O12: entries of external.allow", () => {
     "[fd00",
     "[5]",
     " es.example",
-  ])("%s is none", (text) => {
+  ])("%s is rejected", (text) => {
     expect(checkExternalHost(text)).toMatchObject({ ok: false, what: "is not a valid host" });
   });
 });

@@ -6,7 +6,7 @@ function reportsOf(lines: string): unknown {
   return parsed.ok ? parsed.value.config.stacks[0]?.reports : parsed.problems;
 }
 
-test("by default the agent commits under its own name, adds nothing and signs nothing", () => {
+test("by default, report commits use the agent's name and have no trailers or signature", () => {
   expect(reportsOf("reports: {}")).toEqual({
     path: "drift-reports",
     branch: "lockstep/demo/shop",
@@ -21,7 +21,7 @@ test("by default the agent commits under its own name, adds nothing and signs no
   });
 });
 
-test("who commits, what is added and what signs", () => {
+test("the author, trailers and signing key can be configured", () => {
   const author = "author: { name: 'Bot of Zoë', email: bot+drift@team.example }";
   const trailers = "trailers: ['Skip-CI: true', 'Signed-off-by: Bot <bot@team.example>']";
   expect(reportsOf(`reports: { ${author}, ${trailers}, signingKeyFile: key }`)).toMatchObject({
@@ -52,14 +52,14 @@ test.each([
   ["a", '"a@b\\n"', `email ${EMAIL}`],
   ["a", "'@b'", `email ${EMAIL}`],
   ["a", "'a@'", `email ${EMAIL}`],
-])("author %s <%s> is refused", (name, email, problem) => {
+])("author %s <%s> is rejected", (name, email, problem) => {
   const lines = `reports: { author: { name: ${name}, email: ${email} } }`;
   expect(briefConfig(stackWith(lines)).map((line) => line.replace(/^\S+ /, ""))).toEqual([
     `stacks[0].reports.author.${problem}`,
   ]);
 });
 
-test("an author without an e-mail is no author", () => {
+test("an author without an email address is rejected", () => {
   expect(briefConfig(stackWith("reports: { author: { name: a } }"))).toEqual([
     "5:16 stacks[0].reports.author.email is missing -> an address such as lockstep@example.org",
   ]);
@@ -87,7 +87,7 @@ test.each([
     "lockstep-x: y",
     "is a trailer reserved by Lockstep -> a different token, so that merging a Lockstep commit never counts as a confirmation",
   ],
-])("trailer %j is refused", (trailer, problem) => {
+])("trailer %j is rejected", (trailer, problem) => {
   expect(
     briefConfig(stackWith(`reports: { trailers: ["${trailer}"] }`)).map((line) =>
       line.replace(/^\S+ /, ""),
@@ -95,7 +95,7 @@ test.each([
   ).toEqual([`stacks[0].reports.trailers[0] ${problem}`]);
 });
 
-test("twenty trailers are enough", () => {
+test("more than twenty trailers are rejected", () => {
   const all = Array.from({ length: 21 }, (_, index) => `'A: ${index}'`).join();
   expect(briefConfig(stackWith(`reports: { trailers: [${all}] }`))).toEqual([
     "5:26 stacks[0].reports.trailers is too long -> at most twenty trailers",

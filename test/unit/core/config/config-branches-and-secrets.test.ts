@@ -6,7 +6,7 @@ import {
   stackWith,
 } from "../../../support/cli/config-text.ts";
 
-describe("G2: a source branch as ledger is a problem", () => {
+describe("a report branch that collides with a source branch is rejected", () => {
   const AT =
     "stacks[0].reports.branch conflicts with the source branch of stacks[0] in the same repository -> a dedicated branch: the names must differ, and neither may be a path prefix of the other";
 
@@ -18,7 +18,7 @@ describe("G2: a source branch as ledger is a problem", () => {
     expect(briefConfig(stackWith(line))).toEqual([expected]);
   });
 
-  test("the ledger of one stack is the source of another", () => {
+  test("one stack's report branch cannot be another's source branch", () => {
     const text = `cluster: { name: demo, connect: kubeconfig }
 stacks:
   - { name: a, source: { url: https://git.example/x.git } }
@@ -30,7 +30,7 @@ stacks:
   });
 });
 
-describe("G5: secrets in the config are problems and are never repeated", () => {
+describe("secrets in the configuration are rejected and never quoted", () => {
   test.each([
     [
       "token: hunter2secret",

@@ -4,8 +4,8 @@ import { briefConfig, MINIMAL_CONFIG, stackWith } from "../../../support/cli/con
 const LOOPBACK =
   "one of 127.0.0.1, ::1, localhost and a port, such as 127.0.0.1:6443 (0: any free port)";
 
-describe("problems, each with its place", () => {
-  test("all at once, in the order of the text", () => {
+describe("validation errors and their locations", () => {
+  test("all errors are reported at once, in file order", () => {
     const text = `clustr: {}
 cluster:
   name: Demo
@@ -32,7 +32,7 @@ stacks:
     ]);
   });
 
-  test("an earlier name that another stack has, or had", () => {
+  test("renamedFrom rejects a current or former name of any stack", () => {
     const text = `
 cluster: { name: c, connect: embedded }
 stacks:
@@ -217,7 +217,7 @@ stacks:
   });
 });
 
-test("a number in place of any text is answered with the form of that text", () => {
+test("a number in place of a string is reported with the expected format", () => {
   const text = `
 cluster: { name: 5, connect: kubeconfig, kubeconfig: 5, context: 5, embedded: { listen: 5, podStart: 5 } }
 agent: { name: 5, renamedFrom: [5], namespace: 5, workDir: 5, page: 5, probes: 5 }

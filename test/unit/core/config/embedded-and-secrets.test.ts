@@ -6,7 +6,7 @@ import {
   stackWith,
 } from "../../../support/cli/config-text.ts";
 
-test("keys of the embedded cluster", () => {
+test("the embedded cluster's address and pod start time can be configured", () => {
   const written = "connect: embedded, embedded: { listen: '[::1]:6443', podStart: 250ms }";
   const parsed = readConfig(MINIMAL_CONFIG.replace("connect: kubeconfig", written));
   expect(parsed.ok && parsed.value.config.cluster).toEqual({
@@ -18,7 +18,7 @@ test("keys of the embedded cluster", () => {
   });
 });
 
-test("what is said of restarts", () => {
+test("the restart settings can be configured", () => {
   const written =
     "secrets: { watch: all, window: 1m, imagePullSecrets: true, rollAtOnce: 1, budget: 2, duringRollout: wait, templates: [{ kind: Rollout.argoproj.io, path: spec.template }] }";
   const parsed = readConfig(stackWith(written));
@@ -44,6 +44,6 @@ test.each([
     "stacks[0].secrets.templates[1].kind is already used by secrets.templates[0] -> one entry for each kind",
   ],
   ["templates: [{ kind: Boat.sea.example, path: 'spec..x' }]", "is not a valid field path"],
-])("%s is a problem", (written, expected) => {
+])("%s is rejected", (written, expected) => {
   expect(briefConfig(stackWith(`secrets: { ${written} }`)).join("\n")).toContain(expected);
 });

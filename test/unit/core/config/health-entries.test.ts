@@ -4,7 +4,7 @@ import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-
 const CONDITION = `a condition such as status.phase == "Ready" && status.replicas >= 3`;
 
 describe("health", () => {
-  test("an entry is read once, when the config is", () => {
+  test("expressions and paths are parsed with the configuration", () => {
     const parsed = readConfig(
       stackWith(`health:
   - kind: Database.example.com

@@ -16,7 +16,7 @@ function hooksOf(text: string): unknown {
   return parsed.ok ? parsed.value.config.agent.hooks : parsed.problems;
 }
 
-test("without the key nobody listens; with it, on all addresses unless it says another", () => {
+test("the webhook listener is off by default, and binds all addresses unless listen is set", () => {
   expect(hooksOf(withHooks("{ secretFile: hook-secret }").replace(/agent:.*\n/, ""))).toBe(
     undefined,
   );
@@ -69,11 +69,11 @@ test.each([
     "2:42 agent.hooks.listen has the wrong type -> host:port, such as 127.0.0.1:8080 or [::1]:8080",
   ],
   ["no mapping", "yes please", "2:17 agent.hooks has the wrong type -> a mapping"],
-])("wrong: %s", (_, hooks, problem) => {
+])("rejects %s", (_, hooks, problem) => {
   expect(briefConfig(withHooks(hooks))).toEqual([problem]);
 });
 
-test("the page at the port that hooks have by default", () => {
+test("the page cannot use the default webhook port", () => {
   expect(briefConfig(withHooks("{ secretFile: a }", ", page: 127.0.0.1:8082"))).toEqual([
     "2:17 agent.hooks.listen and agent.page have the same port -> different ports",
   ]);

@@ -21,7 +21,7 @@ test.each([
   ...LOOPBACK_HOSTS.map((host) => [host.includes(":") ? `[${host}]` : host, true] as const),
   ...["LocalHost", "127.9.8.7"].map((host) => [host, true] as const),
   ...OTHERS.map((host) => [host, false] as const),
-])("whoever asks gets the same answer about %s: %s", (host, is) => {
+])("all checks agree on whether %s is loopback: %s", (host, is) => {
   const url = `http://${host}:3000/team/stack`;
   expect({
     list: isLoopback(host),
@@ -30,7 +30,7 @@ test.each([
   }).toEqual({ list: is, config: is, page: is });
 });
 
-test("a repository behind plain http is taken there and nowhere else", () => {
+test("a plain HTTP repository is accepted only on loopback", () => {
   const urls = ["127.0.0.1", "[::1]", "localhost", "127.9.8.7"].map(
     (host) => `http://${host}:3000/a`,
   );
@@ -38,7 +38,7 @@ test("a repository behind plain http is taken there and nowhere else", () => {
   expect(() => locateRepository("http://192.168.0.1/a", "/")).toThrow("plain HTTP");
 });
 
-test("the configuration takes for the embedded cluster exactly the hosts that it listens on", async () => {
+test("the configuration accepts exactly the hosts that the embedded cluster can listen on", async () => {
   expect(LOOPBACK_HOSTS.map((host) => CHECK_TEXT.loopbackListen(hostPort(host)).ok)).toEqual(
     LOOPBACK_HOSTS.map(() => true),
   );

@@ -11,7 +11,7 @@ type Stack = Extract<
   { ok: true }
 >["value"]["config"]["stacks"][number];
 
-/** The config with every key that is built, and the others at their defaults. */
+/** A configuration that spells out most keys, mainly with their defaults. */
 const DESIGN = `cluster:
   name: demo
   connect: kubeconfig
@@ -67,11 +67,11 @@ const SECRETS = {
   templates: [],
 };
 
-/** The others are in the tests of their own keys. */
+/** The other report keys have their own tests. */
 const REPORTS: unknown = expect.objectContaining({ path: "drift-reports", everyMs: 300_000 });
 
-describe("a config that is right", () => {
-  test("the smallest one has the documented defaults", () => {
+describe("a valid configuration", () => {
+  test("a minimal one gets the documented defaults", () => {
     expect(readConfig(MINIMAL_CONFIG)).toEqual({
       ok: true,
       value: {
@@ -228,7 +228,7 @@ describe("a config that is right", () => {
   });
 });
 
-describe("a text that is no config", () => {
+describe("a file that is not a YAML mapping of unique keys is rejected", () => {
   test.each([
     ["", "1:1 the file contains no keys -> a YAML mapping"],
     ["- a", "1:1 the file contains no keys -> a YAML mapping"],

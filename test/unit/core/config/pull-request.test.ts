@@ -4,7 +4,7 @@ import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-
 const WHOLE =
   "reports: { pullRequest: { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: token } }";
 
-/** The whole section with one text in another's place. */
+/** The complete section, with `from` replaced by `to`. */
 function whole(from: string, to: string): string {
   return stackWith(WHOLE.replace(from, to));
 }
@@ -14,7 +14,7 @@ function reportsOf(text: string): unknown {
   return parsed.ok ? parsed.value.config.stacks[0]?.reports : parsed.problems;
 }
 
-test("a pull request is normalised: its branch is named, the API has no slash at its end", () => {
+test("a pull request gets its branch name, and its API URL loses trailing slashes", () => {
   expect(reportsOf(whole("api/v1,", "api/v1//,"))).toMatchObject({
     pullRequest: {
       forge: "gitea",
@@ -30,7 +30,7 @@ test("a pull request is normalised: its branch is named, the API has no slash at
   });
 });
 
-test("offer is milliseconds, and people are patterns as in an allow rule", () => {
+test("offer is converted to milliseconds, and people accepts manager patterns", () => {
   const lines = "reports: { offer: 24h, people: ['kubectl*', '/^alice@/'] }";
   expect(reportsOf(stackWith(lines))).toMatchObject({
     offerMs: 86_400_000,
@@ -66,7 +66,7 @@ test.each([
   ["dots and hyphens", "team/stack", "team-1/stack.config_2"],
   ["a token from a variable", "tokenFile: token", "tokenEnv: FORGE_TOKEN"],
   ["labels", "tokenFile: token", "tokenFile: token, labels: [drift, 'kind: report', 🚦]"],
-])("right: %s", (_title, from, to) => {
+])("accepts %s", (_title, from, to) => {
   expect(briefConfig(whole(from, to))).toEqual(["ok"]);
 });
 
@@ -90,7 +90,7 @@ test.each([
     "https://bot:hunter2secret@git.example/api/v1",
     `${AT}.api contains credentials -> a URL without credentials; use tokenFile or tokenEnv instead`,
   ],
-])("wrong API: %s", (url, problem) => {
+])("rejects the API URL %s", (url, problem) => {
   const text = whole("https://git.example/api/v1", url);
   expect(briefConfig(text)).toEqual([`5:50 ${problem}`]);
   expect(JSON.stringify(readConfig(text))).not.toContain("hunter2secret");
@@ -105,7 +105,7 @@ test.each([
   "team/stack.git",
   "team/a?b",
   "./stack",
-])("wrong repository: %s", (repository) => {
+])("rejects the repository %s", (repository) => {
   expect(briefConfig(whole("team/stack", repository))).toEqual([
     `5:90 ${AT}.repository ${NO_REPOSITORY}`,
   ]);
@@ -147,11 +147,11 @@ test.each([
     "tokenFile: token, labels: [a, b, c, d, e, f, g, h, i, j, k]",
     `5:128 ${AT}.labels is too long -> at most ten labels`,
   ],
-])("wrong: %s -> %s", (from, to, problem) => {
+])("rejects replacing %s with %s", (from, to, problem) => {
   expect(briefConfig(whole(from, to))).toEqual([problem]);
 });
 
-test("a folder has no forge", () => {
+test("a folder source cannot have pull requests", () => {
   const text = stackWith(WHOLE).replace("https://git.example/team/stack", "./manifests");
   expect(briefConfig(text)).toEqual([
     `5:29 ${AT} requires a repository on a forge, but the source is a local folder -> the key to be removed, or an HTTPS or SSH URL in source.url`,
@@ -167,7 +167,7 @@ test.each([
     "people: ['ku*ctl']",
     "5:25 stacks[0].reports.people[0] has a * that is not its last character -> an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $",
   ],
-])("wrong: %s", (key, problem) => {
+])("rejects %s", (key, problem) => {
   expect(briefConfig(stackWith(`reports: { ${key} }`))).toEqual([problem]);
 });
 
@@ -175,11 +175,14 @@ test.each([
   ["reports: {}", "shop-adopt", "stacks[1].reports.branch"],
   ["reports: { branch: lockstep/demo/shop-adopt/x }", "other", "stacks[1].reports.branch"],
   ["reports: { branch: drift }", "other", "ok"],
-])("the branch of a pull request is nobody else's: %s of %s", (reports, name, of) => {
-  const text = `${stackWith(WHOLE)}  - { name: ${name}, source: { url: https://git.example/team/stack.git }, ${reports} }\n`;
-  expect(briefConfig(text)).toEqual([
-    of === "ok"
-      ? "ok"
-      : `5:29 ${AT} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository -> a different branch or stack name`,
-  ]);
-});
+])(
+  "the pull request's branch must not collide with a report branch: %s of %s",
+  (reports, name, of) => {
+    const text = `${stackWith(WHOLE)}  - { name: ${name}, source: { url: https://git.example/team/stack.git }, ${reports} }\n`;
+    expect(briefConfig(text)).toEqual([
+      of === "ok"
+        ? "ok"
+        : `5:29 ${AT} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository -> a different branch or stack name`,
+    ]);
+  },
+);

@@ -34,7 +34,7 @@ describe("a duration", () => {
   });
 });
 
-describe("an address to listen on", () => {
+describe("a listen address", () => {
   test.each([
     ["127.0.0.1:8080", "127.0.0.1 8080"],
     ["[::1]:0", "::1 0"],
@@ -136,7 +136,7 @@ describe("the manager of an allow rule", () => {
   });
 });
 
-describe("did you mean", () => {
+describe("suggestions for a misspelt key", () => {
   test.each([
     ["brnach", "branch"],
     ["tokenfile", "tokenFile"],

@@ -17,7 +17,7 @@ status:
   conditions: [{ type: Ready, status: "True" }, { type: a.b/c, status: "False" }]
 `);
 
-/** `true`, `false`, `unknown`, or what is wrong with the text. */
+/** `true`, `false`, `unknown`, or the parse error. */
 function evaluated(text: string): string {
   const parsed = parseExpression(text);
   return parsed.ok ? evaluateExpression(parsed.value, BODY) : parsed.what;
@@ -51,13 +51,13 @@ describe("evaluateExpression", () => {
   });
 
   test.each([
-    // What is not there is neither equal nor unequal.
+    // A missing value is neither equal nor unequal.
     [`status.error != "x"`, "unknown"],
     [`!(status.error == "x")`, "unknown"],
     [`status.nothing != "x"`, "unknown"],
     ["status.error", "unknown"],
     ["status.conditions[type=Synced].status", "unknown"],
-    // Of another kind.
+    // The types do not match.
     [`status.replicas == "3"`, "unknown"],
     [`status.replicas != "3"`, "unknown"],
     ["status.phase >= 3", "unknown"],
@@ -65,12 +65,12 @@ describe("evaluateExpression", () => {
     ["status.hosts == status.hosts", "unknown"],
     ["status.phase", "unknown"],
     ["status.phase.inner.more == 1", "unknown"],
-    // One side settles it.
+    // One side may decide the result.
     [`status.error == "x" && status.paused`, "false"],
     [`status.error == "x" || status.ready`, "true"],
     [`status.error == "x" && status.ready`, "unknown"],
     [`status.error == "x" || status.paused`, "unknown"],
-    // Nothing is inherited.
+    // Inherited JavaScript properties are not fields.
     ["exists(constructor)", "false"],
     ["exists(status.hosts.length)", "false"],
     ["exists(__proto__.toString)", "false"],
@@ -89,7 +89,7 @@ describe("evaluateExpression", () => {
   });
 });
 
-describe("parseExpression, what is wrong", () => {
+describe("parseExpression errors", () => {
   test.each([
     ["", "is empty"],
     ["  ", "is empty"],
@@ -124,12 +124,12 @@ describe("parseExpression, what is wrong", () => {
     expect(evaluated(text)).toBe(expected);
   });
 
-  test("sixteen levels are read", () => {
+  test("sixteen levels of nesting are accepted", () => {
     expect(evaluated(`${"!".repeat(16)}status.ready`)).toBe("true");
     expect(evaluated(`${"(".repeat(16)}status.ready${")".repeat(16)}`)).toBe("true");
   });
 
-  test("a path alone is nothing but a path", () => {
+  test("parseFieldPath accepts only a path", () => {
     expect(parseFieldPath("spec.image.tag")).toMatchObject({ value: { text: "spec.image.tag" } });
     expect(parseFieldPath("spec.a == 1")).toEqual({
       ok: false,
@@ -153,7 +153,7 @@ describe("describeFields", () => {
       "exists(status.hosts) || exists(spec)",
       "status.hosts is a list of length 2, spec is an object",
     ],
-    // A text outside of the status may be a password.
+    // A string outside the status may be a password.
     [`spec.user == "hunter2"`, "spec.user is a string"],
     ["!(status.a || status.a)", "status.a is missing"],
     ["true", ""],

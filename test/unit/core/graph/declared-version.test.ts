@@ -88,7 +88,7 @@ describe("declaredVersion by kind", () => {
   });
 });
 
-describe("isScaledToNothing", () => {
+describe("isScaledToZero", () => {
   test.each([
     ["Deployment.apps/n/x", "{spec: {replicas: 0}}", true],
     ["Deployment.apps/n/x", "{spec: {}}", false],

@@ -22,7 +22,7 @@ const CYCLE = graphOf([
 ]);
 
 describe("renderGraph", () => {
-  test("with the modes of objects that are not enforced", () => {
+  test("shows the modes of objects that are not enforced", () => {
     const id = "ConfigMap/n/a";
     const graph = graphOf([manifest(id), manifest("ConfigMap/n/b")]);
     const modes = new Map([[keyFrom(id), "observe"] as const]);
@@ -36,7 +36,7 @@ describe("renderGraph", () => {
     ]);
   });
 
-  test("as text, by tier", () => {
+  test("text is grouped by tier", () => {
     expect(renderGraph(GRAPH, "text")).toBe(
       [
         "tier 0",
@@ -57,13 +57,13 @@ describe("renderGraph", () => {
     );
   });
 
-  test("as text, with cycles", () => {
+  test("text lists cycles", () => {
     expect(renderGraph(CYCLE, "text")).toContain(
       "cycle: ConfigMap/n/a → ConfigMap/n/b (annotation:lockstep.dev/after) → ConfigMap/n/a (annotation:lockstep.dev/after)\n",
     );
   });
 
-  test("as Mermaid, what comes first at the left", () => {
+  test("Mermaid puts targets to the left of their dependents", () => {
     expect(renderGraph(GRAPH, "mermaid")).toBe(
       [
         "flowchart LR",
@@ -92,11 +92,11 @@ describe("renderGraph", () => {
     );
   });
 
-  test("as Mermaid, members of a cycle stand out", () => {
+  test("Mermaid highlights the members of a cycle", () => {
     expect(renderGraph(CYCLE, "mermaid")).toContain("  class n0,n1 cycle\n");
   });
 
-  test("an empty graph", () => {
+  test("renders an empty graph", () => {
     expect([renderGraph(graphOf([]), "text"), renderGraph(graphOf([]), "mermaid")]).toEqual([
       "",
       "flowchart LR\n",
@@ -107,7 +107,7 @@ describe("renderGraph", () => {
   const named = manifest("ConfigMap/n/a");
   const graph = graphOf([{ ...named, id: { ...named.id, name: hostile } }]);
 
-  test("a hostile name ends neither its label nor its line in Mermaid", () => {
+  test("a hostile name cannot break out of its Mermaid label", () => {
     const lines = renderGraph(graph, "mermaid").split("\n");
     expect(lines).toHaveLength(5);
     expect(lines[2]).toMatch(/^ {4}n0\["[^"<>`[\]\p{C}]*"\]$/u);
@@ -115,7 +115,7 @@ describe("renderGraph", () => {
     expect(lines[2]).not.toContain("#27;");
   });
 
-  test("a hostile name moves no cursor and makes no line in text", () => {
+  test("a hostile name cannot add lines or terminal escapes to text", () => {
     const text = renderGraph(graph, "text");
     expect(text.split("\n")).toHaveLength(3);
     expect(text).not.toContain("\u001b");
@@ -123,7 +123,7 @@ describe("renderGraph", () => {
 });
 
 describe("describeGraph", () => {
-  test("nodes by tier, edges from dependent to target", () => {
+  test("sorts nodes by tier, and points edges from dependent to target", () => {
     const { nodes, edges, cycles } = describeGraph(GRAPH);
     expect(nodes).toEqual([
       { id: "Namespace/shop", tier: 0 },
@@ -142,12 +142,12 @@ describe("describeGraph", () => {
     expect([edges.length, cycles]).toEqual([6, []]);
   });
 
-  test("cycles as lists of ids", () => {
+  test("lists each cycle as ids", () => {
     expect(describeGraph(CYCLE).cycles).toEqual([["ConfigMap/n/a", "ConfigMap/n/b"]]);
   });
 });
 
-describe("what a gate asks of a target's version", () => {
+describe("a gate on a target without a declared version", () => {
   const db = "Deployment.apps/n/db";
   const image = "{template: {spec: {containers: [{name: db, image: 'db:1.0.0'}]}}}";
   const untagged = "{template: {spec: {containers: [{name: db, image: db}]}}}";
@@ -182,7 +182,7 @@ describe("what a gate asks of a target's version", () => {
     expect(describeGraph(graph).edges[0]?.unversioned).toBe(says.includes("no version"));
   });
 
-  test("the config says where a kind has its version", () => {
+  test("a configured version path counts as a declared version", () => {
     const input = { versionPaths: new Map([["Database.x.io", databasePath()]]) };
     const target = manifest("Database.x.io/n/db", { spec: "{release: '2'}" });
     const graph = graphOf(

@@ -6,7 +6,7 @@ import { briefEdge, manifest } from "../../../support/plan/graph-builders.ts";
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/es";
 const KB = "Kibana.kibana.k8s.elastic.co/kb";
 
-/** The edges of a live Kibana that refers to `es`, where Git wants `manifests`. */
+/** The edges of a live Kibana that refers to `es`, when Git has `manifests`. */
 function liveEdges(manifests: readonly Manifest[]): string[] {
   const live = manifest("Kibana/n/kb", {
     spec: "{elasticsearchRef: {name: es}}",
@@ -30,7 +30,7 @@ describe("findLiveEdges", () => {
     expect(liveEdges(manifests)).toEqual(edges);
   });
 
-  test("live objects that break the rules say nothing", () => {
+  test("an invalid reference on a live object creates no edge", () => {
     const live = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {namespace: n}}" });
     expect(findLiveEdges([live], { manifests: [], associations: [] })).toEqual([]);
   });

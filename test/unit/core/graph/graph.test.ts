@@ -3,7 +3,10 @@ import type { Graph } from "../../../../src/core/graph/model/edge.ts";
 import type { Manifest } from "../../../../src/core/manifest/manifest.ts";
 import { briefEdge, graphOf, manifest, short } from "../../../support/plan/graph-builders.ts";
 
-/** `db@>=1` → a ConfigMap that comes after others: `web: db, mq@ready`. */
+/**
+ * Builds ConfigMaps from `name: target target@gate; name`, with each target in
+ * `lockstep.dev/after`.
+ */
 function chain(lines: string): readonly Manifest[] {
   return lines.split(";").map((line) => {
     const [name = "", after = ""] = line.split(":").map((part) => part.trim());
@@ -42,7 +45,7 @@ describe("buildGraph, tiers", () => {
     expect(tiersOf(graphOf(chain(lines)))).toBe(tiers);
   });
 
-  test("O13: informational references make no tier and no cycle", () => {
+  test("informational references affect neither tiers nor cycles", () => {
     const logs = "{monitoring: {logs: {elasticsearchRefs: [{name: OTHER}]}}}";
     const remote =
       "{remoteClusters: [{elasticsearchRef: {name: OTHER}}, {elasticsearchRef: {name: a}}]}";
@@ -58,7 +61,7 @@ describe("buildGraph, tiers", () => {
     expect([graph.cycles, graph.refused.size]).toEqual([[], 0]);
   });
 
-  test("O18: the Elastic stack from the root up", () => {
+  test("an Elastic stack is ordered by its references", () => {
     const graph = graphOf([
       manifest("Agent/n/fleet", {
         spec: "{kibanaRef: {name: kb}, elasticsearchRefs: [{name: es}]}",
@@ -77,7 +80,7 @@ describe("buildGraph, tiers", () => {
   });
 });
 
-describe("O13: cycles are named with their origins, and only their members are refused", () => {
+describe("cycles are reported with their origins, and only their members are rejected", () => {
   test.each<[string, string[], string]>([
     ["a: b; b: a", ["a → b (after) → a (after)"], "a b"],
     ["b: a; a: b; c: a; d", ["a → b (after) → a (after)"], "a b"],
@@ -99,7 +102,7 @@ describe("O13: cycles are named with their origins, and only their members are r
     expect([...graph.refused.keys()].map(plain).join(" ")).toBe(refused);
   });
 
-  test("each member's problem names its cycles, with the file", () => {
+  test("each member's error names its cycles and its file", () => {
     const problems = [...graphOf(chain("a: b; b: a c; c: b")).refused.values()].flat();
     expect(problems.map(({ where, what }) => `${where} ${plain(what)}`)).toEqual([
       "stack.yaml:1:1 a is in a dependency cycle: a → b (after) → a (after)",
@@ -120,7 +123,7 @@ describe("O13: cycles are named with their origins, and only their members are r
     ]);
   });
 
-  test("a long cycle is spelled out in part, its ids are whole", () => {
+  test("a long cycle's text is shortened, but its ids are complete", () => {
     const names = Array.from({ length: 40 }, (_, index) => `c${index + 10}`);
     const lines = names.map((name, index) => `${name}: ${names[(index + 1) % 40]}`).join(";");
     const [cycle] = graphOf(chain(lines)).cycles;
@@ -128,7 +131,7 @@ describe("O13: cycles are named with their origins, and only their members are r
     expect(plain(cycle?.text ?? "")).toContain("→ c21 (after) → … 28 more … → c10 (after)");
   });
 
-  test("a knot of many cycles names ten and refuses all", () => {
+  test("a component with many cycles reports ten and rejects all members", () => {
     const spokes = Array.from({ length: 30 }, (_, index) => `s${index}: hub`);
     const hub = `hub: ${spokes.map((spoke) => spoke.split(":")[0]).join(" ")}`;
     const graph = graphOf(chain([hub, ...spokes].join(";")));
@@ -136,7 +139,7 @@ describe("O13: cycles are named with their origins, and only their members are r
   });
 });
 
-describe("O14: a user's edge against others", () => {
+describe("lockstep.dev/after combined with other edges", () => {
   const kibana = "{elasticsearchRef: {name: es}}";
   const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/es";
   const KB = "Kibana.kibana.k8s.elastic.co/kb";
@@ -170,7 +173,7 @@ describe("O14: a user's edge against others", () => {
     expect(graph.cycles).toEqual([]);
   });
 
-  test("two edges of users that contradict each other are a cycle", () => {
+  test("two annotations that contradict each other form a cycle", () => {
     const graph = graphOf([
       manifest("Kibana/n/kb", { spec: kibana, after: ES }),
       manifest("Elasticsearch/n/es", { after: KB }),
@@ -180,7 +183,7 @@ describe("O14: a user's edge against others", () => {
     ]);
   });
 
-  test("Logstash before Kibana", () => {
+  test("an annotation can put Logstash before Kibana", () => {
     const graph = graphOf([
       manifest("Elasticsearch/n/es"),
       manifest("Kibana/n/kb", { spec: kibana, after: "Logstash.logstash.k8s.elastic.co/ls" }),
@@ -189,7 +192,7 @@ describe("O14: a user's edge against others", () => {
     expect(tiersOf(graph)).toBe("Elasticsearch/n/es=0 Kibana/n/kb=2 Logstash/n/ls=1");
   });
 
-  test("what only labels lead to yields to an order that goes round through other objects", () => {
+  test("an edge inferred from labels is dropped if it would close a cycle", () => {
     const clientConfig = "{service: {namespace: n, name: web}}";
     const graph = graphOf([
       manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/v", {
@@ -208,7 +211,7 @@ describe("O14: a user's edge against others", () => {
     expect([...graph.tiers.values()]).toEqual([2, 3, 0, 1]);
   });
 
-  test("a structure edge can be switched off too; a `@none` without effect is a lint", () => {
+  test("@none disables a structural edge too, and warns if it disables nothing", () => {
     const graph = graphOf([
       manifest("ConfigMap/n/a", { after: "Namespace/n@none, ConfigMap/b@none" }),
       manifest("Namespace/n"),
@@ -223,14 +226,14 @@ describe("O14: a user's edge against others", () => {
   });
 });
 
-describe("buildGraph, annotations that cannot be read", () => {
+describe("buildGraph, invalid annotations", () => {
   test.each([
     [
       "db",
       'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] has the item "db", which does not start with an object ID',
     ],
     [7, 'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] is not a string'],
-  ])("%s refuses the object", (value, what) => {
+  ])("%s rejects the object", (value, what) => {
     const graph = graphOf([
       manifest("ConfigMap/n/a", { annotations: { "lockstep.dev/after": value } }),
     ]);
@@ -239,7 +242,7 @@ describe("buildGraph, annotations that cannot be read", () => {
     ).toEqual([["ConfigMap/n/a", [what]]]);
   });
 
-  test("a name without its group is told when Git has that object in another one", () => {
+  test("a missing API group is an error if Git has the object in another group", () => {
     const { refused } = graphOf([
       manifest("Deployment.apps/n/db"),
       manifest("ConfigMap/n/a", { annotations: { "lockstep.dev/after": "Deployment/db" } }),
@@ -251,14 +254,14 @@ describe("buildGraph, annotations that cannot be read", () => {
     ]);
   });
 
-  test("null is no annotation", () => {
+  test("a null annotation is ignored", () => {
     expect(
       graphOf([manifest("ConfigMap/n/a", { annotations: { "lockstep.dev/after": null } })]).refused
         .size,
     ).toBe(0);
   });
 
-  test("the scope of a kind comes from the CRD of the set when nothing else knows it", () => {
+  test("an unknown kind's scope comes from its CRD in Git", () => {
     const crd = manifest("CustomResourceDefinition.apiextensions.k8s.io/widgets.example.org", {
       spec: "{group: example.org, scope: Cluster, names: {kind: Widget}}",
     });

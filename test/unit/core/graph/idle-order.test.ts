@@ -7,7 +7,7 @@ const WAVE = "argocd.argoproj.io/sync-wave";
 const GROUP = "kapp.k14s.io/change-group";
 const RULE = "kapp.k14s.io/change-rule";
 
-describe("what is written of the order and has no effect is a lint", () => {
+describe("an ordering annotation without effect gives a warning", () => {
   test.each<[string, Manifest[], string]>([
     [
       "lockstep.dev/after the object itself",

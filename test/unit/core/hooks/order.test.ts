@@ -37,7 +37,7 @@ function graphOf(items: readonly JsonObject[]): Graph {
   return buildGraph({ manifests: assembled.value.manifests, associations: [] });
 }
 
-it("gives generated names that are free and fit a label value", () => {
+it("generated names are unique and fit in a label value", () => {
   const names = ["a-", "a-", "a-pre", `${"x".repeat(70)}-`];
   const { tiers } = graphOf(names.map((name) => hookJob(name, PRE)));
   expect([...tiers.keys()].map((key) => key.replace("Job.batch/shop/", "")).toSorted()).toEqual([

@@ -30,17 +30,17 @@ test("a value that Git shows in the same field is not withheld", () => {
   expect(secrets.isPasted("postgres:17", "mysql:8")).toBe(true);
 });
 
-test("a message loses the values that it quotes, and keeps the names of objects", () => {
+test("a message has quoted secrets masked, but keeps object names", () => {
   expect(secrets.maskMessages({ message: 'pod postgres-0: bad "pässw0rd", port 4711' })).toEqual({
     message: 'pod postgres-0: bad "(secret)", port 4711',
   });
 });
 
-test("a path loses a pasted item of a set list", () => {
+test("a path has a pasted set item masked", () => {
   expect(secrets.maskPath('/spec/list/[="from~1a~1sops~1file"]')).toBe('/spec/list/[="(secret)"]');
 });
 
-test("beyond the limit, the oldest values are forgotten", () => {
+test("beyond the limit, the oldest values are evicted", () => {
   const many = new KnownSecrets();
   const values = Array.from({ length: 150 }, (_, index) => `${index}`.padEnd(60_000, "x"));
   many.addValues("shop", new Set(values));

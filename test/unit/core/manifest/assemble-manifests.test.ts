@@ -86,7 +86,7 @@ describe("assembleManifests, namespaces", () => {
     expect(brief(text)).toEqual(want);
   });
 
-  test("a definition in the set says where its kind lives, wherever it is written", () => {
+  test("a CRD in any file sets the scope of its kind", () => {
     const crd =
       "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: things.x.io}, spec: {group: x.io, scope: Cluster, names: {kind: Thing}}}";
     const thing = "{apiVersion: x.io/v1, kind: Thing, metadata: {name: t}}";
@@ -97,7 +97,7 @@ describe("assembleManifests, namespaces", () => {
   });
 });
 
-describe("assembleManifests, problems", () => {
+describe("assembleManifests, errors", () => {
   test.each([
     [
       "two manifests for one object",
@@ -166,7 +166,7 @@ describe("assembleManifests, problems", () => {
     ],
     ["items without their key", "{containers: [{image: a}, {image: a}]}"],
     ["a list that is none", "{containers: {name: c}, volumes: [1, 1]}"],
-  ])("no problem: %s", (_, podSpec) => {
+  ])("accepts %s", (_, podSpec) => {
     expect(brief(deployment(podSpec))).toEqual([
       'Deployment.apps/shop/d {"name":"d","namespace":"shop"}',
     ]);
@@ -192,7 +192,7 @@ describe("assembleManifests, problems", () => {
     expect(brief(`{${type}, metadata: {name: x}, spec: ${spec}}`)).toEqual([`f0.yaml:1:1 ${want}`]);
   });
 
-  test("more than 100,000 objects", () => {
+  test("more than 100,000 objects are rejected", () => {
     const result = assembled(object("A", "name: a"));
     const [one] = result.ok ? result.value.manifests : [];
     const many = Array.from({ length: 100_001 }, () => one).filter((each) => each !== undefined);

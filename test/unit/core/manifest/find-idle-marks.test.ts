@@ -10,8 +10,8 @@ function told(body: JsonObject): readonly string[] {
   return found.map(({ path, what }) => `${path.slice(0, -1).join(".")}: ${what}`);
 }
 
-describe("findIdleMarks", () => {
-  test("what counts in Git is no remark, nor is what is refused, or a lint of the graph", () => {
+describe("findIneffectiveKeys", () => {
+  test("does not warn about valid keys, or those reported elsewhere", () => {
     const annotations = {
       "lockstep.dev/after": AFTER,
       "lockstep.dev/mode": "observe",
@@ -63,7 +63,7 @@ describe("findIdleMarks", () => {
     expect(told(body)).toEqual([is]);
   });
 
-  test("a template of another kind makes what it likes, and a Pod is its own template", () => {
+  test("does not check a Pod, or the template of a kind that is not a workload", () => {
     const template = { metadata: { labels: WATCHED } };
     const sealed = { apiVersion: "bitnami.com/v1alpha1", kind: "SealedSecret", spec: { template } };
     expect(told(sealed)).toEqual([]);

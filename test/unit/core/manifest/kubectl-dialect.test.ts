@@ -9,7 +9,7 @@ const OBJECT = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, d
 const JSON_TEXT = JSON.stringify(OBJECT);
 const AB = { a: "b" };
 
-/** The `data` of each object and the warnings, or the problems. */
+/** The `data` of each object and the warnings, or the errors. */
 function read(content: string | Buffer): readonly unknown[] {
   const text = decodeManifest("f", Buffer.from(content));
   const parsed = text.ok ? parseFile({ path: "f", text: text.value }) : text;
@@ -23,7 +23,7 @@ function read(content: string | Buffer): readonly unknown[] {
   ];
 }
 
-describe("what kubectl accepts is read", () => {
+describe("input that kubectl accepts is parsed", () => {
   test.each<[string, string | Buffer, readonly unknown[]]>([
     ["lines that end in CR", `# settings\n${YAML}`.replaceAll("\n", "\r"), [AB]],
     ["UTF-16LE", Buffer.from(`\uFEFF${YAML}`, "utf16le"), [AB]],

@@ -10,7 +10,7 @@ function brief(text: string): readonly string[] {
   return parsed.ok ? [] : parsed.problems.map(({ where, what }) => `${where} ${what}`);
 }
 
-describe("parseFile, problems", () => {
+describe("parseFile, errors", () => {
   test.each([
     ["no apiVersion", "kind: A\nmetadata: {name: a}\n", ["f.yaml:1:1 apiVersion is missing"]],
     ["no kind", "apiVersion: v1\nmetadata: {name: a}\n", ["f.yaml:1:1 kind is missing"]],
@@ -134,24 +134,24 @@ describe("parseFile, problems", () => {
     expect(brief(text)).toEqual(want);
   });
 
-  test("4 MiB to the byte are taken", () => {
+  test("a document of exactly 4 MiB is accepted", () => {
     expect(brief(`#${"x".repeat(4 * 1024 * 1024 - 1)}`)).toEqual([]);
   });
 
-  test("a file of nothing but mistakes tells the first hundred", () => {
+  test("only the first hundred errors of a file are reported", () => {
     expect(brief("---\nkind: A\n".repeat(500))).toHaveLength(100);
   });
 
-  test("a text of nothing but syntax errors tells the first twenty", () => {
+  test("only the first twenty syntax errors are reported", () => {
     expect(brief(`kind: A\n${"]\n".repeat(500)}`)).toHaveLength(20);
   });
 
-  test("5,000 duplicate keys are told as the first hundred", () => {
+  test("only the first hundred duplicate keys are reported", () => {
     expect(brief(`${CONFIG_MAP}data:\n${"  a: c\n  a: b\n".repeat(2_500)}`)).toHaveLength(100);
   });
 });
 
-describe("parseFile, keys that are nearly right", () => {
+describe("parseFile, misspelt keys", () => {
   test.each([
     [
       "all in the wrong case",

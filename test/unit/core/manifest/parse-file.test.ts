@@ -4,7 +4,7 @@ import { objectKey } from "../../../../src/core/object/object-id.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";
 
-/** Objects with their places, then lints; or the problems. */
+/** The objects with their locations and then the warnings, or the errors. */
 function brief(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `${where} ${what}`);
@@ -88,7 +88,7 @@ describe("parseFile, objects", () => {
   });
 });
 
-/** The file as it is told when it is left out: `f.yaml`, or the place and why it does not parse. */
+/** How a skipped file is reported: `f.yaml`, or the location and cause of its syntax error. */
 function leftOut(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `problem ${where} ${what}`);
@@ -96,7 +96,7 @@ function leftOut(text: string): readonly string[] {
   return [...told, ...brief(text)];
 }
 
-describe("parseFile leaves out what is no Kubernetes object, and says so", () => {
+describe("parseFile skips and reports files without Kubernetes objects", () => {
   test.each([
     ["an empty file", ""],
     ["only comments", "# apiVersion: v1\n"],
@@ -129,23 +129,23 @@ describe("parseFile leaves out what is no Kubernetes object, and says so", () =>
     ],
     ["a control character", "a: b\u0007\n", "f.yaml:1:5 control characters are not allowed"],
     ["a directive", "%TAG ! x\n---\na: 1\n", "f.yaml:1:1 unsupported YAML directive"],
-  ])("%s that mentions no object, with why it does not parse", (_, text, want) => {
+  ])("%s without object keys is skipped with its syntax error", (_, text, want) => {
     const [told = "", ...others] = leftOut(text);
     expect([told.slice(0, want.length), ...others]).toEqual([want]);
   });
 
-  test("a file with an object is not left out", () => {
+  test("a file with an object is not skipped", () => {
     expect(leftOut(`${CONFIG_MAP}---\n# nothing\n`)).toEqual(["ConfigMap/a at 1:1"]);
   });
 
-  test("a stray document among objects is told", () => {
+  test("a non-object document among objects gives a warning", () => {
     expect(brief(`${CONFIG_MAP}---\nfoo: bar\n---\n# nothing\n`)).toEqual([
       "ConfigMap/a at 1:1",
       "lint f.yaml:6:1 skipped a document that is not a Kubernetes object",
     ]);
   });
 
-  test("config.kubernetes.io/local-config keeps an object out", () => {
+  test("config.kubernetes.io/local-config skips an object", () => {
     const text = `${CONFIG_MAP}  annotations: {config.kubernetes.io/local-config: "true"}\n`;
     expect(brief(text)).toEqual([
       "lint f.yaml:1:1 skipped an object annotated with config.kubernetes.io/local-config",
@@ -153,8 +153,8 @@ describe("parseFile leaves out what is no Kubernetes object, and says so", () =>
   });
 });
 
-describe("parseFile strips", () => {
-  test("each with its place", () => {
+describe("parseFile normalises objects", () => {
+  test("each server-set field is stripped, with a warning at its location", () => {
     const text = `${CONFIG_MAP}  creationTimestamp: t\n  uid: x\nstatus: {a: 1}\n`;
     expect(brief(text)).toEqual([
       "ConfigMap/a at 1:1",
@@ -165,7 +165,7 @@ describe("parseFile strips", () => {
     expect(bodyOf(text)).toBe('[{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}]');
   });
 
-  test("a Secret's text that is a number is a problem without its value", () => {
+  test("a number in stringData is an error that does not quote the value", () => {
     const text = "apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData:\n  pin: 4711\n";
     expect(brief(text)).toEqual(["f.yaml:5:3 stringData.pin is not a string"]);
   });

@@ -6,7 +6,10 @@ function brief(text: string): string {
   return "value" in scalar ? `${scalar.kind} ${String(scalar.value)}` : scalar.kind;
 }
 
-/** What kubectl 1.32 makes of each text (`kubectl annotate --local -o json`), except the refused. */
+/**
+ * How kubectl 1.32 reads each scalar (`kubectl annotate --local -o json`). Those that we reject are
+ * further down.
+ */
 const KUBECTL: readonly (readonly [means: string, ...texts: readonly string[]])[] = [
   ["null", "", "~", "null", "Null", "NULL"],
   ["text nULL", "nULL"],
@@ -75,7 +78,7 @@ describe("parseScalar reads as kubectl does", () => {
   });
 });
 
-describe("parseScalar refuses what would lose digits or has no JSON form", () => {
+describe("parseScalar rejects numbers that would lose digits or have no JSON form", () => {
   test.each([
     "9007199254740993",
     "-9007199254740993",

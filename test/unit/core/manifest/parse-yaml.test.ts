@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseYaml } from "../../../../src/core/manifest/yaml/parser.ts";
 
-/** `<value as JSON>` or `<line>:<column> <problem>` of each document, in one line. */
+/** `<value as JSON>` or `<line>:<column> <error>` of each document, on one line. */
 function brief(text: string): string {
   return [...parseYaml(text)]
     .map(({ value, problems }) =>
@@ -71,7 +71,7 @@ describe("parseYaml, values", () => {
   });
 });
 
-describe("parseYaml, problems", () => {
+describe("parseYaml, errors", () => {
   test.each([
     ["a: 'x", "1:6 not valid YAML: a missing quote, bracket, comma, colon or space"],
     ["a: b: c", "1:4 not valid YAML: a nested map or list must start on its own line"],
@@ -112,17 +112,17 @@ describe("parseYaml, problems", () => {
     expect(brief(text)).toBe(want);
   });
 
-  test("a message never repeats a value", () => {
+  test("an error never quotes a value", () => {
     const text = 'a: "hunter2\nb: hunter2: hunter2\n- hunter2';
     expect(JSON.stringify([...parseYaml(text)])).not.toContain("hunter2");
   });
 
-  test("1,000 aliases are taken, one more is one problem", () => {
+  test("1,000 aliases are accepted, and more give a single error", () => {
     expect(brief(aliases(1_000))).not.toContain("aliases");
     expect(brief(aliases(1_005))).toBe("2:4005 too many aliases");
   });
 
-  test("few aliases for millions of values are a problem", () => {
+  test("a few aliases that expand to millions of values are rejected", () => {
     const levels = Array.from({ length: 9 }, (_, level) =>
       level === 0
         ? "a0: &a0 x"
@@ -144,18 +144,18 @@ describe("parseYaml, problems", () => {
     expect(brief(`[${",".repeat(1_000_000)}`)).toBe("1:1 the document is too long");
   });
 
-  test("two million levels are refused for their depth, before their length counts", () => {
+  test("two million levels are rejected for depth before the length limit applies", () => {
     expect(brief("[".repeat(2_000_000))).toBe("1:1 the document is nested too deeply");
   });
 
-  test("200 levels are taken", () => {
+  test("200 levels are accepted", () => {
     expect(brief(`${"[".repeat(200)}${"]".repeat(200)}`)).toBe(
       `${"[".repeat(200)}${"]".repeat(200)}`,
     );
   });
 });
 
-describe("parseYaml, places", () => {
+describe("parseYaml, positions", () => {
   const text = "# c\na:\n  - b: 1\n    c: {d: e}\n---\nx: &x {y: 1}\nz: *x\nm: {<<: *x}\n";
   test.each([
     [0, [], "2:1"],

@@ -4,7 +4,7 @@ import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 const MARKER = "MARKERpw";
 const HEAD = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\n";
 
-/** All that is said of a file. Its manifests are no texts for people. */
+/** Every error, warning and skip reason for a file. */
 function remarks(text: string): string {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return JSON.stringify(parsed.problems);
@@ -12,7 +12,9 @@ function remarks(text: string): string {
   return JSON.stringify([lints, leftOut]);
 }
 
-/** Every character that means something at the begin of a value, and what can be built with it. */
+/**
+ * Every YAML indicator character in several positions, and other values that are easily misread.
+ */
 const VALUES = [
   ..."-?:,[]{}#&*!|>'\"%@`<=~.\\/$^+0".split("").map((mark) => `${mark}${MARKER}`),
   ..."-?:,[]{}#&*!|>'\"%@`<=~".split("").map((mark) => `${mark} ${MARKER}`),
@@ -65,7 +67,7 @@ const VALUES = [
   ".inf",
 ];
 
-describe("a Secret's value is in no text about its file", () => {
+describe("no message about a file contains a Secret's value", () => {
   test.each(VALUES)("%j", (value) => {
     for (const field of ["stringData", "data"]) {
       expect(remarks(`${HEAD}${field}:\n  k: ${value}\n`)).not.toContain("MARKER");
@@ -78,7 +80,7 @@ describe("a Secret's value is in no text about its file", () => {
     }
   });
 
-  test("in JSON neither", () => {
+  test("also not for a JSON file", () => {
     const text = `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"},"data":{"k":"\\q${MARKER}","k":${MARKER}}}`;
     expect(remarks(text)).not.toContain("MARKER");
   });
@@ -86,7 +88,7 @@ describe("a Secret's value is in no text about its file", () => {
   test.each([
     ["!pw", "a value without a tag, or quotes around a value that begins with `!`"],
     ["*pw", "an anchor that ends before the alias, or quotes around a value that begins with `*`"],
-  ])("%s is told with its place and what to do", (value, expected) => {
+  ])("%s is reported with its location and a remedy", (value, expected) => {
     const parsed = parseFile({ path: "f.yaml", text: `${HEAD}stringData: {k: ${value}}\n` });
     const [problem] = parsed.ok ? [] : parsed.problems;
     expect(problem?.where).toMatch(/^f\.yaml:5:\d+$/);
@@ -94,7 +96,7 @@ describe("a Secret's value is in no text about its file", () => {
     expect(problem?.expected).toBe(expected);
   });
 
-  test("a key of a Secret is shown, what stands in its value is not", () => {
+  test("errors show a Secret's keys but not its values", () => {
     const text = `${HEAD}stringData:\n  k: {p: v, p: w}\n  j: v\n  j: w\n`;
     const parsed = parseFile({ path: "f.yaml", text });
     expect(parsed.ok ? [] : parsed.problems.map(({ what }) => what)).toEqual([

@@ -2,7 +2,9 @@ import { describe, expect, test } from "vitest";
 import { isTextNeeded, selectFiles } from "../../../../src/core/manifest/files/selection.ts";
 import { folderOf, type TreeEntry } from "../../../../src/core/manifest/files/source-tree.ts";
 
-/** A tree as people would draw it: `path`, `path -> target`, `path @` for a submodule, `path: text`. */
+/**
+ * Builds a tree from lines: `path`, `path -> target`, `path @` for a submodule, or `path: text`.
+ */
 function treeOf(lines: readonly string[]): {
   readonly entries: readonly TreeEntry[];
   readonly texts: ReadonlyMap<string, string>;
@@ -309,7 +311,7 @@ test.each([
   expect(brief(["a/kustomization.yaml: {}", "a/install.yaml", "a/install"], { path })).toBe(want);
 });
 
-test("more than 50,000 files are a problem", () => {
+test("more than 50,000 files are rejected", () => {
   const lines = Array.from({ length: 50_001 }, (_, index) => `${String(index)}.yaml`);
   expect(brief(lines)).toBe(".: the stack has 50001 files");
   expect(brief(lines.slice(1))).toContain("1.yaml | ");

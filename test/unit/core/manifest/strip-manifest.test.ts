@@ -4,7 +4,7 @@ import type { JsonObject } from "../../../../src/core/object/json.ts";
 
 const SECRET = { apiVersion: "v1", kind: "Secret" };
 
-/** The body without the parts that all rows share, then what is told. */
+/** The body without the fields that all rows share, followed by the warnings and errors. */
 function brief(body: JsonObject): string {
   const { body: bare, lints, problems } = stripManifest({ ...SECRET, ...body });
   const { apiVersion: _, kind: __, ...rest } = bare;

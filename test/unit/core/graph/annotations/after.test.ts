@@ -14,7 +14,7 @@ function scopeOf({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {
   return CLUSTER_KINDS.includes(kind) ? "cluster" : "namespaced";
 }
 
-/** `Deployment.apps/shop/db [rolled-out]` for an item, `! …` for a fault. */
+/** `Deployment.apps/shop/db [rolled-out]` for an item, `! …` for an error. */
 function brief(object: string, value: string): string {
   const { items, faults } = parseAfter({ object: idFrom(object), value, scopeOf });
   return [
@@ -69,11 +69,11 @@ describe("parseAfter, on Deployment.apps/shop/web", () => {
     expect(brief("Deployment.apps/shop/web", value ?? "")).toBe(want);
   });
 
-  test("an empty annotation names nothing", () => {
+  test("an empty annotation is an error", () => {
     expect(brief("Deployment.apps/shop/web", "")).toBe("! has an empty item");
   });
 
-  test("lines of a folded text are items like others", () => {
+  test("items may be on separate lines", () => {
     expect(brief("Deployment.apps/shop/web", "Namespace/a@exists,\n  Namespace/b@exists\n")).toBe(
       "Namespace/a [exists], Namespace/b [exists]",
     );

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { graphOf, manifest } from "../../../../support/plan/graph-builders.ts";
 
-/** What is wrong with an annotation of `ConfigMap/n/a`, and what is expected. */
+/** The errors for an annotation on `ConfigMap/n/a`. */
 function faults(key: string, value: string | boolean | null): readonly string[] {
   const { refused } = graphOf([manifest("ConfigMap/n/a", { annotations: { [key]: value } })]);
   return [...refused.values()]
@@ -12,7 +12,7 @@ function faults(key: string, value: string | boolean | null): readonly string[] 
 const MODES =
   'one of enforce, observe, create-only, off; quote "off", because YAML reads it as false otherwise';
 
-describe("A6: an annotation of a fixed vocabulary", () => {
+describe("an annotation with a fixed set of values", () => {
   test.each<[string, string | boolean, string]>([
     ["mode", "obsreve", `is "obsreve"; did you mean observe?; expected ${MODES}`],
     ["mode", "paused", `is "paused"; expected ${MODES}`],
@@ -46,12 +46,12 @@ describe("A6: an annotation of a fixed vocabulary", () => {
     ["prune", null],
     ["take-over", "shop"],
     ["take-over", "applyset-Wx_3-v1"],
-  ])("%s: %s says one of its words", (key, value) => {
+  ])("%s: %s is accepted", (key, value) => {
     expect(faults(`lockstep.dev/${key}`, value)).toEqual([]);
   });
 });
 
-describe("what was most likely meant by an item of lockstep.dev/after", () => {
+describe("suggestions for an invalid item of lockstep.dev/after", () => {
   const db = manifest("Deployment.apps/n/db");
 
   test.each([
@@ -63,7 +63,7 @@ describe("what was most likely meant by an item of lockstep.dev/after", () => {
     expect([...refused.values()].flat().map(({ what }) => what.split("; ")[1])).toEqual([meant]);
   });
 
-  test("a kind that nobody has is a lint, for it could be in the cluster", () => {
+  test("a misspelt kind is only a warning, because the cluster may have that kind", () => {
     const { lints, refused } = graphOf([
       db,
       manifest("ConfigMap/n/a", { after: "Deploymnt.apps/db" }),
@@ -77,7 +77,7 @@ describe("what was most likely meant by an item of lockstep.dev/after", () => {
   });
 
   test.each(["StatefulSet.apps/db", "Deployment.apps/other", "ConfigMap/db"])(
-    "%s may be in the cluster, and nothing is said",
+    "%s gives no warning, because it may be in the cluster",
     (after) => {
       const { lints, refused } = graphOf([db, manifest("ConfigMap/n/a", { after })]);
       expect([lints, refused.size]).toEqual([[], 0]);

@@ -10,7 +10,7 @@ const WAVE = "argocd.argoproj.io/sync-wave";
 const GROUP = "kapp.k14s.io/change-group";
 const RULE = "kapp.k14s.io/change-rule";
 
-/** `web → db, mq` for each object that waits, and `! web` for each that is refused. */
+/** `web → db, mq` for each dependent, and `! web` for each rejected object. */
 function brief(graph: Graph): string {
   const targets = new Map<string, string[]>();
   for (const { dependent, target } of graph.edges) {
@@ -33,7 +33,7 @@ function config(name: string, annotations: Readonly<Record<string, Json>> = {}):
   return manifest(`ConfigMap/n/${name}`, { annotations });
 }
 
-describe("B12: config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
+describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
   const rows = parseTable(`
     apps/namespaces/shop/Deployment/db               | Deployment.apps/shop/db [rolled-out]
     /namespaces/n/ConfigMap/b                        | ConfigMap/n/b [rolled-out]
@@ -57,7 +57,7 @@ describe("B12: config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
     expect([...edges, ...faults].join(", ")).toBe(want);
   });
 
-  test("a built-in edge that goes the other way gives way", () => {
+  test("it overrides a built-in edge in the opposite direction", () => {
     const kibana = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {name: es}}" });
     const annotations = { [DEPENDS_ON]: "kibana.k8s.elastic.co/namespaces/n/Kibana/kb" };
     expect(brief(graphOf([kibana, manifest("Elasticsearch/n/es", { annotations })]))).toBe(
@@ -65,13 +65,13 @@ describe("B12: config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
     );
   });
 
-  test("an empty value and a number are problems", () => {
+  test("an empty value and a number are errors", () => {
     const graph = graphOf([config("a", { [DEPENDS_ON]: "" }), config("b", { [DEPENDS_ON]: 1 })]);
     expect(brief(graph)).toBe("! a, ! b");
   });
 });
 
-describe("B12: argocd.argoproj.io/sync-wave", () => {
+describe("argocd.argoproj.io/sync-wave", () => {
   function wave(name: string, value: Json): Manifest {
     return config(name, { [WAVE]: value });
   }
@@ -101,7 +101,7 @@ describe("B12: argocd.argoproj.io/sync-wave", () => {
     ]);
   });
 
-  test("a CRD goes with its earliest object", () => {
+  test("a CRD moves to the earliest wave of its objects", () => {
     const crd = manifest("CustomResourceDefinition.apiextensions.k8s.io/widgets", {
       spec: "{group: example.org, names: {kind: Widget}}",
     });
@@ -115,7 +115,7 @@ describe("B12: argocd.argoproj.io/sync-wave", () => {
     expect(brief(graphOf([kibana, es, wave("m", "1")]))).toBe("m → kb, es → m");
   });
 
-  test("a wave that says the same as a reference leaves its version gate alone", () => {
+  test("a wave that agrees with a reference keeps its version gate", () => {
     const kibana = manifest("Kibana/n/kb", {
       spec: "{elasticsearchRef: {name: es}}",
       annotations: { [WAVE]: "1" },
@@ -125,7 +125,7 @@ describe("B12: argocd.argoproj.io/sync-wave", () => {
     ]);
   });
 
-  test("a wave without effect is a lint", () => {
+  test("a wave without effect is a warning", () => {
     expect(graphOf([wave("a", "3")]).lints).toEqual([
       {
         where: "stack.yaml:1:1",
@@ -134,7 +134,7 @@ describe("B12: argocd.argoproj.io/sync-wave", () => {
     ]);
   });
 
-  test("waves of too many edges refuse what would wait, not what goes first", () => {
+  test("with too many wave edges, all objects after the first wave are rejected", () => {
     const first = Array.from({ length: 320 }, (_, index) => config(`f${index}`));
     const second = Array.from({ length: 320 }, (_, index) => wave(`s${index}`, "1"));
     const graph = graphOf([...first, ...second]);
@@ -145,7 +145,7 @@ describe("B12: argocd.argoproj.io/sync-wave", () => {
   });
 });
 
-describe("B12: kapp.k14s.io/change-group and change-rule", () => {
+describe("kapp.k14s.io/change-group and change-rule", () => {
   const database = config("db", { [GROUP]: "apps.example.org/db", [`${GROUP}.more`]: "data" });
   const rows = parseTable(`
     upsert after upserting apps.example.org/db  | a → db
@@ -167,7 +167,7 @@ describe("B12: kapp.k14s.io/change-group and change-rule", () => {
     expect(brief(graph)).toBe(want);
   });
 
-  test("rules with suffixes, and the edge names its own annotation", () => {
+  test("a rule may have a suffix, which appears in the edge's origin", () => {
     const rules = {
       [`${RULE}.x`]: "upsert after upserting data",
       [`${RULE}.y`]: "upsert after upserting none",
@@ -181,7 +181,7 @@ describe("B12: kapp.k14s.io/change-group and change-rule", () => {
     ]);
   });
 
-  test("a group that is no name is a problem of its object", () => {
+  test("an invalid group name rejects its object", () => {
     expect(brief(graphOf([config("a", { [GROUP]: "my group" })]))).toBe("! a");
   });
 
@@ -195,7 +195,7 @@ describe("B12: kapp.k14s.io/change-group and change-rule", () => {
   });
 });
 
-describe("O14: lockstep.dev/after beside the field's own annotations", () => {
+describe("lockstep.dev/after combined with other tools' annotations", () => {
   const dependsOnB = { [DEPENDS_ON]: "/namespaces/n/ConfigMap/b" };
   test.each<[string, Manifest[], string]>([
     [
@@ -218,7 +218,7 @@ describe("O14: lockstep.dev/after beside the field's own annotations", () => {
     expect(graphOf(manifests).edges.map(briefEdge).join()).toBe(want);
   });
 
-  test("against theirs it is a cycle, for both are a user's", () => {
+  test("contradicting annotations form a cycle", () => {
     const graph = graphOf([
       manifest("ConfigMap/n/a", { annotations: dependsOnB }),
       manifest("ConfigMap/n/b", { after: "ConfigMap/a" }),

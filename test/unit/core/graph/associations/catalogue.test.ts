@@ -3,7 +3,7 @@ import type { Association } from "../../../../../src/core/graph/associations/cat
 import { briefEdge, graphOf, long, manifest } from "../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
-describe("O1: each row of the catalogue, two objects, exactly that edge", () => {
+describe("each ECK association creates exactly one edge", () => {
   const rows = parseTable(`
     Kibana                  | {elasticsearchRef: {name: t}}                          | Elasticsearch    | lockstep               | spec.elasticsearchRef
     Kibana                  | {enterpriseSearchRef: {name: t}}                       | EnterpriseSearch | lockstep               | spec.enterpriseSearchRef
@@ -48,7 +48,7 @@ describe("O1: each row of the catalogue, two objects, exactly that edge", () => 
   });
 });
 
-describe("associations of the config, at a Kibana", () => {
+describe("configured associations on a Kibana", () => {
   const configured: Association = {
     kind: long("Kibana"),
     field: "spec.elasticsearchRef",

@@ -11,7 +11,7 @@ import {
 } from "../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
-/** What one Kibana in namespace `shop` says, where Git also has the Secret `cert`. */
+/** The edges and errors of a Kibana in `shop`, when Git also has the Secret `cert`. */
 function readKibana(spec: string): { readonly edges: string[]; readonly problems: string[] } {
   const set = indexObjects([graphObject("Secret/shop/cert")]);
   const kibana = graphObject("Kibana/shop/kb", { rest: `{spec: ${spec}}` });
@@ -45,7 +45,7 @@ describe("findAssociationEdges, targets", () => {
     expect(problems).toEqual([]);
   });
 
-  test("O1: the same target twice is one edge in the graph", () => {
+  test("the same target twice gives one edge", () => {
     const spec =
       "{monitoring: {metrics: {elasticsearchRefs: [{name: m}]}, logs: {elasticsearchRefs: [{name: m}]}}}";
     expect(graphOf([manifest("Kibana/shop/kb", { spec })]).edges.map(briefEdge)).toEqual([
@@ -53,7 +53,7 @@ describe("findAssociationEdges, targets", () => {
     ]);
   });
 
-  test("a target that is waited for and also monitors is waited for", () => {
+  test("a gated reference wins over a monitoring reference to the same target", () => {
     const spec =
       "{elasticsearchRef: {name: es}, monitoring: {logs: {elasticsearchRefs: [{name: es}]}}}";
     expect(graphOf([manifest("Kibana/shop/kb", { spec })]).edges.map(briefEdge)).toEqual([
@@ -61,7 +61,7 @@ describe("findAssociationEdges, targets", () => {
     ]);
   });
 
-  test("O11: a target that Git does not have is a target", () => {
+  test("a target that is not in Git still gets an edge", () => {
     const graph = graphOf([manifest("Kibana/shop/kb", { spec: "{elasticsearchRef: {name: es}}" })]);
     expect(graph.edges.map(briefEdge)).toEqual([
       "Kibana/shop/kb → Elasticsearch/shop/es [lockstep] association:spec.elasticsearchRef",
@@ -70,7 +70,7 @@ describe("findAssociationEdges, targets", () => {
   });
 });
 
-describe("O2: references that break the rules make no edge and name the path", () => {
+describe("an invalid reference creates no edge, and its error names the path", () => {
   const rows = parseTable(`
     {elasticsearchRef: {name: es, secretName: s}}          | spec.elasticsearchRef.secretName is set together with name
     {elasticsearchRef: {secretName: s, namespace: n}}      | spec.elasticsearchRef.namespace is set together with secretName
@@ -97,7 +97,7 @@ describe("O2: references that break the rules make no edge and name the path", (
     expect(edges).toEqual([]);
   });
 
-  test("a number of an autoscaler's own: it takes a name and no namespace", () => {
+  test("an ElasticsearchAutoscaler's reference accepts a name but no namespace", () => {
     const spec = "{elasticsearchRef: {name: es, namespace: data}}";
     const { refused } = graphOf([manifest("ElasticsearchAutoscaler/shop/a", { spec })]);
     expect([...refused.values()].flat().map(({ what }) => short(what))).toEqual([
@@ -105,7 +105,7 @@ describe("O2: references that break the rules make no edge and name the path", (
     ]);
   });
 
-  test("the object is refused, with its file; its dependents keep their edges and are not", () => {
+  test("the object is rejected with its location, and its dependents keep their edges", () => {
     const graph = graphOf([
       manifest("Kibana/shop/kb", { spec: "{elasticsearchRef: {namespace: n}}" }),
       manifest("ApmServer/shop/apm", { spec: "{kibanaRef: {name: kb}}" }),

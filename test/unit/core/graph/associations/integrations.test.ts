@@ -176,7 +176,7 @@ test.each([
 });
 
 test.each(["{app: a}", "{matchLabels: {app: a}}"])(
-  "the selector %s chooses within the namespace",
+  "the selector %s matches only within the namespace",
   (selector) => {
     const config =
       "associations: [{ kind: Board.example.org, field: spec.on, target: Service, selector: labels }]";

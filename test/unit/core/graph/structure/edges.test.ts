@@ -8,7 +8,7 @@ import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 
-/** What Git has beside the object in question. */
+/** The other objects in Git. */
 const OTHERS = `
   Secret/shop/s  ConfigMap/shop/c  ServiceAccount/shop/a  Service/shop/web  PersistentVolumeClaim/shop/p
   Role.${RBAC}/shop/r  ClusterRole.${RBAC}/r  IngressClass.networking.k8s.io/nginx
@@ -60,7 +60,7 @@ describe("findStructureEdges, what a pod needs", () => {
     expect(targetsOf("Deployment.apps/shop/web", `{spec: {template: {spec: ${spec}}}}`)).toBe(want);
   });
 
-  test("a custom kind has its pod template where the config says so", () => {
+  test("a custom kind's pod template is read from its configured path", () => {
     const body = "{spec: {crew: {pods: {spec: {volumes: [{secret: {secretName: s}}]}}}}}";
     const templates = new Map([["Boat.sea.example", ["spec", "crew", "pods"]]]);
     const id = "Boat.sea.example/shop/b";
@@ -137,27 +137,30 @@ describe("findStructureEdges, other kinds", () => {
     APIService.apiregistration.k8s.io/v1.x                        | {spec: {service: {name: hook, namespace: other}}} | yes
     Ingress.networking.k8s.io/other/i | {spec: {defaultBackend: {service: {name: hook}}}} |
   `);
-  test.each(behind)("O18: the pods behind the Service before %s %s: %s", (id, body, isAwaited) => {
-    const written = (body ?? "").replace(
-      "SERVICE",
-      "clientConfig: {service: {name: hook, namespace: other}}",
-    );
-    const labels = "{metadata: {labels: {app: hook}}}";
-    const set = indexObjects([
-      graphObject("Service/other/hook", { spec: "{selector: {app: hook}}" }),
-      graphObject("Deployment.apps/other/hook", { spec: `{template: ${labels}}` }),
-      graphObject("Deployment.apps/other/else", { spec: "{template: {metadata: {}}}" }),
-      graphObject("Deployment.apps/shop/hook", { spec: `{template: ${labels}}` }),
-      graphObject("Job.batch/other/hook", { spec: `{template: ${labels}}` }),
-      graphObject(id ?? "", { rest: written }),
-    ]);
-    const found = findStructureEdges(set).filter(({ dependent }) => objectKey(dependent) === id);
-    const workloads = found.filter(({ target }) => target.kind !== "Service").map(briefEdge);
-    const want = `${id} → Deployment.apps/other/hook [ready] structure:Deployment`;
-    expect(workloads).toEqual(isAwaited === "yes" ? [want] : []);
-  });
+  test.each(behind)(
+    "the workloads behind the Service come before %s %s: %s",
+    (id, body, isAwaited) => {
+      const written = (body ?? "").replace(
+        "SERVICE",
+        "clientConfig: {service: {name: hook, namespace: other}}",
+      );
+      const labels = "{metadata: {labels: {app: hook}}}";
+      const set = indexObjects([
+        graphObject("Service/other/hook", { spec: "{selector: {app: hook}}" }),
+        graphObject("Deployment.apps/other/hook", { spec: `{template: ${labels}}` }),
+        graphObject("Deployment.apps/other/else", { spec: "{template: {metadata: {}}}" }),
+        graphObject("Deployment.apps/shop/hook", { spec: `{template: ${labels}}` }),
+        graphObject("Job.batch/other/hook", { spec: `{template: ${labels}}` }),
+        graphObject(id ?? "", { rest: written }),
+      ]);
+      const found = findStructureEdges(set).filter(({ dependent }) => objectKey(dependent) === id);
+      const workloads = found.filter(({ target }) => target.kind !== "Service").map(briefEdge);
+      const want = `${id} → Deployment.apps/other/hook [ready] structure:Deployment`;
+      expect(workloads).toEqual(isAwaited === "yes" ? [want] : []);
+    },
+  );
 
-  test("a Service without a selector leads to no workload of Git", () => {
+  test("a Service without a selector adds no edge to a workload", () => {
     const set = indexObjects([
       graphObject("Service/other/web"),
       graphObject("Deployment.apps/other/db", {
@@ -172,7 +175,7 @@ describe("findStructureEdges, other kinds", () => {
     ]);
   });
 
-  test("O18: a Namespace, and an established CRD, before their objects", () => {
+  test("a Namespace and an established CRD come before their objects", () => {
     const crd = graphObject("CustomResourceDefinition.apiextensions.k8s.io/widgets.example.org", {
       spec: "{group: example.org, scope: Namespaced, names: {kind: Widget}}",
     });

@@ -10,7 +10,7 @@ import {
 } from "../../../../support/rollout/rollout-builders.ts";
 import { BUMPED, ES, KB, party, RED, targetWrite } from "../../../../support/rollout/skew-cases.ts";
 
-describe("(L) lowering needs every live dependent below", () => {
+describe("downgrade rule: a target is downgraded only after its live dependents", () => {
   const lowered = party(ES, { git: "8.19.2", spec: "9.1.0" });
   test.each<[string, Party, Party, string]>([
     [
@@ -116,7 +116,7 @@ describe("(L) lowering needs every live dependent below", () => {
     expect(targetWrite(self, dependent)).toBe(expected);
   });
 
-  test("reverting a foreign raise of the target is checked too", () => {
+  test("reverting a manual upgrade of the target is checked too", () => {
     const raised = party(ES, { git: "8.19.2", spec: "9.1.0" }, { change: "none", isDrifted: true });
     const body = elastic(ES, "8.19.2").object;
     expect(targetWrite(raised, party(KB, { spec: "9.1.0" }), { kind: "revert", body })).toBe(
@@ -124,7 +124,7 @@ describe("(L) lowering needs every live dependent below", () => {
     );
   });
 
-  test("a pod of the dependent without a version keeps its highest one unknown", () => {
+  test("a dependent's pod without a version makes its highest version unknown", () => {
     const pods = [{ version: "8.19.2" }, { version: "" }];
     const dependent = partyOf(workload("StatefulSet", "8.19.2", { pods }));
     expect(targetWrite(lowered, dependent)).toBe(

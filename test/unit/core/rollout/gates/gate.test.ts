@@ -159,7 +159,7 @@ describe("evaluateGate", () => {
     expect(brief(gate, target)).toBe(expected);
   });
 
-  test("what this pass has sent counts for a range", () => {
+  test("a version written in this pass must be in the range too", () => {
     const planned = elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "10.0.0").object;
     expect(brief(">=8 <10", { ...es("9.1.0"), change: "sent", planned })).toBe(
       "VersionOutOfRange, wants >=8 <10, has 10.0.0",
@@ -171,7 +171,7 @@ describe("evaluateGate", () => {
     [">=8", es(undefined), "allowed: status reports no version"],
     [">=8", config, "allowed: it declares no version"],
     ["rolled-out", es("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
-  ])("O8: unknownVersion allow on %s opens only what is unknown", (gate, target, expected) => {
+  ])("unknownVersion: allow on %s overrides only unknown versions", (gate, target, expected) => {
     expect(brief(gate, target, { choices: { unknownVersion: "allow" } })).toBe(expected);
   });
 
@@ -180,7 +180,7 @@ describe("evaluateGate", () => {
   });
 });
 
-describe("O12: a target outside the cluster", () => {
+describe("a target outside the cluster", () => {
   const secret = partyOf(readingOf(liveObject("Secret/n/s")));
   const absent = absentParty("Secret/n/s");
   test.each<[string, string, Party, ExternalAnswer | undefined, string]>([

@@ -9,17 +9,17 @@ import {
   party,
 } from "../../../../support/rollout/skew-cases.ts";
 
-/** Taken back by somebody and raised again by us: the status is of before both. */
+/** Downgraded by hand and upgraded again by Lockstep. The status predates both changes. */
 const outdated = party(ES, { spec: "9.1.0", status: "9.1.0", more: "{observedGeneration: 1}" });
 const body = elastic(KB, "9.1.0").object;
 const NOT_OBSERVED = "NotObserved, wants 9.1.0, has generation 2 of the Elasticsearch, observed 1";
 
-test("a status of an older generation does not let a dependent rise", () => {
+test("a target's outdated status holds the dependent's upgrade", () => {
   expect(dependentWrite(NEW_KB, outdated)).toBe(NOT_OBSERVED);
   expect(dependentWrite(party(KB, BUMPED), outdated, { kind: "revert", body })).toBe(NOT_OBSERVED);
 });
 
-test("a dependent whose status still says the version of before it was taken back rises when it is reverted", () => {
+test("reverting a manual downgrade counts as an upgrade, even if the status still shows the higher version", () => {
   const self = party(KB, { spec: "8.19.2", status: "9.1.0" });
   expect(dependentWrite(self, outdated, { kind: "revert", body })).toBe(NOT_OBSERVED);
   const low = party(ES, { spec: "8.19.2", status: "8.19.2" });

@@ -10,7 +10,7 @@ import {
 
 const ANEW = { isMadeAnew: true };
 
-describe("what is deleted to be made anew", () => {
+describe("an object that is recreated", () => {
   test.each([
     {
       title: "a target at its version, dependent at the same",
@@ -40,7 +40,7 @@ describe("what is deleted to be made anew", () => {
       changed: "VersionAhead, wants 9.0.0, has 9.1.0",
       anew: "VersionAhead, wants 9.0.0, has 9.1.0",
     },
-  ])("B2: (L) $title: changed $changed, made anew $anew", (row) => {
+  ])("downgrade rule, $title: updated $changed, recreated $anew", (row) => {
     const [target, dependent] = [party(ES, row.target), party(KB, row.dependent)];
     expect(targetWrite(target, dependent)).toBe(row.changed);
     expect(targetWrite(target, dependent, ANEW)).toBe(row.anew);
@@ -75,7 +75,7 @@ describe("what is deleted to be made anew", () => {
       changed: "open",
       anew: "open",
     },
-  ])("B2: (U, R) $title: changed $changed, made anew $anew", (row) => {
+  ])("upgrade and rollout rules, $title: updated $changed, recreated $anew", (row) => {
     const [target, dependent] = [party(ES, row.target), party(KB, row.dependent)];
     expect(dependentWrite(dependent, target)).toBe(row.changed);
     expect(dependentWrite(dependent, target, ANEW)).toBe(row.anew);

@@ -23,7 +23,7 @@ function reported(version: string | undefined, more?: string): RolloutReading {
   return elastic(ES, "9.1.0", { version, ...(more === undefined ? {} : { more }) });
 }
 
-describe("assessRolledOut by what is known of the target", () => {
+describe("assessRolledOut by the target's state", () => {
   const settled = reported("9.1.0");
   test.each<[string, Party, string]>([
     ["settled", partyOf(settled), "ok"],
@@ -134,7 +134,7 @@ describe("assessRolledOut by versions", () => {
     expect(brief(partyOf(reading))).toBe(expected);
   });
 
-  test("what is known to be behind is said before a pod that says nothing", () => {
+  test("a version that is behind is reported before a pod without a version", () => {
     const reading = workload("StatefulSet", "9.1.0", {
       pods: [{ version: "9.1.0" }, { version: "8.19.2" }, { version: "" }],
     });

@@ -19,7 +19,7 @@ import {
   written,
 } from "../../../../support/rollout/skew-cases.ts";
 
-describe("O8: unknownVersion allow", () => {
+describe("unknownVersion: allow", () => {
   const choices = { unknownVersion: "allow" } as const;
   test.each<[string, Party, string]>([
     [
@@ -48,7 +48,7 @@ describe("O8: unknownVersion allow", () => {
   });
 });
 
-describe("O9: all edges are looked at", () => {
+describe("checkSkew checks every edge", () => {
   const self = party(KB, BUMPED);
   function endTo(target: Party, choices: Partial<Edge> = {}): EdgeEnd {
     const edge = edgeBetween({ dependent: self, target, gate: { kind: "lockstep" } }, choices);
@@ -62,7 +62,7 @@ describe("O9: all edges are looked at", () => {
   };
   const lagging = endTo(party(ES, { spec: "9.1.0", status: "8.19.2" }));
 
-  test("one unknown and one lagging edge, in any order", () => {
+  test("an unknown and a lagging target are both reported, in either order", () => {
     const unknown = "VersionUnknown, wants 9.1.0, has serverless is not a valid version";
     const behind = "VersionBehind, wants 9.1.0, has 8.19.2";
     expect([
@@ -71,7 +71,7 @@ describe("O9: all edges are looked at", () => {
     ]).toEqual([`${unknown} + ${behind}`, `${behind} + ${unknown}`]);
   });
 
-  test("other gates and informational edges are not the skew rule's", () => {
+  test("other gates and informational edges are ignored", () => {
     const far = absentParty(ES);
     const ready = edgeBetween({ dependent: self, target: far, gate: { kind: "ready" } });
     const targets = [{ edge: ready, party: far }, endTo(far, { informational: true })];
@@ -81,7 +81,7 @@ describe("O9: all edges are looked at", () => {
   test.each([
     ["9.1.0", "open"],
     ["9.0.0", "VersionBehind, wants 9.1.0, has 9.0.0"],
-  ])("O12: an external target that answers %s", (version, expected) => {
+  ])("an external target that reports %s", (version, expected) => {
     const targets = [{ ...serverless, external: { kind: "version" as const, version } }];
     expect(written(self, { targets, dependents: [] }, {})).toBe(expected);
   });

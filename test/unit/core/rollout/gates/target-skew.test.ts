@@ -18,7 +18,7 @@ import {
   RED,
 } from "../../../../support/rollout/skew-cases.ts";
 
-describe("(U) a raise needs the target there first", () => {
+describe("upgrade rule: a dependent is upgraded only after its target", () => {
   test.each<[string, Party, Party, string]>([
     [
       "O3: target not applied yet",
@@ -118,7 +118,7 @@ describe("(U) a raise needs the target there first", () => {
       terminating(),
       "TargetTerminating, wants 9.1.0, has it is being deleted",
     ],
-    // Its highest version is not known, but it is not above what is known: 8.19.2.
+    // Its highest version is unknown, so the written one may be an upgrade.
     [
       "dependent half way in its own rollout",
       party(KB, { git: "9.1.0", spec: "9.0.0", status: "8.19.2", more: RED }),
@@ -129,7 +129,7 @@ describe("(U) a raise needs the target there first", () => {
     expect(dependentWrite(self, target)).toBe(expected);
   });
 
-  test("compare minor: Elastic's own rule lets a patch go ahead", () => {
+  test("compare: minor lets the dependent be a patch release ahead", () => {
     const self = party(KB, { git: "9.1.5", spec: "9.1.0" });
     const target = party(ES, { spec: "9.1.0" });
     expect([
@@ -138,7 +138,7 @@ describe("(U) a raise needs the target there first", () => {
     ]).toEqual(["open", "VersionUnsatisfiable, wants 9.1.5, has 9.1.0"]);
   });
 
-  test("B1: every live pod of a plain workload counts", () => {
+  test("every live pod of a plain workload counts", () => {
     const pods = [
       { version: "9.1.0" },
       { version: "9.1.0" },
@@ -148,13 +148,13 @@ describe("(U) a raise needs the target there first", () => {
     expect(dependentWrite(NEW_KB, target)).toBe("VersionBehind, wants 9.1.0, has 8.19.2");
   });
 
-  test("B19: a revert to what was applied raises nothing and waits for no rollout", () => {
+  test("a revert that raises no version does not wait for the target's rollout", () => {
     const drifted = party(KB, { git: "9.1.0", spec: "8.0.0", status: "8.19.2" });
     const body = elastic(KB, "8.19.2").object;
     expect(dependentWrite(drifted, party(ES, BUMPED), { kind: "revert", body })).toBe("open");
   });
 
-  test("recreating a dependent above its target is held like any raise", () => {
+  test("restoring a deleted dependent above its target's version is held like an upgrade", () => {
     const gone = absentParty(KB, { intent: elastic(KB, "9.1.0").object });
     const target = party(ES, { spec: "8.19.2" });
     expect(dependentWrite(gone, target, { kind: "revert" })).toBe(
@@ -163,7 +163,7 @@ describe("(U) a raise needs the target there first", () => {
   });
 });
 
-describe("(R) a pending change waits for the target's own", () => {
+describe("rollout rule: a dependent's change waits for its target's change", () => {
   const counted = party(KB, { spec: "8.19.2" }, { change: "pending" });
   test.each<[string, Party, Party, string]>([
     [
@@ -243,7 +243,7 @@ describe("(R) a pending change waits for the target's own", () => {
     expect(dependentWrite(self, target)).toBe(expected);
   });
 
-  test("a revert of a dependent without version waits for nothing", () => {
+  test("a revert of a dependent without a version is never held", () => {
     const self = partyOf(readingOf(liveObject("ConfigMap/n/c")));
     expect(dependentWrite(self, party(ES, BUMPED), { kind: "revert" })).toBe("open");
   });

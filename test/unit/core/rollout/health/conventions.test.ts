@@ -26,7 +26,7 @@ test.each([
   ["tuning", readStateFolder("operators"), [1, 334, 11, 166, 66, 123]],
   ["held-out", readStates("held-out"), [3, 93, 6, 46, 16, 46]],
 ])(
-  "in the %s sample, under 5 in 100 unhealthy states open a gate and under 15 healthy ones hold it",
+  "in the %s sample, under 5 in 100 unhealthy states open a gate and under 15 in 100 healthy ones hold it",
   (_name, states, counts) => {
     expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
     const healthy = states.filter(({ label }) => label === "ready");
@@ -69,7 +69,7 @@ test.each([
   ["| example.com/Warm=True", "example.com/Warm=True"],
   ["| | token: hunter2", "(token)"],
 ])(
-  "in doubt about %s, it quotes the status and prints a rule that opens the gate",
+  "for the inconclusive status %s, the message quotes it and suggests a rule that opens the gate",
   (line, quote) => {
     const { object } = parseState(KIND, line);
     const message = briefVerdict(assessHealth(readingOf(object)));

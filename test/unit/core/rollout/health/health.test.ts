@@ -16,7 +16,7 @@ function written(id: string, members: string, facts: Partial<KindFacts> = {}): R
   return readingOf(liveObject(id, members), { facts: all });
 }
 
-describe("O5: observedGeneration of the same read, by what the kind serves", () => {
+describe("observedGeneration is checked according to the kind's schema", () => {
   const ready = `conditions: [{type: Ready, status: "True"}]`;
   const declares = { hasStatusSubresource: true, declaresObservedGeneration: true };
   const lenient = { hasStatusSubresource: true, declaresObservedGeneration: false };
@@ -76,7 +76,7 @@ describe("O5: observedGeneration of the same read, by what the kind serves", () 
     expect(healthOf(written("Thing.example.com/n/x", members, facts))).toBe(expected);
   });
 
-  test("an autoscaler's schema declares it and its controller never writes it", () => {
+  test("an autoscaler needs none, because its controller never writes it", () => {
     const status = `{status: {conditions: [{type: AbleToScale, status: "True"}]}}`;
     expect(healthOf(written("HorizontalPodAutoscaler.autoscaling/n/x", status, declares))).toBe(
       "ok",

@@ -131,7 +131,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
   test.each(rows)("%s %s, kstatus %s: %s", (id = "", ...[members = "", kstatus = "", ours]) => {
     const verdict = verdictOf(id, members);
     expect(briefVerdict(verdict)).toBe(ours);
-    // A mark says something only where the two differ.
+    // The table may name a kstatus verdict only where it differs from ours.
     expect(kstatus).not.toBe(CLASS[verdict.kind]);
   });
 });

@@ -22,7 +22,7 @@ function condition(members: string): RolloutReading {
   return rolling([OLD], `{conditions: [{type: Progressing, ${members}}]}`);
 }
 
-describe("O16: assessProgress", () => {
+describe("fingerprintProgress", () => {
   const replaced = rolling([OLD, NEW]);
   const renamed = {
     ...replaced,

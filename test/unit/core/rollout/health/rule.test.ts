@@ -36,7 +36,7 @@ function thing(members: string): RolloutReading {
   return readingOf(liveObject("Thing.example.com/n/x", members));
 }
 
-describe("a rule for a kind that the agent does not know", () => {
+describe("a health rule for a custom kind", () => {
   test.each([
     ["{status: {phase: Ready}}", "ok"],
     [
@@ -52,13 +52,13 @@ describe("a rule for a kind that the agent does not know", () => {
       "{status: {phase: Broken}}",
       `failed: the health rule reports a failure: status.phase is "Broken"`,
     ],
-    // In place of what the conditions say.
+    // The rule replaces the conditions.
     [`{status: {phase: Ready, conditions: [{type: Ready, status: "False"}]}}`, "ok"],
     [
       `{status: {phase: Busy, conditions: [{type: Ready, status: "True"}]}}`,
       `NotReady: the health rule's ready condition is not met: status.phase is "Busy"`,
     ],
-    // What holds for all kinds holds here.
+    // The generic checks still apply.
     [
       "{metadata: {deletionTimestamp: t}, status: {phase: Ready}}",
       "TargetTerminating: it is being deleted",
@@ -80,7 +80,7 @@ describe("a rule for a kind that the agent does not know", () => {
     expect(briefVerdict(assessHealth(reading))).toBe(expected);
   });
 
-  test("failed alone leaves readiness to the conditions, and to a status that is written", () => {
+  test("a rule with only failed leaves readiness to the conventions", () => {
     const rule = { failed: FAILED };
     const ready = `{status: {conditions: [{type: Ready, status: "True"}]}}`;
     expect(briefVerdict(assessHealth(ruled(thing(ready), rule)))).toBe("ok");
@@ -89,14 +89,14 @@ describe("a rule for a kind that the agent does not know", () => {
     );
   });
 
-  test("its own conditions being unused does not make its health unknown", () => {
+  test("a rule with ready means that the health is not unknown", () => {
     const object = thing("{status: {url: a}}");
     expect(isHealthUnknown(object)).toBe(true);
     expect(isHealthUnknown(ruled(object, { ready: READY }))).toBe(false);
     expect(isHealthUnknown(ruled(object, { failed: FAILED }))).toBe(true);
   });
 
-  test("a value that the rule looks at is progress when it moves", () => {
+  test("a change in a field that the rule reads counts as progress", () => {
     const options = { paths: new Map(), trust: "status" } as const;
     function fingerprint(members: string, ready: string): string {
       return assessProgress(ruled(thing(members), { ready }), options);
@@ -108,7 +108,7 @@ describe("a rule for a kind that the agent does not know", () => {
   });
 });
 
-describe("a rule for a kind that the agent knows stands beside its own", () => {
+describe("a health rule for a built-in kind adds to the built-in check", () => {
   const pods = [{ version: "1.0.0" }, { version: "1.0.0" }, { version: "1.0.0" }];
   test.each([
     ["both ready", "{}", `metadata.annotations["warm"] == "yes"`, "ok"],

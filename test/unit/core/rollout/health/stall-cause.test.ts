@@ -31,7 +31,7 @@ function brief(reading: RolloutReading): string {
   return `${found} → ${briefVerdict(assessHealth(reading)).replace(/:.*/, "")}`;
 }
 
-describe("B10: the first cause is that of the new revision", () => {
+describe("the cause of a stall comes from the new revision", () => {
   test.each<[string, readonly WrittenPod[], string]>([
     [
       "image pull",
@@ -75,7 +75,7 @@ describe("B10: the first cause is that of the new revision", () => {
     ]).toEqual([expected, expected]);
   });
 
-  test("a quota that keeps the new ReplicaSet from making pods", () => {
+  test("a quota that blocks the new ReplicaSet is reported", () => {
     const reading = workload("Deployment", "9.1.0", {
       pods: [{ version: "8.19.2", revision: "old" }],
     });
@@ -90,7 +90,7 @@ describe("B10: the first cause is that of the new revision", () => {
     );
   });
 
-  test("a paused Deployment says that it is paused, not that a pod crashes", () => {
+  test("a paused Deployment is reported as paused, even if a pod crashes", () => {
     const reading = workload("Deployment", "9.1.0", {
       pods: [stuck("CrashLoopBackOff")],
       spec: "{paused: true}",
@@ -98,7 +98,7 @@ describe("B10: the first cause is that of the new revision", () => {
     expect(briefVerdict(assessHealth(reading))).toBe("RollingOut: it is paused (spec.paused)");
   });
 
-  test("the controller's own deadline gets the cause of the new revision", () => {
+  test("ProgressDeadlineExceeded is reported with the new revision's cause", () => {
     const status = `{conditions: [{type: Progressing, status: "False", reason: ProgressDeadlineExceeded}]}`;
     const reading = workload("Deployment", "9.1.0", { pods: [UNSCHEDULABLE], status });
     expect(assessHealth(reading)).toMatchObject({

@@ -16,7 +16,7 @@ function healthOf(reading: RolloutReading): string {
   return briefVerdict(assessHealth(reading));
 }
 
-describe("B1: Deployment", () => {
+describe("Deployment health", () => {
   const three = [NEW, NEW, NEW];
   test.each([
     ["all updated and available", { pods: three }, "ok"],
@@ -119,7 +119,7 @@ describe("B1: Deployment", () => {
     expect(healthOf(workload("Deployment", "9.1.0", pods))).toBe(expected);
   });
 
-  test("its status not there at all is not observed", () => {
+  test("an empty status counts as not observed", () => {
     const reading = workload("Deployment", "9.1.0", { pods: three });
     const object = { ...reading.object, status: {} };
     expect(healthOf({ ...reading, object })).toBe(
@@ -127,7 +127,7 @@ describe("B1: Deployment", () => {
     );
   });
 
-  test("no ReplicaSet of the present template: all pods are old", () => {
+  test("all pods are old if no ReplicaSet has the current template", () => {
     const reading = workload("Deployment", "9.1.0", { pods: three });
     const replicaSets = reading.replicaSets.filter(
       (each) => objectAt(each, "metadata")?.["name"] === "x-old",
@@ -138,7 +138,7 @@ describe("B1: Deployment", () => {
   });
 });
 
-describe("B1: StatefulSet", () => {
+describe("StatefulSet health", () => {
   const three = [NEW, NEW, NEW];
   test.each([
     ["all updated", { pods: three }, "ok"],
@@ -203,7 +203,7 @@ describe("B1: StatefulSet", () => {
   });
 });
 
-describe("B1: DaemonSet", () => {
+describe("DaemonSet health", () => {
   const three = [NEW, NEW, NEW];
   test.each([
     ["all updated", { pods: three }, "ok"],

@@ -141,7 +141,7 @@ describe("a custom resource whose operator reports ready", () => {
     );
   });
 
-  test("is judged by the pods that its label finds if its workloads may not be listed", () => {
+  test("is assessed by its labelled pods if listing workloads is forbidden", () => {
     const pods = [pod(`status: ${CRASHING}`)];
     expect(judge({ ...owning(THING, [], { isPartial: true }), pods })).toContain(
       "CrashLoopBackOff",
@@ -201,7 +201,7 @@ describe("after a change of the spec", () => {
     expect(findAwaitedReaction(awaited, owning(THING, replicaSet("b")), 1)).toBeUndefined();
   });
 
-  test("nothing is awaited of a resource that runs nothing, or if only its metadata changed", () => {
+  test("there is no wait if the resource has no workloads, or only its metadata changed", () => {
     expect(expectReaction(readingOf(THING), written)).toBeUndefined();
     expect(expectReaction(before, THING)).toBeUndefined();
   });

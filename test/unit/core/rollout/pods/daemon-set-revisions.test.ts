@@ -11,7 +11,7 @@ const NEW: WrittenPod = { version: "9.1.0" };
 const OLD: WrittenPod = { ...NEW, revision: "old" };
 const DYING: WrittenPod = { ...OLD, isTerminating: true };
 
-/** A pod that was made of the first template. */
+/** Labels a pod as created from the first template generation. */
 function ofFirstGeneration(pod: JsonObject): JsonObject {
   const labels = { ...objectAt(pod, "metadata", "labels"), "pod-template-generation": "1" };
   return { ...pod, metadata: { ...objectAt(pod, "metadata"), labels } };
@@ -51,6 +51,6 @@ test.each([
     { pods: [NEW, NEW, NEW, DYING] },
     "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
   ],
-])("a template that came back to what it was, %s", (_name, written, expected) => {
+])("after a template is rolled back, %s", (_name, written, expected) => {
   expect(verdictOf(written)).toBe(expected);
 });

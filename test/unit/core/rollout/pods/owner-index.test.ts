@@ -45,13 +45,13 @@ test("a pod does not belong to a Deployment that only shares its ReplicaSet's na
   expect(namesUnder(index, "part")).toEqual(["web"]);
 });
 
-test("a cycle of owners ends", () => {
+test("a cycle of owners does not loop forever", () => {
   const index = indexOf(PART, owned("App.example.com/n/app", "Part", "part"));
   expect(namesUnder(index, "app")).toEqual(["app", "part"]);
   expect([...index.findAncestors(objectKey(idOf(PART)))]).toEqual(["uid-app", "uid-part"]);
 });
 
-test("reports when a custom owner appears, and when its last object goes", () => {
+test("reports when a custom owner appears, and when its last object is removed", () => {
   const index = new OwnerIndex();
   const key = objectKey(idOf(DEPLOYMENT));
   expect([DEPLOYMENT, { ...DEPLOYMENT }, undefined].map((each) => index.set(key, each))).toEqual([

@@ -9,7 +9,7 @@ const KIBANA = "Kibana.kibana.k8s.elastic.co";
 const ENTERPRISE_SEARCH = "EnterpriseSearch.enterprisesearch.k8s.elastic.co";
 const AGENT = "Agent.agent.k8s.elastic.co";
 
-describe("O12: the version in an answer", () => {
+describe("the version of an external target", () => {
   test.each([
     [ES, "/"],
     [KIBANA, "/api/status"],
@@ -18,7 +18,7 @@ describe("O12: the version in an answer", () => {
     ["PackageRegistry.packageregistry.k8s.elastic.co", undefined],
     ["Deployment.apps", undefined],
     ["constructor", undefined],
-  ])("%s is asked at %s", (kind, path) => {
+  ])("%s is polled at %s", (kind, path) => {
     expect(findEndpoint(kind)?.path).toBe(path);
   });
 
@@ -54,7 +54,7 @@ describe("O12: the version in an answer", () => {
     ["9.0.0\n", undefined],
     [" 9.0.0", undefined],
     [9, undefined],
-  ])("what a release is called, and nothing else: %j", (number, version) => {
+  ])("only a strict version format is accepted: %j", (number, version) => {
     const endpoint = findEndpoint(ES);
     expect(endpoint && readExternalVersion(endpoint, { version: { number } })).toBe(version);
   });

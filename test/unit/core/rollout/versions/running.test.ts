@@ -26,7 +26,7 @@ function brief(reading: RolloutReading, trust: "status" | "pods" = "status"): st
 const OLD = { version: "8.19.2", revision: "old" } as const;
 const NEW = { version: "9.1.0" } as const;
 
-/** The same reading with one pod changed. */
+/** The same rollout status with one pod changed. */
 function withPod(reading: RolloutReading, index: number, change: JsonObject): RolloutReading {
   const pods = reading.pods.map((pod, at) => {
     if (at !== index) return pod;
@@ -39,7 +39,7 @@ function withPod(reading: RolloutReading, index: number, change: JsonObject): Ro
   return { ...reading, pods };
 }
 
-describe("B1: the versions of a workload are those of all its live pods", () => {
+describe("a workload's versions are those of all its live pods", () => {
   test.each([
     ["all pods of one version", [NEW, NEW], "running 9.1.0; all 9.1.0"],
     ["a surge pod", [OLD, OLD, NEW], "running 8.19.2,9.1.0; all 8.19.2,9.1.0"],
@@ -92,7 +92,7 @@ function ownerReferences(kind: string, name: string): JsonObject {
   return { ownerReferences: [{ kind, name, uid: `uid-${name}`, controller: true }] };
 }
 
-describe("what a CronJob started counts for the skew rule alone", () => {
+describe("a CronJob's pods count for version skew, but not as running versions", () => {
   const object = {
     ...liveObject(
       "CronJob.batch/shop/x",
@@ -116,14 +116,14 @@ describe("what a CronJob started counts for the skew rule alone", () => {
   });
 });
 
-describe("declared and running version come from the same place", () => {
+describe("declared and running versions are read from the same field", () => {
   const labelled = {
     ...shapeOf("1.0.0"),
     metadata: { labels: { app: "x", "app.kubernetes.io/version": "9.1.0" } },
   };
   const spec = { replicas: 1, selector: { matchLabels: { app: "x" } }, template: labelled };
 
-  test("a pod without the label that the template has is unknown, its image is not read instead", () => {
+  test("a pod without its template's version label is unknown, whatever its image", () => {
     const reading = workload("StatefulSet", "1.0.0", { pods: [{ version: "1.0.0" }] });
     const object = { ...reading.object, spec };
     expect(brief({ ...reading, object })).toBe(
@@ -131,7 +131,7 @@ describe("declared and running version come from the same place", () => {
     );
   });
 
-  test("a container that was injected before the template's is not read", () => {
+  test("an injected sidecar's image is ignored", () => {
     const reading = workload("StatefulSet", "9.1.0", { pods: [NEW] });
     const containers = [
       { name: "proxy", image: "proxy:1.20.0" },
@@ -142,7 +142,7 @@ describe("declared and running version come from the same place", () => {
     );
   });
 
-  test("what a status says about images does not count: tags can move", () => {
+  test("the images in a pod's status are ignored, because tags can move", () => {
     const reading = workload("StatefulSet", "9.1.0", { pods: [NEW] });
     const status = yaml(
       `{phase: Running, containerStatuses: [{name: app, image: "app:8.0.0", imageID: "x@sha256:a"}]}`,
@@ -151,7 +151,7 @@ describe("declared and running version come from the same place", () => {
   });
 });
 
-describe("O15: nothing runs", () => {
+describe("an object scaled to zero", () => {
   test.each([
     [
       "replicas 0 without pods",
@@ -207,7 +207,7 @@ describe("kinds that report their version in their status", () => {
     expect(brief(reading)).toBe(`declared 9.1.0; ${expected}`);
   });
 
-  test("a kind that declares none is not asked for one", () => {
+  test("a kind that declares no version need not report one", () => {
     expect(brief(readingOf(liveObject("ConfigMap/n/x")))).toBe(
       "declared none; running none; all none",
     );

@@ -51,12 +51,12 @@ describe("parseVersion", () => {
     expect(parseVersion(text)?.canonical ?? "none").toBe(expected);
   });
 
-  test("empty and missing text is no version", () => {
+  test("an empty or missing string is not a version", () => {
     expect([parseVersion(""), parseVersion(undefined)]).toEqual([undefined, undefined]);
   });
 });
 
-describe("O7: the order of versions", () => {
+describe("the order of versions", () => {
   test.each(
     parseTable(`
     8.1.0-SNAPSHOT | < | 8.1.0  | full
@@ -99,7 +99,7 @@ describe("isInRange", () => {
   });
 });
 
-describe("isOpenUpwards", () => {
+describe("hasNoUpperBound", () => {
   test.each(
     parseTable(`
     >=3.13    | yes
