@@ -18,6 +18,7 @@ RUN npm ci --ignore-scripts
 COPY LICENSE rolldown.config.ts tsconfig*.json ./
 COPY charts ./charts
 COPY manifests-example ./manifests-example
+COPY simulator/src ./simulator/src
 COPY src ./src
 # The image holds the same files as the package, which `npm pack` builds.
 RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \

@@ -11,7 +11,7 @@ const sourceUrls: Plugin = {
     filter: { code: "import.meta.url" },
     handler(code, id) {
       const path = relative(ROOT, id).replaceAll(sep, "/");
-      if (!path.startsWith("src/")) return undefined;
+      if (!/^(simulator\/)?src\//.test(path)) return undefined;
       return code.replaceAll("import.meta.url", `new URL("../${path}", import.meta.url).href`);
     },
   },

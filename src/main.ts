@@ -2,6 +2,8 @@ import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import { dirname, resolve } from "node:path";
+import { EmbeddedError } from "../simulator/src/base/embedded-error.ts";
+import type { OpenEmbedded } from "../simulator/src/open-embedded.ts";
 import { cronSchedule } from "./adapters/clock/cron-schedule.ts";
 import { createSystemClock } from "./adapters/clock/system-clock.ts";
 import { digests, sha256 } from "./adapters/digest/digests.ts";
@@ -50,8 +52,6 @@ import { choosePalette } from "./cli/terminal/palette.ts";
 import { AgentError } from "./core/base/errors.ts";
 import type { Problem } from "./core/base/problem.ts";
 import type { AgentConfig, PullRequestConfig, StackConfig } from "./core/config/agent-config.ts";
-import { EmbeddedError } from "./embedded/base/embedded-error.ts";
-import type { OpenEmbedded } from "./embedded/open-embedded.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
 
@@ -383,7 +383,7 @@ function connect(
 async function startEmbedded(config: AgentConfig, configFolder: string): Promise<OpenEmbedded> {
   const { listen, podStartMs } = config.cluster.embedded;
   // Loaded lazily, because it is large and commands on a real cluster never need it.
-  const { openEmbedded } = await import("./embedded/open-embedded.ts");
+  const { openEmbedded } = await import("../simulator/src/open-embedded.ts");
   embedded ??= openEmbedded({
     workDir: resolve(configFolder, config.agent.workDir),
     listen,

@@ -5,11 +5,11 @@ import { buffer } from "node:stream/consumers";
 import pLimit from "p-limit";
 import { Agent, request } from "undici";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import type { ClusterAddress } from "../real/cluster-address.ts";
-import { freePorts } from "../real/free-ports.ts";
-import { startControlPlane } from "../real/start-control-plane.ts";
-import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { KubeClient } from "../support/cluster/kube-client.ts";
+import type { ClusterAddress } from "../support/real/cluster-address.ts";
+import { freePorts } from "../support/real/free-ports.ts";
+import { startControlPlane } from "../support/real/start-control-plane.ts";
+import { writeKubeconfig } from "../support/real/write-kubeconfig.ts";
 import { type AgentOptions, AgentProcess } from "./agent-process.ts";
 import { NAMESPACE, objectsOf, range, type Size } from "./workload.ts";
 

@@ -1,11 +1,11 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { startControlPlane } from "../real/start-control-plane.ts";
 import { admin, provideCluster } from "../support/cluster/real-cluster.ts";
 import { makeGiteaWorld } from "../support/forge/forge-world.ts";
 import { openPreviewedStack } from "../support/forge/previewed-stack.ts";
 import { manifestText } from "../support/manifests/manifest-text.ts";
+import { startControlPlane } from "../support/real/start-control-plane.ts";
 import { median } from "./median.ts";
 import { objectsOf, range } from "./workload.ts";
 

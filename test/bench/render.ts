@@ -11,8 +11,8 @@ import { renderFiles } from "../../src/agent/render/outputs.ts";
 import { openSourceCache } from "../../src/agent/render/source-cache.ts";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { parseFile } from "../../src/core/manifest/parsing/file.ts";
-import { pathWith, programPath } from "../real/programs.ts";
 import { commitFiles, git, makeRepository } from "../support/git/git-repository.ts";
+import { pathWith, programPath } from "../support/real/programs.ts";
 import { SYSTEM_CLOCK } from "../support/time/system-ports.ts";
 import { renderTable } from "./render-table.ts";
 

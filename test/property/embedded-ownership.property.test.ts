@@ -1,5 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { compareValues, everyPath } from "../../simulator/src/ownership/values/comparison.ts";
+import { fieldPathText, ownedSet } from "../../simulator/src/ownership/values/field-sets.ts";
+import { mergeValues } from "../../simulator/src/ownership/values/merge.ts";
+import { removePaths } from "../../simulator/src/ownership/values/pruning.ts";
 import {
   isJsonObject,
   type Json,
@@ -17,10 +21,6 @@ import {
   unionSets,
 } from "../../src/core/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
-import { compareValues, everyPath } from "../../src/embedded/ownership/values/comparison.ts";
-import { fieldPathText, ownedSet } from "../../src/embedded/ownership/values/field-sets.ts";
-import { mergeValues } from "../../src/embedded/ownership/values/merge.ts";
-import { removePaths } from "../../src/embedded/ownership/values/pruning.ts";
 import { playWrites, type Write } from "../support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET } from "../support/ownership/tracked-kinds.ts";
 import { runs } from "../support/runner/property-runs.ts";

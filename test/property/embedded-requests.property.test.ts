@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { test } from "vitest";
+import { scanJson } from "../../simulator/src/requests/body/json-scan.ts";
+import { jsonPatch, type PatchOperation } from "../../simulator/src/requests/patch/json-patch.ts";
+import { mergePatch } from "../../simulator/src/requests/patch/patch-formats.ts";
 import { isJsonEqual, isJsonObject, type Json } from "../../src/core/object/json.ts";
-import { scanJson } from "../../src/embedded/requests/body/json-scan.ts";
-import { jsonPatch, type PatchOperation } from "../../src/embedded/requests/patch/json-patch.ts";
-import { mergePatch } from "../../src/embedded/requests/patch/patch-formats.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const TOKENS = '{ } [ ] " : , 0 1 - + . e \\ u a t r l s n'.split(" ");

@@ -1,15 +1,15 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { StatusError } from "../../simulator/src/base/status-error.ts";
+import { schemaOfCrd } from "../../simulator/src/schema/crd-schema.ts";
+import { decodeObject } from "../../simulator/src/schema/decoding/object-decoder.ts";
+import { fillDefaults } from "../../simulator/src/schema/default-values.ts";
+import { loadKubernetesTypes } from "../../simulator/src/schema/kubernetes-types.ts";
+import type { Schema } from "../../simulator/src/schema/schema.ts";
+import { makeSchema } from "../../simulator/src/schema/schema.ts";
+import { strategicMerge } from "../../simulator/src/schema/strategic-merge/strategic-merge.ts";
+import { checkValues } from "../../simulator/src/schema/validation/object-checks.ts";
 import { isJsonObject, type Json } from "../../src/core/object/json.ts";
-import { StatusError } from "../../src/embedded/base/status-error.ts";
-import { schemaOfCrd } from "../../src/embedded/schema/crd-schema.ts";
-import { decodeObject } from "../../src/embedded/schema/decoding/object-decoder.ts";
-import { fillDefaults } from "../../src/embedded/schema/default-values.ts";
-import { loadKubernetesTypes } from "../../src/embedded/schema/kubernetes-types.ts";
-import type { Schema } from "../../src/embedded/schema/schema.ts";
-import { makeSchema } from "../../src/embedded/schema/schema.ts";
-import { strategicMerge } from "../../src/embedded/schema/strategic-merge/strategic-merge.ts";
-import { checkValues } from "../../src/embedded/schema/validation/object-checks.ts";
 
 const types = loadKubernetesTypes();
 const KINDS = ["Deployment", "StatefulSet", "DaemonSet"];

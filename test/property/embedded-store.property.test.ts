@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { ObjectStore } from "../../src/embedded/store/object-store.ts";
+import type { ObjectStore } from "../../simulator/src/store/object-store.ts";
 import {
   briefList,
   CONFIG_MAPS,

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { learnChanges } from "../../src/core/plan/memory.ts";
 import { emptyStatus } from "../../src/core/status/empty-status.ts";
 import { StatusSummarizer } from "../../src/core/status/summary.ts";
-import { takeDice } from "../simulation/dice.ts";
 import { checkedPlanner, decide } from "../support/plan/decide.ts";
 import { summarizePass } from "../support/plan/full-pass.ts";
 import { passRecord } from "../support/plan/plan-builder.ts";
 import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
+import { takeDice } from "./simulation/dice.ts";
 
 const SEEDS = Array.from({ length: suiteSize({ sample: 30, soak: 300 }) }, (_, seed) => seed);
 const PASSES = 40;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { freePorts } from "../../real/free-ports.ts";
+import { freePorts } from "../real/free-ports.ts";
 
 /** A folder as a newcomer has it: the config of `npm start`, with free ports and a fast cluster, and the manifests of the example. */
 export interface EmbeddedWorkplace {

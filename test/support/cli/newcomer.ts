@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { isJsonObject, textAt } from "../../../src/core/object/json.ts";
-import { freePorts } from "../../real/free-ports.ts";
 import { KubeClient } from "../cluster/kube-client.ts";
+import { freePorts } from "../real/free-ports.ts";
 import { eventually } from "../runner/eventually.ts";
 import { type RunningLockstep, startLockstep } from "./run-lockstep.ts";
 

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import type { TestContext } from "vitest";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
-import { freePorts } from "../../real/free-ports.ts";
 import { admin, takeUser } from "../cluster/real-cluster.ts";
+import { freePorts } from "../real/free-ports.ts";
 import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
 import { openWorkplace, type Workplace } from "./workplace.ts";
 

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { freePorts } from "../../real/free-ports.ts";
 import { freshNamespace, type TestUser, takeUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, git, makeRepository } from "../git/git-repository.ts";
+import { freePorts } from "../real/free-ports.ts";
 
 /** Keys that differ from those of a config that works; whole sections are joined, not replaced. */
 export interface ConfigChange {

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { describe } from "vitest";
-import type { ClusterAddress } from "../../real/cluster-address.ts";
-import { writeKubeconfig } from "../../real/write-kubeconfig.ts";
+import type { ClusterAddress } from "../real/cluster-address.ts";
+import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import { KubeClient } from "./kube-client.ts";
 
@@ -30,7 +30,7 @@ export async function provideCluster(start: () => Promise<ClusterAddress>): Prom
 /** The control plane that the test files of this worker share. */
 export function realCluster(): ClusterAddress {
   if (cluster === undefined) {
-    throw new Error("This Vitest project has no control plane. Move the test to test/acceptance.");
+    throw new Error("This Vitest project has no control plane. Move the test to test/e2e.");
   }
   return cluster;
 }

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { writeKubeconfig } from "../../real/write-kubeconfig.ts";
 import type { Workplace } from "../cli/workplace.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
+import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { admin, makeNamespace, realCluster } from "./real-cluster.ts";
 
 const RBAC = join(import.meta.dirname, "../../../manifests-example/agent/rbac.yaml");

@@ -1,5 +1,5 @@
 import { request } from "node:https";
-import type { ClusterAddress } from "../../../src/embedded/api/credentials/kubeconfig.ts";
+import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
 import type { Asked } from "../web/ask.ts";
 
 /** A request as a client may send it, well-formed or not. */

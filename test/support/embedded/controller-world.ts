@@ -1,22 +1,22 @@
-import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
-import { idOf, isTerminating, labelOf } from "../../../src/core/object/live-object.ts";
 import {
   type ControllerOptions,
   startControllers,
-} from "../../../src/embedded/controllers/controller-manager.ts";
-import { isReady } from "../../../src/embedded/controllers/pods/pod-facts.ts";
-import type { Pace } from "../../../src/embedded/controllers/runtime/pace.ts";
+} from "../../../simulator/src/controllers/controller-manager.ts";
+import { isReady } from "../../../simulator/src/controllers/pods/pod-facts.ts";
+import type { Pace } from "../../../simulator/src/controllers/runtime/pace.ts";
 import {
   executeWrite,
   type ObjectWrite,
   resourceOf,
-} from "../../../src/embedded/controllers/runtime/write-executor.ts";
-import { openCatalogue } from "../../../src/embedded/kinds/catalogue.ts";
-import { PODS } from "../../../src/embedded/kinds/model/collections.ts";
-import type { World } from "../../../src/embedded/kinds/model/resource.ts";
-import { answerCall } from "../../../src/embedded/requests/dispatch.ts";
-import { openStore } from "../../../src/embedded/store/memory-store.ts";
-import type { Change, Collection, ObjectStore } from "../../../src/embedded/store/object-store.ts";
+} from "../../../simulator/src/controllers/runtime/write-executor.ts";
+import { openCatalogue } from "../../../simulator/src/kinds/catalogue.ts";
+import { PODS } from "../../../simulator/src/kinds/model/collections.ts";
+import type { World } from "../../../simulator/src/kinds/model/resource.ts";
+import { answerCall } from "../../../simulator/src/requests/dispatch.ts";
+import { openStore } from "../../../simulator/src/store/memory-store.ts";
+import type { Change, Collection, ObjectStore } from "../../../simulator/src/store/object-store.ts";
+import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
+import { idOf, isTerminating, labelOf } from "../../../src/core/object/live-object.ts";
 import { type FakeTimers, fakeTimers } from "../time/fake-timers.ts";
 
 /** A cluster in memory with its controllers, whose time passes only when a test says so. */

@@ -2,9 +2,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import { openStore, type StoreOptions } from "../../../simulator/src/store/memory-store.ts";
+import type { Change, ObjectStore, Place } from "../../../simulator/src/store/object-store.ts";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
-import { openStore, type StoreOptions } from "../../../src/embedded/store/memory-store.ts";
-import type { Change, ObjectStore, Place } from "../../../src/embedded/store/object-store.ts";
 
 export const CONFIG_MAPS = { group: "", plural: "configmaps" };
 

@@ -1,7 +1,7 @@
 import {
   type EmbeddedCluster,
   startEmbeddedCluster,
-} from "../../../src/embedded/embedded-cluster.ts";
+} from "../../../simulator/src/embedded-cluster.ts";
 
 /** An embedded API server in memory, without the controllers that a real kube-apiserver does not have either. */
 export async function startBareEmbedded(): Promise<EmbeddedCluster> {

@@ -1,6 +1,6 @@
 import { get } from "node:https";
+import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
 import { isJsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
-import type { ClusterAddress } from "../../../src/embedded/api/credentials/kubeconfig.ts";
 
 /** A watch that runs. */
 export interface WatchedLines {

@@ -3,7 +3,7 @@ import { type ForgeSurroundings, openForge } from "../../../src/adapters/forge/c
 import type { PullRequestConfig } from "../../../src/core/config/agent-config.ts";
 import { isJsonList, type Json, textAt } from "../../../src/core/object/json.ts";
 import type { ForgePort } from "../../../src/ports/forge-port.ts";
-import { type Gitea, startGitea } from "../../real/start-gitea.ts";
+import { type Gitea, startGitea } from "../real/start-gitea.ts";
 import { GITHUB } from "./play-github.ts";
 import { GITLAB } from "./play-gitlab.ts";
 import {

@@ -1,8 +1,8 @@
 import { type JsonObject, numberAt } from "../../../src/core/object/json.ts";
-import { freePorts } from "../../real/free-ports.ts";
-import { pathWith } from "../../real/programs.ts";
 import { lockstep, spawnLockstep } from "../cli/run-lockstep.ts";
 import { openWorkplace } from "../cli/workplace.ts";
+import { freePorts } from "../real/free-ports.ts";
+import { pathWith } from "../real/programs.ts";
 import { eventually } from "../runner/eventually.ts";
 import { type GiteaWorld } from "./forge-world.ts";
 

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { mkdir } from "node:fs/promises";
-import { ENVIRONMENT } from "../../real/environment.ts";
+import { ENVIRONMENT } from "../real/environment.ts";
 
 /** Path to content; a target in an object makes a symlink, `null` removes the file. */
 export type Files = Readonly<Record<string, string | Buffer | { readonly symlink: string } | null>>;

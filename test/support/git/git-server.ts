@@ -6,8 +6,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { ENVIRONMENT } from "../../real/environment.ts";
 import { makeCertificate } from "../network/make-certificate.ts";
+import { ENVIRONMENT } from "../real/environment.ts";
 
 const HTTP_BACKEND = "/usr/lib/git-core/git-http-backend";
 

@@ -4,9 +4,9 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
-import { ChildPrograms } from "../../real/child-programs.ts";
-import { freePorts } from "../../real/free-ports.ts";
-import { programPath } from "../../real/programs.ts";
+import { ChildPrograms } from "../real/child-programs.ts";
+import { freePorts } from "../real/free-ports.ts";
+import { programPath } from "../real/programs.ts";
 
 export interface SshServer {
   readonly port: number;

@@ -1,13 +1,13 @@
 import { cp, mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeKubeconfig } from "../../real/write-kubeconfig.ts";
 import { type KubeAddress, KubeClient } from "../cluster/kube-client.ts";
+import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { KubectlProgram } from "./kubectl-programs.ts";
 import { sayTurn, TEMPORARY_FOLDER, type Turn } from "./kubectl-talk.ts";
 
-const FILES = join(import.meta.dirname, "../../programs/kubectl-files");
+const FILES = join(import.meta.dirname, "../../../simulator/test/fixtures/kubectl-files");
 
 /** Between whom a talk is held. */
 export interface TalkParties {

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { onPath, programPath } from "../../real/programs.ts";
+import { onPath, programPath } from "../real/programs.ts";
 
 /** One kubectl of the machine. */
 export interface KubectlProgram {

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { programPath } from "../../real/programs.ts";
 import { realCluster } from "../cluster/real-cluster.ts";
+import { programPath } from "../real/programs.ts";
 
 const TIMEOUT_MS = 60_000;
 

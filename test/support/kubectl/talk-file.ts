@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-const FOLDER = join(import.meta.dirname, "../../programs/kubectl-talks");
+const FOLDER = join(import.meta.dirname, "../../../simulator/test/fixtures/kubectl-transcripts");
 
 /** A talk with kubectl. */
 export interface TalkFile {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   type EmbeddedCluster,
   startEmbeddedCluster,
-} from "../../../src/embedded/embedded-cluster.ts";
+} from "../../../simulator/src/embedded-cluster.ts";
 import { suiteSize } from "../runner/soak.ts";
 import { holdTalk } from "./hold-talk.ts";
 import { findKubectls, type KubectlProgram } from "./kubectl-programs.ts";

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { makeCertificate as selfSigned } from "../../../src/embedded/api/credentials/certificate.ts";
+import { makeCertificate as selfSigned } from "../../../simulator/src/api/credentials/certificate.ts";
 
 /** Makes a certificate for localhost and 127.0.0.1 in a folder; both files are PEM. */
 export async function makeCertificate(

@@ -1,7 +1,7 @@
+import { StatusError } from "../../../simulator/src/base/status-error.ts";
+import type { TrackedResource } from "../../../simulator/src/ownership/tracked-resource.ts";
+import { trackApply, trackUpdate } from "../../../simulator/src/ownership/tracking.ts";
 import { type JsonObject, listAt, objectAt } from "../../../src/core/object/json.ts";
-import { StatusError } from "../../../src/embedded/base/status-error.ts";
-import type { TrackedResource } from "../../../src/embedded/ownership/tracked-resource.ts";
-import { trackApply, trackUpdate } from "../../../src/embedded/ownership/tracking.ts";
 
 /** One write of a history. Its time in seconds is its place in it, from 1. */
 export interface Write {

@@ -1,3 +1,8 @@
+import type { TrackedResource } from "../../../simulator/src/ownership/tracked-resource.ts";
+import { fieldPathText } from "../../../simulator/src/ownership/values/field-sets.ts";
+import { schemaOfCrd } from "../../../simulator/src/schema/crd-schema.ts";
+import { loadKubernetesTypes } from "../../../simulator/src/schema/kubernetes-types.ts";
+import { makeSchema } from "../../../simulator/src/schema/schema.ts";
 import {
   type Json,
   type JsonObject,
@@ -7,11 +12,6 @@ import {
 } from "../../../src/core/object/json.ts";
 import { type FieldSet, pathsOf } from "../../../src/core/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../../src/core/ownership/fields/fields-v1.ts";
-import type { TrackedResource } from "../../../src/embedded/ownership/tracked-resource.ts";
-import { fieldPathText } from "../../../src/embedded/ownership/values/field-sets.ts";
-import { schemaOfCrd } from "../../../src/embedded/schema/crd-schema.ts";
-import { loadKubernetesTypes } from "../../../src/embedded/schema/kubernetes-types.ts";
-import { makeSchema } from "../../../src/embedded/schema/schema.ts";
 
 /** A built-in kind as ownership sees it. */
 export function builtInKind(

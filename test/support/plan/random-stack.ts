@@ -12,7 +12,7 @@ import { manifestAtKey } from "../../../src/core/plan/model/look.ts";
 import type { DeleteStep, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
 import type { RolloutReading } from "../../../src/core/rollout/reading.ts";
 import type { StepResult } from "../../../src/core/status/summary.ts";
-import type { Dice } from "../../simulation/dice.ts";
+import type { Dice } from "../../property/simulation/dice.ts";
 import { applyObject, editObject, patchOwners, withStatus } from "../agent/server-side-apply.ts";
 import { learnOutcomes } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";

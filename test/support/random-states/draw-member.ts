@@ -1,6 +1,6 @@
+import { mergePatch } from "../../../simulator/src/requests/patch/patch-formats.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import { mergePatch } from "../../../src/embedded/requests/patch/patch-formats.ts";
-import type { Dice } from "../../simulation/dice.ts";
+import type { Dice } from "../../property/simulation/dice.ts";
 import { marked } from "../manifests/kube-manifests.ts";
 import type { DrawnObject } from "./drawn-kinds.ts";
 

@@ -1,4 +1,4 @@
-import { type Dice, takeDice } from "../../simulation/dice.ts";
+import { type Dice, takeDice } from "../../property/simulation/dice.ts";
 import { idIn, settings } from "../manifests/kube-manifests.ts";
 import { type DrawnEdge, drawAfter, edgesOf } from "../plan/draw-edges.ts";
 import { drawMember, drawWeighted, type Member, type Scene } from "./draw-member.ts";

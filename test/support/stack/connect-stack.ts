@@ -19,7 +19,7 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
-import { pathWith } from "../../real/programs.ts";
+import { pathWith } from "../real/programs.ts";
 import type { Installation } from "./installation.ts";
 
 /** How the stack reaches the repository that the test commits to. */

@@ -15,9 +15,9 @@ import {
 } from "../../../src/core/install/rbac.ts";
 import { type JsonObject, textAt, valueAt } from "../../../src/core/object/json.ts";
 import type { ClusterInspector } from "../../../src/ports/inspector.ts";
-import { writeKubeconfig } from "../../real/write-kubeconfig.ts";
 import { KubeRefusal } from "../cluster/kube-client.ts";
 import { admin, realCluster, type TestUser } from "../cluster/real-cluster.ts";
+import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import { SILENT_LOG, SYSTEM_CLOCK } from "../time/system-ports.ts";
 

@@ -13,8 +13,8 @@ import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { canonicalText, isJsonObject, type JsonObject } from "../../../src/core/object/json.ts";
 import type { Capabilities, RenderedFile } from "../../../src/core/render/rendered-file.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
-import { pathWith, programPath } from "../../real/programs.ts";
 import { type FakeEntry, FakeSource } from "../agent/fake-source.ts";
+import { pathWith, programPath } from "../real/programs.ts";
 import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 
 export type Files = Readonly<Record<string, FakeEntry>>;

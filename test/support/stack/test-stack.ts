@@ -126,7 +126,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   });
   if (installation !== undefined) {
     await installation.install(config.agent, stack.setup.config);
-    // Generated roles always give the note about cluster-wide lists. test/cli/install.test.ts asserts it.
+    // Generated roles always give the note about cluster-wide lists. test/e2e/cli/install.test.ts asserts it.
     stack.setup.ports.cluster.findLints = () => [];
   }
   return {

@@ -1,4 +1,4 @@
-import type { Timers } from "../../../src/embedded/controllers/runtime/timers.ts";
+import type { Timers } from "../../../simulator/src/controllers/runtime/timers.ts";
 
 /** Timers whose time passes only when a test says so. */
 export interface FakeTimers extends Timers {

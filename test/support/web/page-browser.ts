@@ -3,9 +3,9 @@ import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import type { HubPace } from "../../../src/web/events/hub.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { readPageAssets, startPageServer } from "../../../src/web/page-server.ts";
-import { programPath } from "../../real/programs.ts";
 import { fakeView } from "../agent/fake-view.ts";
 import { NOW_MS } from "../documents/status-builder.ts";
+import { programPath } from "../real/programs.ts";
 
 /** The page in a browser, with the server behind it. */
 export interface SeenPage {

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
+import { makeCertificate } from "../../../../simulator/src/api/credentials/certificate.ts";
+import { startApiServer } from "../../../../simulator/src/api/server.ts";
+import { openWorld } from "../../../../simulator/test/unit/requests/open-world.ts";
 import { locateRepository } from "../../../../src/adapters/git/remote/location.ts";
 import { checkSourceUrl } from "../../../../src/core/config/values/git.ts";
 import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/values/network.ts";
 import { CHECK_TEXT } from "../../../../src/core/config/values/text.ts";
-import { makeCertificate } from "../../../../src/embedded/api/credentials/certificate.ts";
-import { startApiServer } from "../../../../src/embedded/api/server.ts";
 import { isAllowedHost } from "../../../../src/web/page-server.ts";
-import { openWorld } from "../../embedded/requests/open-world.ts";
 
 const OTHERS = [
   "192.168.0.1",

@@ -1,0 +1,40 @@
+import { parseDocument } from "yaml";
+import { isJsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { readPrivateFile, writePrivateFile } from "./private-file.ts";
+
+/** Name of the context, the cluster and the user. */
+const NAME = "lockstep";
+
+/** How a client reaches the embedded cluster. */
+export interface ClusterAddress {
+  readonly url: string;
+  readonly token: string;
+  /** PEM. */
+  readonly ca: string;
+}
+
+/**
+ * Writes a private kubeconfig with one context, `lockstep`. It is written as JSON, which is valid
+ * YAML.
+ */
+export function writeKubeconfig(path: string, { url, token, ca }: ClusterAddress): void {
+  const authority = Buffer.from(ca).toString("base64");
+  const config = {
+    apiVersion: "v1",
+    kind: "Config",
+    "current-context": NAME,
+    clusters: [{ name: NAME, cluster: { server: url, "certificate-authority-data": authority } }],
+    users: [{ name: NAME, user: { token } }],
+    contexts: [{ name: NAME, context: { cluster: NAME, user: NAME, namespace: "default" } }],
+  };
+  writePrivateFile(path, `${JSON.stringify(config, undefined, 2)}\n`);
+}
+
+/** The server URL in a kubeconfig, or `undefined` if the file or the URL is missing. */
+export function readServer(path: string): URL | undefined {
+  const text = readPrivateFile(path);
+  if (text === undefined) return undefined;
+  const file: unknown = parseDocument(text).toJS();
+  const server = isJsonObject(file) ? textAt(file, "clusters", 0, "cluster", "server") : undefined;
+  return server !== undefined && URL.canParse(server) ? new URL(server) : undefined;
+}

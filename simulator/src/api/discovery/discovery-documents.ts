@@ -1,0 +1,219 @@
+import { createHash } from "node:crypto";
+import type { JsonObject } from "../../../../src/core/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import { methodNotAllowed } from "../../base/status-error.ts";
+import type { Resource, Subresource } from "../../kinds/model/resource.ts";
+import type { ApiRequest } from "../http/api-request.ts";
+import { chooseForm, JSON_WANTED, parseAccept } from "../http/negotiation.ts";
+import { jsonText, objectReply, type Reply } from "../http/reply.ts";
+import type { Discovery } from "../http/target.ts";
+
+interface Served {
+  readonly resources: readonly Resource[];
+  /** `HOST:PORT`. */
+  readonly address: string;
+}
+
+const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+/** Serves a discovery document. @throws {StatusError} 405 or 406. */
+export function answerDiscovery(
+  document: Discovery,
+  request: ApiRequest,
+  { resources, address }: Served,
+): Reply {
+  switch (document.kind) {
+    case "core-versions":
+      if (request.method !== "GET") throw methodNotAllowed();
+      return wantsAggregated(request.accept)
+        ? aggregatedReply(request, renderAggregated("core", resources))
+        : plainReply(request, renderCoreVersions(address));
+    case "groups":
+      return wantsAggregated(request.accept)
+        ? aggregatedReply(request, renderAggregated("groups", resources))
+        : plainReply(request, renderGroups(resources));
+    case "group":
+      return plainReply(request, renderGroup(document.group, resources));
+    case "resources":
+      if (!document.isCustom && request.method !== "GET") throw methodNotAllowed();
+      return plainReply(request, renderResources(document, resources), document);
+  }
+}
+
+function plainReply(
+  request: ApiRequest,
+  object: JsonObject,
+  { isCustom }: { readonly isCustom: boolean } = { isCustom: true },
+): Reply {
+  const { syntax } = chooseForm(request.accept, { isCustom, isDocument: true, verb: "get" });
+  return objectReply(object, { status: 200, syntax, request });
+}
+
+function aggregatedReply(request: ApiRequest, object: JsonObject): Reply {
+  const body = jsonText(object, request);
+  const etag = `"${createHash("sha512").update(body).digest("hex").toUpperCase()}"`;
+  const headers = { "cache-control": "public", etag, vary: "Accept" };
+  const contentType = AGGREGATED;
+  return request.ifNoneMatch === etag
+    ? { status: 304, contentType, headers, body: "" }
+    : { status: 200, contentType, headers, body };
+}
+
+/** Whether the `Accept` header prefers aggregated discovery to the legacy form. */
+function wantsAggregated(accept: string): boolean {
+  for (const { type, params } of parseAccept(accept)) {
+    const isJson = JSON_WANTED.includes(type);
+    const as = params.get("as");
+    const isPlain = type === "application/yaml" || (isJson && as === undefined);
+    if (isPlain) return false;
+    const version = `${params.get("g") ?? ""}/${params.get("v") ?? ""}`;
+    const isAggregated = as === "APIGroupDiscoveryList" && version === "apidiscovery.k8s.io/v2";
+    if (isJson && isAggregated) return true;
+  }
+  return false;
+}
+
+/** `/api`. */
+function renderCoreVersions(serverAddress: string): JsonObject {
+  return {
+    kind: "APIVersions",
+    versions: ["v1"],
+    serverAddressByClientCIDRs: [{ clientCIDR: "0.0.0.0/0", serverAddress }],
+  };
+}
+
+/** `/apis`. */
+export function renderGroups(resources: readonly Resource[]): JsonObject {
+  return {
+    kind: "APIGroupList",
+    apiVersion: "v1",
+    groups: groupsOf(resources).map((group) => describeGroup(group, resources)),
+  };
+}
+
+/** `/apis/GROUP`. */
+export function renderGroup(group: string, resources: readonly Resource[]): JsonObject {
+  return { kind: "APIGroup", apiVersion: "v1", ...describeGroup(group, resources) };
+}
+
+/** `/api/v1` and `/apis/GROUP/VERSION`. */
+export function renderResources(
+  { group, version }: { readonly group: string; readonly version: string },
+  resources: readonly Resource[],
+): JsonObject {
+  const members = resources.filter((each) => each.group === group && each.version === version);
+  return {
+    kind: "APIResourceList",
+    apiVersion: "v1",
+    groupVersion: apiVersionOf({ group, version }),
+    resources: members.flatMap((resource) => [
+      describeResource(resource),
+      ...resource.subresources.map((each) => describeSubresource(resource, each)),
+    ]),
+  };
+}
+
+/**
+ * Aggregated discovery, for the core group or for all others.
+ *
+ * @see https://kubernetes.io/docs/concepts/overview/kubernetes-api/#aggregated-discovery
+ */
+export function renderAggregated(
+  part: "core" | "groups",
+  resources: readonly Resource[],
+): JsonObject {
+  const groups = groupsOf(resources);
+  return {
+    kind: "APIGroupDiscoveryList",
+    apiVersion: "apidiscovery.k8s.io/v2",
+    metadata: {},
+    items: (part === "core" ? [""] : groups).map((group) => ({
+      metadata: group === "" ? {} : { name: group },
+      versions: versionsOf(group, resources).map((version) => ({
+        version,
+        resources: resources
+          .filter((each) => each.group === group && each.version === version)
+          .map(discoverResource),
+        freshness: "Current",
+      })),
+    })),
+  };
+}
+
+function groupsOf(resources: readonly Resource[]): readonly string[] {
+  return [...new Set(resources.map(({ group }) => group))].filter((group) => group !== "");
+}
+
+function versionsOf(group: string, resources: readonly Resource[]): readonly string[] {
+  const members = resources.filter((each) => each.group === group);
+  return [...new Set(members.map(({ version }) => version))];
+}
+
+function describeGroup(name: string, resources: readonly Resource[]): JsonObject {
+  const versions = versionsOf(name, resources).map((version) => ({
+    groupVersion: apiVersionOf({ group: name, version }),
+    version,
+  }));
+  return { name, versions, preferredVersion: versions[0] ?? {} };
+}
+
+function describeResource(resource: Resource): JsonObject {
+  return {
+    name: resource.plural,
+    singularName: resource.singular,
+    namespaced: resource.isNamespaced,
+    kind: resource.kind,
+    verbs: resource.verbs,
+    ...listed("shortNames", resource.shortNames),
+    ...listed("categories", resource.categories),
+    ...(resource.verbs.includes("get") ? { storageVersionHash: storageHash(resource) } : {}),
+  };
+}
+
+function describeSubresource(resource: Resource, part: Subresource): JsonObject {
+  const isOther = part.group !== resource.group || part.version !== resource.version;
+  return {
+    name: `${resource.plural}/${part.name}`,
+    singularName: "",
+    namespaced: resource.isNamespaced,
+    ...(isOther ? { group: part.group, version: part.version } : {}),
+    kind: part.kind,
+    verbs: part.verbs,
+  };
+}
+
+function discoverResource(resource: Resource): JsonObject {
+  const subresources = resource.subresources.map((part) => ({
+    subresource: part.name,
+    responseKind: responseKind(part, resource),
+    verbs: part.verbs,
+  }));
+  return {
+    resource: resource.plural,
+    responseKind: responseKind(resource, resource),
+    scope: resource.isNamespaced ? "Namespaced" : "Cluster",
+    singularResource: resource.singular,
+    verbs: resource.verbs,
+    ...listed("shortNames", resource.shortNames),
+    ...listed("categories", resource.categories),
+    ...listed("subresources", subresources),
+  };
+}
+
+/** Built-in kinds omit a group and version that equal those of the resource. */
+function responseKind(
+  { group, version, kind }: Pick<Resource, "group" | "version" | "kind">,
+  owner: Resource,
+): JsonObject {
+  const isSaid = !owner.isCustom && group === owner.group && version === owner.version;
+  return isSaid ? { group: "", version: "", kind } : { group, version, kind };
+}
+
+function listed(key: string, values: readonly (string | JsonObject)[]): JsonObject {
+  return values.length === 0 ? {} : { [key]: values };
+}
+
+/** Lets clients detect a change of the storage version. */
+function storageHash({ group, version, kind }: Resource): string {
+  const digest = createHash("sha256").update(`${group}/${version}/${kind}`).digest();
+  return digest.subarray(0, 8).toString("base64");
+}

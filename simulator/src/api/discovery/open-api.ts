@@ -1,0 +1,291 @@
+import { createHash } from "node:crypto";
+import { haveSameItems } from "../../../../src/core/base/memoize.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { groupResource } from "../../base/status-error.ts";
+import { CRDS } from "../../kinds/model/collections.ts";
+import type { Resource, World } from "../../kinds/model/resource.ts";
+import { patchTypesOf } from "../../requests/call/patch-types.ts";
+import type { ApiRequest } from "../http/api-request.ts";
+import { JSON_WANTED, parseAccept } from "../http/negotiation.ts";
+import { emptyReply, type Reply, textReply } from "../http/reply.ts";
+import type { OpenApiDocument } from "../http/target.ts";
+import { encodeOpenApi } from "./open-api-protobuf.ts";
+import { type OpenApiVersion, SchemaDocument } from "./schema-document.ts";
+
+/** A serialized document. */
+interface OpenApiText {
+  readonly text: string;
+  /** The SHA-512 of the text, in upper-case hexadecimal. */
+  readonly hash: string;
+}
+
+const INFO = { title: "Kubernetes", version: "1.34" };
+const META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
+
+/**
+ * The OpenAPI documents of the served kinds. Each is built on demand, and cached until a CRD
+ * changes.
+ */
+export class OpenApi {
+  readonly #world: World;
+  readonly #groups = new Map<string, { members: readonly Resource[]; document: OpenApiText }>();
+  #whole: { resources: readonly Resource[]; document: OpenApiText; bytes: Buffer } | undefined;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** `/openapi/v2`, as JSON and as Protocol Buffers. */
+  whole(): { readonly document: OpenApiText; readonly bytes: Buffer } {
+    const resources = this.#world.catalogue.resources();
+    if (this.#whole?.resources !== resources) {
+      const document = wholeDocument(resources, this.#world);
+      const bytes = encodeOpenApi(document);
+      this.#whole = { resources, document: hashed(document), bytes };
+    }
+    return this.#whole;
+  }
+
+  /** `/openapi/v3`. */
+  index(): string {
+    const served = groupPaths(this.#world.catalogue.resources());
+    for (const path of this.#groups.keys()) {
+      if (!served.includes(path)) this.#groups.delete(path);
+    }
+    const paths = served.map((path): [string, JsonObject] => {
+      const hash = this.ofGroup(path)?.hash ?? "";
+      return [path, { serverRelativeURL: `/openapi/v3/${path}?hash=${hash}` }];
+    });
+    const index: JsonObject = { paths: Object.fromEntries(paths) };
+    return JSON.stringify(index);
+  }
+
+  /** The document of `api/v1` or `apis/GROUP/VERSION`; `undefined` when nothing is served there. */
+  ofGroup(path: string): OpenApiText | undefined {
+    const members = this.#world.catalogue.resources().filter((each) => pathOf(each) === path);
+    if (members.length === 0) return undefined;
+    const known = this.#groups.get(path);
+    if (known !== undefined && haveSameItems(known.members, members)) return known.document;
+    const document = hashed(groupDocument(members, this.#world));
+    this.#groups.set(path, { members, document });
+    return document;
+  }
+}
+
+function groupPaths(resources: readonly Resource[]): readonly string[] {
+  return [...new Set(resources.map(pathOf))];
+}
+
+function pathOf({ group, version }: Resource): string {
+  return group === "" ? `api/${version}` : `apis/${group}/${version}`;
+}
+
+function hashed(document: JsonObject): OpenApiText {
+  const text = JSON.stringify(document);
+  return { text, hash: createHash("sha512").update(text).digest("hex").toUpperCase() };
+}
+
+function groupDocument(members: readonly Resource[], world: World): JsonObject {
+  const { paths, types } = describeAll(members, world, "v3");
+  return { openapi: "3.0.0", info: INFO, paths, components: { schemas: types } };
+}
+
+function wholeDocument(resources: readonly Resource[], world: World): JsonObject {
+  const { paths, types } = describeAll(resources, world, "v2");
+  return { swagger: "2.0", info: INFO, paths, definitions: types };
+}
+
+function describeAll(
+  resources: readonly Resource[],
+  world: World,
+  version: OpenApiVersion,
+): { readonly paths: JsonObject; readonly types: JsonObject } {
+  const document = new SchemaDocument(version);
+  const paths: Record<string, JsonObject> = {};
+  for (const resource of resources) {
+    const reference = describeKind(resource, world, document);
+    for (const [path, item] of Object.entries(operationPaths(resource, { version, reference }))) {
+      if (isJsonObject(item)) paths[path] = item;
+    }
+  }
+  return { paths, types: document.types() };
+}
+
+/** Adds a kind's type with its `x-kubernetes-group-version-kind`, and returns a reference to it. */
+function describeKind(resource: Resource, world: World, document: SchemaDocument): JsonObject {
+  const { group, version, kind, schema } = resource;
+  const metadata = schema.properties.get("metadata");
+  const meta = metadata?.typeName === META ? document.reference(metadata) : { type: "object" };
+  const name = schema.typeName === "" ? customTypeName(resource) : schema.typeName;
+  if (schema.typeName !== "") document.reference(schema);
+  const body = resource.isCustom ? customBody(resource, world, meta) : document.type(name);
+  document.define(name, { ...body, "x-kubernetes-group-version-kind": [{ group, kind, version }] });
+  return document.referenceTo(name);
+}
+
+/** Such as `co.elastic.k8s.kibana.v1.Kibana`. */
+function customTypeName({ group, version, kind }: Resource): string {
+  return [...group.split(".").toReversed(), version, kind].join(".");
+}
+
+/** The schema as it is written in the CRD, with its descriptions. */
+function customBody(resource: Resource, { store }: World, metadata: JsonObject): JsonObject {
+  const crd = store.get({ ...CRDS, namespace: "", name: groupResource(resource) });
+  const version = listAt(crd, "spec", "versions").find(
+    (each) => textAt(each, "name") === resource.version,
+  );
+  const written = objectAt(version, "schema", "openAPIV3Schema") ?? {};
+  const text = { type: "string" };
+  return {
+    ...written,
+    type: "object",
+    properties: { ...objectAt(written, "properties"), apiVersion: text, kind: text, metadata },
+  };
+}
+
+/** The content type of the response. Clients may also request it under a second spelling. */
+const PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
+const PROTOBUF_ASKED = [PROTOBUF, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"];
+
+export function answerOpenApi(
+  document: OpenApiDocument,
+  request: ApiRequest,
+  openApi: OpenApi,
+): Reply {
+  switch (document.kind) {
+    case "whole":
+      return wholeReply(request, openApi);
+    case "index":
+      return textReply(200, openApi.index());
+    case "group":
+      return groupReply(document.path, request, openApi);
+  }
+}
+
+/** Responds with Protocol Buffers if the client prefers them to JSON. */
+function wholeReply(request: ApiRequest, openApi: OpenApi): Reply {
+  const wanted = parseAccept(request.accept).find(({ type }) =>
+    [...JSON_WANTED, ...PROTOBUF_ASKED].includes(type),
+  );
+  if (wanted === undefined) return emptyReply(406, { vary: "Accept" });
+  const { document, bytes } = openApi.whole();
+  const reply = documentReply(document, request);
+  return PROTOBUF_ASKED.includes(wanted.type) && reply.status === 200
+    ? { ...reply, contentType: PROTOBUF, body: bytes }
+    : reply;
+}
+
+/** A URL with an outdated hash redirects to the current one. */
+function groupReply(path: string, request: ApiRequest, openApi: OpenApi): Reply {
+  const isTaken = parseAccept(request.accept).some(({ type }) => JSON_WANTED.includes(type));
+  if (!isTaken) return emptyReply(406, { vary: "Accept" });
+  const document = openApi.ofGroup(path);
+  if (document === undefined) return emptyReply(404);
+  const asked = request.query.get("hash");
+  if (asked === null || asked === document.hash) return documentReply(document, request);
+  const location = `/openapi/v3/${path}?hash=${document.hash}`;
+  return { ...emptyReply(301, { location }), contentType: "application/json" };
+}
+
+function documentReply({ text, hash }: OpenApiText, { ifNoneMatch }: ApiRequest): Reply {
+  const etag = `"${hash}"`;
+  const headers = { etag, vary: "Accept" };
+  const contentType = "application/json";
+  return ifNoneMatch === etag
+    ? { status: 304, contentType, headers, body: "" }
+    : { status: 200, contentType, headers, body: text };
+}
+
+interface Writing {
+  readonly version: OpenApiVersion;
+  /** A reference to the body's type. */
+  readonly reference: JsonObject;
+}
+
+interface Operation {
+  readonly method: "get" | "post" | "put" | "patch" | "delete";
+  readonly verb: string;
+  /** The value of `x-kubernetes-action`. */
+  readonly action: string;
+  readonly params: readonly string[];
+}
+
+const WRITE_PARAMS = ["dryRun", "fieldManager", "fieldValidation"];
+
+const ON_COLLECTION: readonly Operation[] = [
+  { method: "get", verb: "list", action: "list", params: ["labelSelector", "fieldSelector"] },
+  { method: "post", verb: "create", action: "post", params: WRITE_PARAMS },
+  { method: "delete", verb: "deletecollection", action: "deletecollection", params: ["dryRun"] },
+];
+
+const ON_OBJECT: readonly Operation[] = [
+  { method: "get", verb: "get", action: "get", params: [] },
+  { method: "put", verb: "update", action: "put", params: WRITE_PARAMS },
+  { method: "patch", verb: "patch", action: "patch", params: [...WRITE_PARAMS, "force"] },
+  { method: "delete", verb: "delete", action: "delete", params: ["dryRun"] },
+];
+
+/**
+ * The paths of one kind. kubectl reads them to map a path to its kind, and checks the parameters of
+ * `patch` for support of field validation and dry runs.
+ */
+function operationPaths(resource: Resource, writing: Writing): JsonObject {
+  const { group, version, plural } = resource;
+  const root = group === "" ? `/api/${version}` : `/apis/${group}/${version}`;
+  const scoped = resource.isNamespaced ? `${root}/namespaces/{namespace}` : root;
+  const onCollection = operations(ON_COLLECTION, resource, writing);
+  const onObject = operations(ON_OBJECT, resource, writing);
+  const everywhere = objectAt(onCollection, "get");
+  return {
+    ...(resource.isNamespaced && everywhere !== undefined
+      ? { [`${root}/${plural}`]: { get: everywhere } }
+      : {}),
+    [`${scoped}/${plural}`]: onCollection,
+    ...(Object.keys(onObject).length === 0 ? {} : { [`${scoped}/${plural}/{name}`]: onObject }),
+  };
+}
+
+function operations(known: readonly Operation[], resource: Resource, writing: Writing): JsonObject {
+  const served = known.filter(({ verb }) => resource.verbs.includes(verb));
+  return Object.fromEntries(
+    served.map((operation) => [operation.method, describe(operation, resource, writing)]),
+  );
+}
+
+function describe(operation: Operation, resource: Resource, writing: Writing): JsonObject {
+  const { group, version, kind } = resource;
+  const isV2 = writing.version === "v2";
+  const schema = writing.reference;
+  return {
+    ...(isV2 && operation.method === "patch" ? { consumes: patchTypesOf(resource) } : {}),
+    parameters: operation.params.map((name) => parameter(name, writing.version)),
+    ...(isV2 || operation.method !== "patch" ? {} : { requestBody: patchBody(resource) }),
+    responses: {
+      "200": isV2
+        ? { description: "OK", schema }
+        : { description: "OK", content: { "application/json": { schema } } },
+    },
+    "x-kubernetes-action": operation.action,
+    "x-kubernetes-group-version-kind": { group, kind, version },
+  };
+}
+
+function patchBody(resource: Resource): Json {
+  const schema = { type: "object" };
+  return { content: Object.fromEntries(patchTypesOf(resource).map((type) => [type, { schema }])) };
+}
+
+function parameter(name: string, version: OpenApiVersion): JsonObject {
+  const type = name === "force" ? "boolean" : "string";
+  const place = { name, in: "query" };
+  return version === "v2"
+    ? { ...place, type, uniqueItems: true }
+    : { ...place, schema: { type, uniqueItems: true } };
+}

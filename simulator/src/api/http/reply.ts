@@ -1,0 +1,132 @@
+import type { ServerResponse } from "node:http";
+import { stringify } from "yaml";
+import type { JsonObject } from "../../../../src/core/object/json.ts";
+import { type StatusError, statusOf } from "../../base/status-error.ts";
+import { withoutHtml } from "../../schema/scalars/go-text.ts";
+import type { ApiRequest } from "./api-request.ts";
+import { chooseSyntax, type Form } from "./negotiation.ts";
+import type { Outlet } from "./outlet.ts";
+
+/** A complete response. */
+export interface Reply {
+  readonly status: number;
+  /** Empty if there is no body. */
+  readonly contentType: string;
+  readonly headers?: Readonly<Record<string, string | readonly string[]>>;
+  readonly body: string | Buffer;
+}
+
+/** Browsers, curl and wget get indented JSON, as from the real server. */
+const PEOPLE = /^(?:curl|Wget|Mozilla\/5\.0)/;
+
+/** Kubernetes parses YAML 1.1, so strings such as `yes` and timestamps must be quoted. */
+const YAML_STYLE = {
+  version: "1.1",
+  sortMapEntries: true,
+  aliasDuplicateObjects: false,
+  lineWidth: 0,
+} as const;
+
+const NO_CACHE = "no-cache, private";
+
+export function objectReply(
+  object: JsonObject,
+  {
+    status,
+    syntax,
+    request,
+  }: {
+    readonly status: number;
+    readonly syntax: Form["syntax"];
+    readonly request: ApiRequest;
+  },
+): Reply {
+  if (syntax === "yaml") {
+    const body = stringify(object, YAML_STYLE);
+    return { status, contentType: "application/yaml", body };
+  }
+  return { status, contentType: "application/json", body: jsonText(object, request) };
+}
+
+/**
+ * One line of JSON, or indented JSON without a final newline. HTML characters are escaped, as in
+ * Go.
+ */
+export function jsonText(value: JsonObject, request: ApiRequest): string {
+  return isPretty(request)
+    ? withoutHtml(JSON.stringify(value, undefined, 2))
+    : `${withoutHtml(JSON.stringify(value))}\n`;
+}
+
+export function textReply(status: number, body: string): Reply {
+  return { status, contentType: "text/plain; charset=utf-8", body };
+}
+
+export function emptyReply(status: number, headers: Reply["headers"] = {}): Reply {
+  return { status, contentType: "", headers, body: "" };
+}
+
+/** An error as a `Status` object. */
+export function refusalReply(error: StatusError, request: ApiRequest | undefined): Reply {
+  const seconds = error.details?.["retryAfterSeconds"];
+  const warning = warningHeaders(error.warnings);
+  const headers = {
+    ...(typeof seconds === "number" ? { "retry-after": String(seconds) } : {}),
+    ...(warning.length === 0 ? {} : { warning }),
+  };
+  const status = error.code;
+  if (request === undefined) {
+    const body = `${JSON.stringify(statusOf(error))}\n`;
+    return { status, contentType: "application/json", headers, body };
+  }
+  const syntax = chooseSyntax(request.accept);
+  return { ...objectReply(statusOf(error), { status, syntax, request }), headers };
+}
+
+export function sendReply(
+  { response, outlet }: { readonly response: ServerResponse; readonly outlet: Outlet },
+  reply: Reply,
+): void {
+  if (response.headersSent || response.destroyed) return;
+  // Send a buffer: with a string, Node would write the headers in that string's encoding.
+  const body = Buffer.from(reply.body);
+  response.writeHead(reply.status, {
+    "cache-control": NO_CACHE,
+    ...(reply.contentType === "" ? {} : { "content-type": reply.contentType }),
+    "content-length": body.length,
+    "x-content-type-options": "nosniff",
+    ...reply.headers,
+  });
+  outlet.send(body);
+  outlet.end();
+}
+
+function isPretty({ query, userAgent }: ApiRequest): boolean {
+  const pretty = query.get("pretty");
+  return pretty === null ? PEOPLE.test(userAgent) : pretty !== "false" && pretty !== "0";
+}
+
+/**
+ * The total length of a response's warnings. Beyond it they are truncated, as in the real server.
+ */
+const TOTAL_MAX = 4096;
+const CUT_MAX = 256;
+
+/** Values of `Warning` headers. @see https://www.rfc-editor.org/rfc/rfc7234#section-5.5 */
+export function warningHeaders(warnings: readonly string[]): readonly string[] {
+  const texts = [...new Set(warnings.map(headerText))];
+  const total = texts.reduce((sum, text) => sum + text.length, 0);
+  const shown = total > TOTAL_MAX ? texts.map((text) => text.slice(0, CUT_MAX)) : texts;
+  let left = TOTAL_MAX;
+  return shown.flatMap((text) => {
+    left -= text.length;
+    return left < 0 ? [] : [`299 - "${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`];
+  });
+}
+
+/** Encodes a header value as UTF-8, one character per byte, without control characters. */
+function headerText(text: string): string {
+  // oxlint-disable-next-line no-control-regex -- exactly these are not allowed in a header
+  const plain = text.replaceAll(/[\u0000-\u001f\u007f]/g, " ");
+  return Buffer.from(plain, "utf8").toString("latin1");
+}

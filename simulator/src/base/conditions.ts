@@ -1,0 +1,71 @@
+import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
+import { timeText } from "./time-text.ts";
+
+export function conditionsOf(object: JsonObject | undefined): readonly JsonObject[] {
+  return listAt(object, "status", "conditions").filter(isJsonObject);
+}
+
+/** The status condition of this type, if the object has one. */
+export function conditionOf(object: JsonObject | undefined, type: string): JsonObject | undefined {
+  return findCondition(conditionsOf(object), type);
+}
+
+export function findCondition(
+  conditions: readonly JsonObject[],
+  type: string,
+): JsonObject | undefined {
+  return conditions.find((each) => textAt(each, "type") === type);
+}
+
+export function isConditionTrue(object: JsonObject | undefined, type: string): boolean {
+  return textAt(conditionOf(object, type), "status") === "True";
+}
+
+/**
+ * Replaces the condition of the same type, or appends it. `lastTransitionTime` is kept if the
+ * status is unchanged.
+ */
+export function setCondition(
+  conditions: readonly JsonObject[],
+  condition: JsonObject,
+): readonly JsonObject[] {
+  const type = textAt(condition, "type") ?? "";
+  const old = findCondition(conditions, type);
+  if (old === undefined) return [...conditions, condition];
+  const next = keepTransition(old, condition);
+  return conditions.map((each) => (each === old ? next : each));
+}
+
+/** Keeps the old `lastTransitionTime`, unless the status changes. */
+export function keepTransition(old: JsonObject | undefined, condition: JsonObject): JsonObject {
+  const kept = old?.["lastTransitionTime"];
+  if (kept === undefined || old?.["status"] !== condition["status"]) return condition;
+  return { ...condition, lastTransitionTime: kept };
+}
+
+export interface Finding {
+  readonly type: string;
+  readonly status: string;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** The conditions of an object after applying updates at `now`. */
+export function conditionsWith(
+  object: JsonObject,
+  findings: readonly Finding[],
+  now: number,
+): readonly JsonObject[] {
+  const lastTransitionTime = timeText(now);
+  return findings
+    .map(
+      ({ type, status, reason, message }): JsonObject => ({
+        type,
+        status,
+        lastTransitionTime,
+        reason,
+        message,
+      }),
+    )
+    .reduce(setCondition, conditionsOf(object));
+}

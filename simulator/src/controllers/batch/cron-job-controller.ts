@@ -1,0 +1,286 @@
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import {
+  idOf,
+  isTerminating,
+  resourceVersionOf,
+  uidOf,
+} from "../../../../src/core/object/live-object.ts";
+import { isConditionTrue } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
+import { timeOf, timeText } from "../../base/time-text.ts";
+import { CRON_JOBS } from "../../kinds/model/collections.ts";
+import {
+  type ClusterView,
+  type Controller,
+  type Decision,
+  SETTLED,
+} from "../runtime/controller.ts";
+import { controlledBy, controlledObjects, selfOrController } from "../runtime/ownership.ts";
+import { create, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import { isJobFinished } from "./job-facts.ts";
+
+const MINUTE_MS = 60_000;
+/** How far back to search for a missed schedule. */
+const LOOK_BACK_MINUTES = 1_440;
+
+/**
+ * Creates Jobs on a schedule, and deletes the oldest finished ones.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/
+ */
+export function cronJobController(): Controller {
+  return {
+    name: "cronjob-controller",
+    userAgent: "kube-controller-manager",
+    concerns: (change) => selfOrController(change, { collection: CRON_JOBS, kind: "CronJob" }),
+    decide: (place, view) => {
+      const cronJob = view.get(place);
+      if (cronJob === undefined || isTerminating(cronJob)) return SETTLED;
+      const timeZone = textAt(cronJob, "spec", "timeZone") ?? "UTC";
+      const schedule = parseCronSchedule(textAt(cronJob, "spec", "schedule") ?? "", timeZone);
+      return schedule === undefined ? SETTLED : decide(cronJob, schedule, view);
+    },
+  };
+}
+
+function decide(cronJob: JsonObject, schedule: CronSchedule, view: ClusterView): Decision {
+  const jobs = controlledObjects(cronJob, "Job", view).toSorted((a, b) =>
+    createdAt(a) < createdAt(b) ? -1 : 1,
+  );
+  const active = jobs.filter((each) => !isJobFinished(each));
+  const due = dueTime(cronJob, schedule, view.now);
+  const started = due === undefined ? [] : startJob(cronJob, { due, active }, view);
+  const isStarted = started.some((each) => each.kind === "create");
+  return {
+    writes: [
+      ...started,
+      ...writeStatus(cronJob, statusOf(cronJob, jobs, isStarted ? due : undefined)),
+      ...removeOldJobs(cronJob, jobs),
+    ],
+    againMs: MINUTE_MS - (view.now % MINUTE_MS),
+  };
+}
+
+/** The last scheduled minute that has passed and was not started yet. */
+function dueTime(cronJob: JsonObject, schedule: CronSchedule, now: number): number | undefined {
+  if (valueAt(cronJob, "spec", "suspend") === true) return undefined;
+  const since =
+    timeOf(textAt(cronJob, "status", "lastScheduleTime")) ?? timeOf(createdAt(cronJob)) ?? now;
+  const deadline = numberAt(cronJob, "spec", "startingDeadlineSeconds");
+  const earliest = deadline === undefined ? since : Math.max(since, now - deadline * 1000);
+  const present = Math.floor(now / MINUTE_MS) * MINUTE_MS;
+  for (let back = 0; back < LOOK_BACK_MINUTES; back += 1) {
+    const minute = present - back * MINUTE_MS;
+    if (minute <= earliest) return undefined;
+    if (schedule.matches(minute)) return minute;
+  }
+  return undefined;
+}
+
+function startJob(
+  cronJob: JsonObject,
+  { due, active }: { readonly due: number; readonly active: readonly JsonObject[] },
+  view: ClusterView,
+): readonly Write[] {
+  const policy = textAt(cronJob, "spec", "concurrencyPolicy");
+  if (policy === "Forbid" && active.length > 0) {
+    const text =
+      "Not starting job because prior execution is running and concurrency policy is Forbid";
+    return [tell(cronJob, "JobAlreadyActive", text)];
+  }
+  const job = newJob(cronJob, due);
+  const { namespace, name } = idOf(job);
+  if (view.get({ group: "batch", plural: "jobs", namespace, name }) !== undefined) return [];
+  const replaced = policy === "Replace" ? active : [];
+  return [
+    ...replaced.flatMap((each) => deleteJob(cronJob, each)),
+    create(job),
+    tell(cronJob, "SuccessfulCreate", `Created job ${name}`),
+  ];
+}
+
+function newJob(cronJob: JsonObject, due: number): JsonObject {
+  const { namespace, name } = idOf(cronJob);
+  const template = objectAt(cronJob, "spec", "jobTemplate") ?? {};
+  return {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: definedOnly({
+      name: `${name}-${Math.floor(due / MINUTE_MS)}`,
+      namespace,
+      labels: objectAt(template, "metadata", "labels"),
+      annotations: {
+        ...objectAt(template, "metadata", "annotations"),
+        "batch.kubernetes.io/cronjob-scheduled-timestamp": timeText(due),
+      },
+      ownerReferences: [controlledBy(cronJob)],
+    }),
+    spec: objectAt(template, "spec") ?? {},
+  };
+}
+
+function statusOf(
+  cronJob: JsonObject,
+  jobs: readonly JsonObject[],
+  started: number | undefined,
+): JsonObject {
+  const active = jobs.filter((each) => !isJobFinished(each)).map(referenceTo);
+  const successes = jobs
+    .map((each) => textAt(each, "status", "completionTime") ?? "")
+    .concat(textAt(cronJob, "status", "lastSuccessfulTime") ?? "")
+    .toSorted();
+  const last = successes.at(-1) ?? "";
+  return definedOnly({
+    active: active.length === 0 ? undefined : active,
+    lastScheduleTime:
+      started === undefined ? textAt(cronJob, "status", "lastScheduleTime") : timeText(started),
+    lastSuccessfulTime: last === "" ? undefined : last,
+  });
+}
+
+function referenceTo(job: JsonObject): JsonObject {
+  const { namespace, name } = idOf(job);
+  const resourceVersion = resourceVersionOf(job);
+  return { apiVersion: "batch/v1", kind: "Job", namespace, name, uid: uidOf(job), resourceVersion };
+}
+
+function removeOldJobs(cronJob: JsonObject, jobs: readonly JsonObject[]): readonly Write[] {
+  const succeeded = jobs.filter((each) => isConditionTrue(each, "Complete"));
+  const failed = jobs.filter((each) => isConditionTrue(each, "Failed"));
+  const successesMax = numberAt(cronJob, "spec", "successfulJobsHistoryLimit") ?? 3;
+  const failuresMax = numberAt(cronJob, "spec", "failedJobsHistoryLimit") ?? 1;
+  const excess = [
+    ...succeeded.slice(0, Math.max(0, succeeded.length - successesMax)),
+    ...failed.slice(0, Math.max(0, failed.length - failuresMax)),
+  ];
+  return excess.filter((each) => !isTerminating(each)).flatMap((each) => deleteJob(cronJob, each));
+}
+
+function deleteJob(cronJob: JsonObject, job: JsonObject): readonly Write[] {
+  return [
+    remove(job, { propagationPolicy: "Background" }),
+    tell(cronJob, "SuccessfulDelete", `Deleted job ${idOf(job).name}`),
+  ];
+}
+
+function createdAt(object: JsonObject): string {
+  return textAt(object, "metadata", "creationTimestamp") ?? "";
+}
+
+interface CronSchedule {
+  matches(ms: number): boolean;
+}
+
+/** Lowest and highest value of minute, hour, day of the month, month, day of the week. */
+const RANGES: readonly (readonly [number, number])[] = [
+  [0, 59],
+  [0, 23],
+  [1, 31],
+  [1, 12],
+  [0, 7],
+];
+
+const NAMES: ReadonlyMap<string, number> = new Map(
+  [
+    ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"].map(
+      (name, index): [string, number] => [name, index + 1],
+    ),
+    ["sun", "mon", "tue", "wed", "thu", "fri", "sat"].map((name, index): [string, number] => [
+      name,
+      index,
+    ]),
+  ].flat(),
+);
+
+const MACROS: ReadonlyMap<string, string> = new Map([
+  ["@yearly", "0 0 1 1 *"],
+  ["@annually", "0 0 1 1 *"],
+  ["@monthly", "0 0 1 * *"],
+  ["@weekly", "0 0 * * 0"],
+  ["@daily", "0 0 * * *"],
+  ["@midnight", "0 0 * * *"],
+  ["@hourly", "0 * * * *"],
+]);
+
+/**
+ * Parses a five-field schedule, or a macro such as `@hourly`, in `timeZone`.
+ * @returns `undefined` if the schedule is invalid.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax
+ */
+export function parseCronSchedule(text: string, timeZone: string): CronSchedule | undefined {
+  const fields = (MACROS.get(text.trim()) ?? text).trim().split(/\s+/);
+  if (fields.length !== RANGES.length) return undefined;
+  const sets = fields.map((field, index) => parseField(field, RANGES[index] ?? [0, 0]));
+  const [minutes, hours, days, months, weekdays] = sets;
+  if (!minutes || !hours || !days || !months || !weekdays) return undefined;
+  const isDayOpen = fields[2]?.startsWith("*") === true;
+  const isWeekdayOpen = fields[4]?.startsWith("*") === true;
+  return {
+    matches: (ms) => {
+      const [minute, hour, day, month, weekday] = partsOf(ms, timeZone);
+      const onDay = days.has(day);
+      const onWeekday = weekdays.has(weekday) || (weekday === 0 && weekdays.has(7));
+      const isDay = isDayOpen || isWeekdayOpen ? onDay && onWeekday : onDay || onWeekday;
+      return minutes.has(minute) && hours.has(hour) && months.has(month) && isDay;
+    },
+  };
+}
+
+function parseField(text: string, range: readonly [number, number]): Set<number> | undefined {
+  const found = new Set<number>();
+  for (const part of text.split(",")) {
+    const numbers = parsePart(part, range);
+    if (numbers === undefined) return undefined;
+    for (const each of numbers) found.add(each);
+  }
+  return found;
+}
+
+function parsePart(text: string, range: readonly [number, number]): readonly number[] | undefined {
+  const [span = "", stepText] = text.split("/");
+  const step = stepText === undefined ? 1 : numberOf(stepText);
+  const bounds = boundsOf(span, range, stepText !== undefined);
+  if (bounds === undefined || step === undefined || step < 1) return undefined;
+  const [first, last] = bounds;
+  return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, i) => first + i * step);
+}
+
+/** The first and last value of a span. A single value with a step runs to the end of the range. */
+function boundsOf(
+  span: string,
+  [lowest, highest]: readonly [number, number],
+  isStepped: boolean,
+): readonly [number, number] | undefined {
+  if (span === "*" || span === "?") return [lowest, highest];
+  const [first, last = isStepped ? highest : first] = span.split("-").map(numberOf);
+  if (first === undefined || last === undefined) return undefined;
+  return first < lowest || last > highest || first > last ? undefined : [first, last];
+}
+
+function numberOf(text: string): number | undefined {
+  const named = NAMES.get(text.toLowerCase());
+  if (named !== undefined) return named;
+  return /^\d+$/.test(text) ? Number(text) : undefined;
+}
+
+type Parts = readonly [minute: number, hour: number, day: number, month: number, weekday: number];
+
+function partsOf(ms: number, timeZone: string): Parts {
+  const date = new Date(ms);
+  if (timeZone === "UTC") {
+    return [
+      date.getUTCMinutes(),
+      date.getUTCHours(),
+      date.getUTCDate(),
+      date.getUTCMonth() + 1,
+      date.getUTCDay(),
+    ];
+  }
+  const local = new Date(`${date.toLocaleString("sv-SE", { timeZone }).replace(" ", "T")}Z`);
+  return partsOf(local.getTime(), "UTC");
+}

@@ -1,0 +1,231 @@
+import { type JsonObject, listAt, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import { isTerminating, resourceVersionOf } from "../../../../src/core/object/live-object.ts";
+import {
+  conditionOf,
+  conditionsOf,
+  findCondition,
+  isConditionTrue,
+  setCondition,
+} from "../../base/conditions.ts";
+import { timeOf, timeText } from "../../base/time-text.ts";
+import { JOBS, PODS } from "../../kinds/model/collections.ts";
+import type { Place } from "../../store/object-store.ts";
+import { createPod, deletePod } from "../pods/pod-control.ts";
+import {
+  type ClusterView,
+  type Controller,
+  type Decision,
+  SETTLED,
+} from "../runtime/controller.ts";
+import { controllerOf, selfOrController } from "../runtime/ownership.ts";
+import { backOffAfter, type Pace } from "../runtime/pace.ts";
+import {
+  finalizersWithout,
+  mergePatch,
+  remove,
+  tell,
+  type Write,
+  warn,
+  writeStatus,
+} from "../runtime/writes.ts";
+import {
+  countPods,
+  deadlineOf,
+  endingConditions,
+  failuresOf,
+  isJobFinished,
+  isTracked,
+  type JobCounts,
+  type JobEnding,
+  type JobFacts,
+  jobEnding,
+  jobFacts,
+  phaseOf,
+  successesOf,
+  TRACKING,
+} from "./job-facts.ts";
+
+/** The most pods created or deleted in one reconcile. */
+const BURST = 50;
+
+/**
+ * Runs Jobs to completion.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/
+ */
+export function jobController(pace: Pace): Controller {
+  return {
+    name: "job-controller",
+    userAgent: "kube-controller-manager",
+    concerns: (change) => selfOrController(change, { collection: JOBS, kind: "Job" }),
+    decide: (place, view) => {
+      const job = view.get(place);
+      if (job === undefined || isTerminating(job)) return { writes: releaseOrphans(place, view) };
+      if (isJobFinished(job)) return expire(job, view.now);
+      return advance(jobFacts(job, view), view, pace);
+    },
+  };
+}
+
+/** Removes the tracking finalizer from the pods of a deleted Job. */
+function releaseOrphans(place: Place, view: ClusterView): readonly Write[] {
+  return view
+    .list(PODS, place.namespace)
+    .filter((pod) => isTracked(pod) && textAt(controllerOf(pod), "kind") === "Job")
+    .filter((pod) => textAt(controllerOf(pod), "name") === place.name)
+    .map(release);
+}
+
+/**
+ * Deletes a finished Job after its TTL.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/
+ */
+function expire(job: JsonObject, now: number): Decision {
+  const seconds = numberAt(job, "spec", "ttlSecondsAfterFinished");
+  if (seconds === undefined) return SETTLED;
+  const type = isConditionTrue(job, "Complete") ? "Complete" : "Failed";
+  const ended = timeOf(textAt(conditionOf(job, type), "lastTransitionTime"));
+  const wait = (ended ?? now) + seconds * 1000 - now;
+  if (wait > 0) return { writes: [], againMs: wait };
+  return { writes: [remove(job, { propagationPolicy: "Foreground" })] };
+}
+
+function advance(facts: JobFacts, view: ClusterView, pace: Pace): Decision {
+  const counts = countPods(facts);
+  const ending = decidedEnding(facts);
+  if (ending !== undefined) return { writes: endJob(facts, counts, ending) };
+  const { writes, againMs } = facts.isSuspended
+    ? { writes: suspend(facts), againMs: undefined }
+    : fill(facts, view, pace);
+  const conditions = suspension(facts);
+  const deadline = deadlineOf(facts);
+  const waits = [againMs, deadline === undefined ? undefined : deadline - facts.now].filter(
+    (each) => each !== undefined,
+  );
+  return {
+    writes: [
+      ...writes,
+      ...writeStatus(facts.job, {
+        ...counts.status,
+        ...(conditions.length === 0 ? {} : { conditions }),
+      }),
+      ...counts.noted.map(release),
+    ],
+    ...(waits.length === 0 ? {} : { againMs: Math.max(0, Math.min(...waits)) }),
+  };
+}
+
+/** An outcome that is already recorded in the conditions is final. */
+function decidedEnding(facts: JobFacts): JobEnding | undefined {
+  const decided = conditionsOf(facts.job).find((each) =>
+    ["SuccessCriteriaMet", "FailureTarget"].includes(textAt(each, "type") ?? ""),
+  );
+  if (decided === undefined) return jobEnding(facts);
+  return {
+    isComplete: textAt(decided, "type") === "SuccessCriteriaMet",
+    reason: textAt(decided, "reason") ?? "",
+    message: textAt(decided, "message") ?? "",
+  };
+}
+
+function endJob(facts: JobFacts, counts: JobCounts, ending: JobEnding): readonly Write[] {
+  const { job, active, now } = facts;
+  const isOver =
+    active.length === 0 && counts.uncounted === 0 && counts.status["terminating"] === 0;
+  const conditions = endingConditions(ending, { now, isOver }).reduce(
+    setCondition,
+    conditionsOf(job),
+  );
+  const over = ending.isComplete
+    ? tell(job, "Completed", "Job completed")
+    : warn(job, ending.reason, ending.message);
+  return [
+    ...active.slice(0, BURST).flatMap((pod) => deletePod(job, pod)),
+    ...writeStatus(job, {
+      ...counts.status,
+      ...(isOver && ending.isComplete ? { completionTime: timeText(now) } : {}),
+      conditions,
+    }),
+    ...counts.noted.map(release),
+    ...(isOver ? [over] : []),
+  ];
+}
+
+function suspend({ job, active }: JobFacts): readonly Write[] {
+  const isNews = !isConditionTrue(job, "Suspended");
+  return [
+    ...active.slice(0, BURST).flatMap((pod) => deletePod(job, pod)),
+    ...(isNews ? [tell(job, "Suspended", "Job suspended")] : []),
+  ];
+}
+
+function suspension({ job, isSuspended, now }: JobFacts): readonly JsonObject[] {
+  const conditions = conditionsOf(job);
+  const isKnown = findCondition(conditions, "Suspended") !== undefined;
+  if (isConditionTrue(job, "Suspended") === isSuspended && (isKnown || !isSuspended)) {
+    return conditions;
+  }
+  return setCondition(conditions, {
+    type: "Suspended",
+    status: isSuspended ? "True" : "False",
+    lastProbeTime: timeText(now),
+    lastTransitionTime: timeText(now),
+    reason: isSuspended ? "JobSuspended" : "JobResumed",
+    message: isSuspended ? "Job suspended" : "Job resumed",
+  });
+}
+
+/** Deletes excess pods, or creates missing ones after any failure backoff. */
+function fill(
+  facts: JobFacts,
+  view: ClusterView,
+  pace: Pace,
+): { readonly writes: readonly Write[]; readonly againMs: number | undefined } {
+  const { job, active, now } = facts;
+  const missing = wantedPods(facts) - active.length;
+  if (missing <= 0) {
+    const excess = active.slice(0, Math.min(BURST, -missing));
+    return { writes: excess.flatMap((pod) => deletePod(job, pod)), againMs: undefined };
+  }
+  const wait = retryAt(facts, pace) - now;
+  if (wait > 0) return { writes: [], againMs: wait };
+  const writes = Array.from({ length: Math.min(missing, BURST) }).flatMap(() =>
+    createPod(job, view, [TRACKING]),
+  );
+  return { writes, againMs: undefined };
+}
+
+function wantedPods(facts: JobFacts): number {
+  const { completions, parallelism, active } = facts;
+  const successes = successesOf(facts) + facts.pods.filter(isUnnotedSuccess(facts)).length;
+  if (completions === undefined) return successes > 0 ? active.length : parallelism;
+  return Math.max(0, Math.min(parallelism, completions - successes));
+}
+
+function isUnnotedSuccess({ uncounted }: JobFacts): (pod: JsonObject) => boolean {
+  return (pod) =>
+    isTracked(pod) &&
+    phaseOf(pod) === "Succeeded" &&
+    !uncounted.succeeded.includes(textAt(pod, "metadata", "uid") ?? "");
+}
+
+/** When the backoff after the last failed pod ends. */
+function retryAt(facts: JobFacts, pace: Pace): number {
+  const failures = facts.pods.filter((pod) => phaseOf(pod) === "Failed");
+  if (failures.length === 0) return 0;
+  const last = Math.max(...failures.map(finishedAt));
+  return last + backOffAfter(Math.max(1, failuresOf(facts)), pace.backOffMs);
+}
+
+function finishedAt(pod: JsonObject): number {
+  const times = listAt(pod, "status", "containerStatuses").map(
+    (each) => timeOf(textAt(each, "state", "terminated", "finishedAt")) ?? 0,
+  );
+  return Math.max(0, ...times);
+}
+
+function release(pod: JsonObject): Write {
+  const finalizers = finalizersWithout(pod, TRACKING);
+  return mergePatch(pod, {
+    metadata: { resourceVersion: resourceVersionOf(pod), finalizers },
+  });
+}

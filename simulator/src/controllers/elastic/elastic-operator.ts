@@ -1,0 +1,297 @@
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { idOf, isTerminating, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
+import {
+  DEPLOYMENTS,
+  isOf,
+  PODS,
+  placeIn,
+  SERVICES,
+  STATEFUL_SETS,
+} from "../../kinds/model/collections.ts";
+import type { Change, Place } from "../../store/object-store.ts";
+import { hasLabels, isReady } from "../pods/pod-facts.ts";
+import {
+  type ClusterView,
+  type Controller,
+  type Decision,
+  SETTLED,
+} from "../runtime/controller.ts";
+import { controlledBy, selfOrController } from "../runtime/ownership.ts";
+import { create, mergePatch, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import {
+  ELASTIC_PRODUCTS,
+  type ElasticProduct,
+  type ElasticSet,
+  elasticImage,
+  elasticLabels,
+  elasticSetsOf,
+} from "./elastic-products.ts";
+
+/** A small stand-in for Elastic's operator, with one controller for each supported kind. */
+export function elasticOperator(): readonly Controller[] {
+  return ELASTIC_PRODUCTS.map((product) => ({
+    name: `${product.type}-controller`,
+    userAgent: "elastic-operator",
+    concerns: (change, view) => concerns(change, view, product),
+    decide: (place, view) => {
+      const object = view.get(place);
+      return object === undefined || isTerminating(object)
+        ? SETTLED
+        : decide(object, product, view);
+    },
+  }));
+}
+
+/**
+ * A resource is reconciled when it, its children, its pods or an Elasticsearch in its namespace
+ * change.
+ */
+function concerns(change: Change, view: ClusterView, product: ElasticProduct): readonly Place[] {
+  const { place, object } = change;
+  const { group, plural, kind, nameLabel } = product;
+  if (isOf(place, PODS)) {
+    const name = labelOf(object, nameLabel);
+    return name === undefined ? [] : [{ group, plural, namespace: place.namespace, name }];
+  }
+  if (place.plural === "elasticsearches" && product.type !== "elasticsearch") {
+    return view.list(product, place.namespace).map((each) => {
+      return { group, plural, namespace: place.namespace, name: idOf(each).name };
+    });
+  }
+  return selfOrController(change, { collection: { group, plural }, kind });
+}
+
+function decide(object: JsonObject, product: ElasticProduct, view: ClusterView): Decision {
+  const { namespace } = idOf(object);
+  const collection = product.workload === "StatefulSet" ? STATEFUL_SETS : DEPLOYMENTS;
+  const sets = elasticSetsOf(object, product);
+  const workloads = sets.map((set) => view.get({ ...collection, namespace, name: set.name }));
+  const isNew = workloads.every((each) => each === undefined);
+  const association = associationOf(object, view);
+  const labels = elasticLabels(object, product);
+  const pods = view.list(PODS, namespace).filter((pod) => hasLabels(pod, labels));
+  const status = elasticStatus({ object, product, sets, workloads, pods, association });
+  if (isNew && association === "Pending") return { writes: writeStatus(object, status) };
+  const shaped = [
+    ...services(object, product, view),
+    ...sets.flatMap((set, index) => shape(workloads[index], elasticWorkload(object, product, set))),
+    ...superfluous(object, new Set(sets.map((set) => set.name)), view),
+  ];
+  const told = isNew ? [tell(object, "Created", `Created the pods of ${idOf(object).name}`)] : [];
+  return { writes: [...shaped, ...told, ...writeStatus(object, status)] };
+}
+
+/** Creates a workload, or patches its replicas, image and labels if they differ. */
+function shape(live: JsonObject | undefined, wanted: JsonObject): readonly Write[] {
+  if (live === undefined) return [create(wanted)];
+  const isSame =
+    numberAt(live, "spec", "replicas") === numberAt(wanted, "spec", "replicas") &&
+    imageOf(live) === imageOf(wanted) &&
+    hasLabels(
+      objectAt(live, "spec", "template") ?? {},
+      objectAt(wanted, "spec", "template", "metadata", "labels") ?? {},
+    );
+  if (isSame) return [];
+  const [container] = listAt(live, "spec", "template", "spec", "containers").filter(isJsonObject);
+  const containers = [{ ...container, image: imageOf(wanted) }];
+  const metadata = objectAt(wanted, "spec", "template", "metadata") ?? {};
+  const replicas = numberAt(wanted, "spec", "replicas") ?? 1;
+  return [mergePatch(live, { spec: { replicas, template: { metadata, spec: { containers } } } })];
+}
+
+function services(
+  object: JsonObject,
+  product: ElasticProduct,
+  view: ClusterView,
+): readonly Write[] {
+  return elasticServices(object, product, elasticSetsOf(object, product))
+    .filter((each) => view.get(placeIn(SERVICES, each)) === undefined)
+    .map(create);
+}
+
+/** Deletes the StatefulSets of removed node sets. */
+function superfluous(
+  object: JsonObject,
+  names: ReadonlySet<string>,
+  view: ClusterView,
+): readonly Write[] {
+  return view
+    .ownedBy(uidOf(object))
+    .filter((each) => idOf(each).kind === "StatefulSet" && !names.has(idOf(each).name))
+    .filter((each) => !isTerminating(each))
+    .map((each) => remove(each));
+}
+
+function imageOf(workload: JsonObject): string {
+  return textAt(workload, "spec", "template", "spec", "containers", 0, "image") ?? "";
+}
+
+/** The workload that runs one set of pods. */
+function elasticWorkload(object: JsonObject, product: ElasticProduct, set: ElasticSet): JsonObject {
+  const labels = {
+    ...elasticLabels(object, product),
+    ...(product.workload === "StatefulSet"
+      ? { [`${product.group}/statefulset-name`]: set.name }
+      : {}),
+  };
+  const version = textAt(object, "spec", "version") ?? "";
+  const container = {
+    name: product.type,
+    image: elasticImage(object, product),
+    ports: [{ name: "https", containerPort: product.port }],
+  };
+  return {
+    apiVersion: "apps/v1",
+    kind: product.workload,
+    metadata: {
+      name: set.name,
+      namespace: idOf(object).namespace,
+      labels,
+      ownerReferences: [controlledBy(object)],
+    },
+    spec: {
+      replicas: set.count,
+      ...(product.workload === "StatefulSet"
+        ? { serviceName: set.name, podManagementPolicy: "Parallel" }
+        : {}),
+      selector: { matchLabels: labels },
+      template: {
+        metadata: { labels: { ...labels, [`${product.group}/version`]: version } },
+        spec: { containers: [container] },
+      },
+    },
+  };
+}
+
+function elasticServices(
+  object: JsonObject,
+  product: ElasticProduct,
+  sets: readonly ElasticSet[],
+): readonly JsonObject[] {
+  const { namespace, name } = idOf(object);
+  const selector = elasticLabels(object, product);
+  const headless = product.workload === "StatefulSet" ? sets : [];
+  const wanted = [
+    { name: `${name}-${product.suffix}-http`, spec: { selector } },
+    ...headless.map((set) => ({
+      name: set.name,
+      spec: {
+        clusterIP: "None",
+        selector: { ...selector, [`${product.group}/statefulset-name`]: set.name },
+      },
+    })),
+  ];
+  return wanted.map((each) => ({
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: {
+      name: each.name,
+      namespace,
+      labels: selector,
+      ownerReferences: [controlledBy(object)],
+    },
+    spec: { ...each.spec, ports: [{ name: "https", port: product.port }] },
+  }));
+}
+
+/** The status of an object's `elasticsearchRef`, or `undefined` if it has none. */
+type Association = "Pending" | "Established" | undefined;
+
+/** The inputs for computing the status of an Elastic resource. */
+interface ElasticFacts {
+  readonly object: JsonObject;
+  readonly product: ElasticProduct;
+  readonly sets: readonly ElasticSet[];
+  /** The workload of each set, or `undefined` where it does not exist yet. */
+  readonly workloads: readonly (JsonObject | undefined)[];
+  /** Includes terminating pods. */
+  readonly pods: readonly JsonObject[];
+  readonly association: Association;
+}
+
+/** Established once the Elasticsearch has been rolled out for the first time. */
+function associationOf(object: JsonObject, view: ClusterView): Association {
+  const name = textAt(object, "spec", "elasticsearchRef", "name");
+  if (name === undefined || name === "") return undefined;
+  const elasticsearch = view.get({
+    group: "elasticsearch.k8s.elastic.co",
+    plural: "elasticsearches",
+    namespace: textAt(object, "spec", "elasticsearchRef", "namespace") ?? idOf(object).namespace,
+    name,
+  });
+  return textAt(elasticsearch, "status", "version") === undefined ? "Pending" : "Established";
+}
+
+/**
+ * The status that the operator writes. `version` is the lowest running version, and changes only
+ * when a rollout completes.
+ * @see https://www.elastic.co/docs/reference/cloud-on-k8s/api-docs
+ */
+function elasticStatus(facts: ElasticFacts): JsonObject {
+  const { object, product, sets, pods, association } = facts;
+  const wanted = sets.reduce((sum, set) => sum + set.count, 0);
+  const ready = pods.filter(isReady).length;
+  const isDone = isRolledOut(facts, wanted);
+  const isCluster = product.workload === "StatefulSet";
+  const version = isDone ? lowestVersion(pods, product) : undefined;
+  return definedOnly({
+    ...objectAt(object, "status"),
+    availableNodes: Math.min(ready, wanted),
+    count: isCluster ? undefined : pods.length,
+    health: healthOf({ ready, wanted, isCluster }),
+    phase: isCluster ? phaseOf(isDone) : undefined,
+    version: version ?? textAt(object, "status", "version"),
+    elasticsearchAssociationStatus: association,
+    associationStatus: product.type === "kibana" ? association : undefined,
+    selector: isCluster ? undefined : `${product.nameLabel}=${idOf(object).name}`,
+    observedGeneration: numberAt(object, "metadata", "generation"),
+  });
+}
+
+function phaseOf(isDone: boolean): string {
+  return isDone ? "Ready" : "ApplyingChanges";
+}
+
+function healthOf({
+  ready,
+  wanted,
+  isCluster,
+}: {
+  readonly ready: number;
+  readonly wanted: number;
+  readonly isCluster: boolean;
+}): string {
+  if (ready === 0) return "red";
+  return ready >= wanted || !isCluster ? "green" : "yellow";
+}
+
+/** Whether exactly the desired pods exist, and all are ready and at the declared version. */
+function isRolledOut({ object, product, workloads, pods }: ElasticFacts, wanted: number): boolean {
+  const version = textAt(object, "spec", "version");
+  return (
+    pods.length === wanted &&
+    pods.every((pod) => isReady(pod) && versionOf(pod, product) === version) &&
+    workloads.every(
+      (each) =>
+        numberAt(each, "status", "observedGeneration") === numberAt(each, "metadata", "generation"),
+    )
+  );
+}
+
+function versionOf(pod: JsonObject, product: ElasticProduct): string | undefined {
+  return labelOf(pod, `${product.group}/version`);
+}
+
+function lowestVersion(pods: readonly JsonObject[], product: ElasticProduct): string | undefined {
+  return pods
+    .flatMap((pod) => versionOf(pod, product) ?? [])
+    .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }))[0];
+}

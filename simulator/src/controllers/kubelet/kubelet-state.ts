@@ -1,0 +1,68 @@
+import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import type { ClusterView } from "../runtime/controller.ts";
+import { controllerOf } from "../runtime/ownership.ts";
+import type { Pace } from "../runtime/pace.ts";
+
+/** The inputs for one kubelet sync of a pod. */
+export interface KubeletDesk {
+  readonly pod: JsonObject;
+  readonly view: ClusterView;
+  readonly pace: Pace;
+  readonly clock: PodClock;
+  /** Images that the node has. */
+  readonly pulled: Set<string>;
+  readonly hostIp: string;
+}
+
+/** The kubelet's in-memory state for one pod. It is rebuilt after a restart. */
+interface PodClock {
+  readonly uid: string;
+  /** The time of the next attempt to start its containers. */
+  tryAt: number;
+  /** The number of consecutive failed attempts. */
+  failures: number;
+  /** When a terminating pod has stopped. */
+  stopAt?: number;
+  /** When the containers of a Job's pod exit. */
+  finishAt?: number;
+  /** The last Event message, so that it is not repeated. */
+  told?: string;
+}
+
+/** The clocks of all pods. */
+interface PodClocks {
+  /** Returns the clock of a pod, and creates it on first use. */
+  of(pod: JsonObject, now: number): PodClock;
+  forget(place: { readonly namespace: string; readonly name: string }): void;
+}
+
+/** Pods of one owner start one after another, `podStartMs` apart. */
+export function openPodClocks(podStartMs: number): PodClocks {
+  const clocks = new Map<string, PodClock>();
+  const lastOfLane = new Map<string, number>();
+
+  function nextSlot(pod: JsonObject, now: number): number {
+    const lane = textAt(controllerOf(pod), "uid") ?? uidOf(pod);
+    const slot = Math.max(now, lastOfLane.get(lane) ?? 0) + podStartMs;
+    for (const [other, last] of lastOfLane) if (last < now) lastOfLane.delete(other);
+    lastOfLane.set(lane, slot);
+    return slot;
+  }
+
+  return {
+    of: (pod, now) => {
+      const key = keyOf(idOf(pod));
+      const known = clocks.get(key);
+      if (known?.uid === uidOf(pod)) return known;
+      const clock = { uid: uidOf(pod), tryAt: nextSlot(pod, now), failures: 0 };
+      clocks.set(key, clock);
+      return clock;
+    },
+    forget: (place) => void clocks.delete(keyOf(place)),
+  };
+}
+
+function keyOf(place: { readonly namespace: string; readonly name: string }): string {
+  return `${place.namespace}/${place.name}`;
+}

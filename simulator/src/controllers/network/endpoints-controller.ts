@@ -1,0 +1,283 @@
+import { groupBy } from "../../../../src/core/base/group-by.ts";
+import {
+  canonicalText,
+  isJsonEqual,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import { idOf, isTerminating, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
+import { timeText } from "../../base/time-text.ts";
+import { ENDPOINT_SLICES, ENDPOINTS, isOf, PODS, SERVICES } from "../../kinds/model/collections.ts";
+import { isHeadless } from "../../kinds/network/service-fields.ts";
+import type { Change, Place } from "../../store/object-store.ts";
+import { hasLabels, isFinished, isReady, nodeOf } from "../pods/pod-facts.ts";
+import {
+  type ClusterView,
+  type Controller,
+  type Decision,
+  generatedName,
+  SETTLED,
+} from "../runtime/controller.ts";
+import { controlledBy, selfOrController } from "../runtime/ownership.ts";
+import { create, remove, replace, type Write } from "../runtime/writes.ts";
+
+const MANAGED_BY = "endpoints.kubernetes.io/managed-by";
+
+/** Keeps the Endpoints of Services. @see https://kubernetes.io/docs/concepts/services-networking/service/#endpoints */
+export function endpointsController(): Controller {
+  return {
+    name: "endpoint-controller",
+    userAgent: "kube-controller-manager",
+    concerns: (change, view) => concerns(change, view, ENDPOINTS),
+    decide: decideEndpoints,
+  };
+}
+
+/** Keeps the EndpointSlices of Services. @see https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/ */
+export function endpointSliceController(): Controller {
+  return {
+    name: "endpoint-slice-controller",
+    userAgent: "kube-controller-manager",
+    concerns: (change, view) => concerns(change, view, ENDPOINT_SLICES),
+    decide: decideSlices,
+  };
+}
+
+function concerns(change: Change, view: ClusterView, kept: typeof ENDPOINTS): readonly Place[] {
+  const { place, object, before } = change;
+  if (isOf(place, SERVICES)) return [place];
+  if (isOf(place, kept) && isOf(kept, ENDPOINTS)) return [{ ...place, ...SERVICES }];
+  if (isOf(place, kept)) return selfOrController(change, { collection: SERVICES, kind: "Service" });
+  if (!isOf(place, PODS)) return [];
+  return view
+    .list(SERVICES, place.namespace)
+    .filter((service) => {
+      const selector = objectAt(service, "spec", "selector");
+      if (selector === undefined) return false;
+      return hasLabels(object, selector) || (before !== undefined && hasLabels(before, selector));
+    })
+    .map((service) => ({ ...SERVICES, namespace: place.namespace, name: idOf(service).name }));
+}
+
+function decideEndpoints(place: Place, view: ClusterView): Decision {
+  const service = view.get(place);
+  const live = view.get({ ...place, ...ENDPOINTS });
+  if (service === undefined) {
+    const isOurs = live !== undefined && labelOf(live, MANAGED_BY) === "endpoint-controller";
+    return isOurs ? { writes: [remove(live)] } : SETTLED;
+  }
+  if (!hasSelector(service) || isTerminating(service)) return SETTLED;
+  const wanted = endpointsOf(service, podsOfService(service, view), view.now);
+  return { writes: keep(live, wanted, ["subsets"]) };
+}
+
+function decideSlices(place: Place, view: ClusterView): Decision {
+  const service = view.get(place);
+  if (service === undefined || !hasSelector(service) || isTerminating(service)) return SETTLED;
+  const [live, ...others] = view
+    .ownedBy(uidOf(service))
+    .filter(
+      (each) =>
+        idOf(each).kind === "EndpointSlice" &&
+        labelOf(each, "endpointslice.kubernetes.io/managed-by") === SLICE_MANAGER,
+    );
+  const pods: readonly ServicePod[] = podsOfService(service, view);
+  const name = live === undefined ? generatedName(`${place.name}-`, view) : idOf(live).name;
+  const wanted = endpointSlice(service, pods, { name, now: view.now });
+  return {
+    writes: [...keep(live, wanted, ["endpoints", "ports"]), ...others.map((each) => remove(each))],
+  };
+}
+
+/** Creates the object, or replaces the live one if its labels or one of `fields` differ. */
+function keep(
+  live: JsonObject | undefined,
+  wanted: JsonObject,
+  fields: readonly string[],
+): readonly Write[] {
+  if (live === undefined) return [create(wanted)];
+  const isSame =
+    isJsonEqual(objectAt(live, "metadata", "labels"), objectAt(wanted, "metadata", "labels")) &&
+    fields.every((field) => isJsonEqual(live[field] ?? null, wanted[field] ?? null));
+  if (isSame) return [];
+  const { labels, annotations } = objectAt(wanted, "metadata") ?? {};
+  const metadata = {
+    ...objectAt(live, "metadata"),
+    labels: labels ?? {},
+    annotations: annotations ?? {},
+  };
+  return [replace({ ...wanted, metadata })];
+}
+
+/** A pod behind a Service. */
+interface ServicePod {
+  readonly ip: string;
+  readonly isReady: boolean;
+  readonly isTerminating: boolean;
+  readonly nodeName: string;
+  /** Set if the pod has its own DNS name under the Service. */
+  readonly hostname: string | undefined;
+  readonly targetRef: JsonObject;
+  /** The Service's target ports, resolved for this pod. */
+  readonly ports: readonly JsonObject[];
+}
+
+/** Whether the cluster manages the endpoints of a Service. */
+function hasSelector(service: JsonObject): boolean {
+  return (
+    textAt(service, "spec", "type") !== "ExternalName" &&
+    objectAt(service, "spec", "selector") !== undefined
+  );
+}
+
+/** The selected pods that have an IP address, sorted by it. */
+function podsOfService(service: JsonObject, view: ClusterView): readonly ServicePod[] {
+  const selector = objectAt(service, "spec", "selector") ?? {};
+  const publishesAll = valueAt(service, "spec", "publishNotReadyAddresses") === true;
+  return view
+    .list(PODS, idOf(service).namespace)
+    .filter((pod) => hasLabels(pod, selector) && !isFinished(pod))
+    .flatMap((pod) => {
+      const ip = textAt(pod, "status", "podIP");
+      return ip === undefined ? [] : [servicePod(pod, ip, { service, publishesAll })];
+    })
+    .toSorted((a, b) => (a.ip < b.ip ? -1 : 1));
+}
+
+function servicePod(
+  pod: JsonObject,
+  ip: string,
+  { service, publishesAll }: { readonly service: JsonObject; readonly publishesAll: boolean },
+): ServicePod {
+  const { namespace, name } = idOf(pod);
+  const isNamed = textAt(pod, "spec", "subdomain") === idOf(service).name;
+  return {
+    ip,
+    isReady: publishesAll || isReady(pod),
+    isTerminating: isTerminating(pod),
+    nodeName: nodeOf(pod),
+    hostname: isNamed ? textAt(pod, "spec", "hostname") : undefined,
+    targetRef: { kind: "Pod", namespace, name, uid: uidOf(pod) },
+    ports: listAt(service, "spec", "ports").flatMap((each) => portOnPod(each, pod)),
+  };
+}
+
+/** A named target port that the pod does not define is skipped. */
+function portOnPod(port: Json, pod: JsonObject): readonly JsonObject[] {
+  const target = valueAt(port, "targetPort") ?? valueAt(port, "port");
+  const number = typeof target === "number" ? target : namedPort(pod, target);
+  if (number === undefined) return [];
+  return [
+    definedOnly({
+      name: textAt(port, "name"),
+      port: number,
+      protocol: textAt(port, "protocol") ?? "TCP",
+      appProtocol: textAt(port, "appProtocol"),
+    }),
+  ];
+}
+
+function namedPort(pod: JsonObject, name: Json | undefined): number | undefined {
+  return listAt(pod, "spec", "containers")
+    .flatMap((each) => listAt(each, "ports"))
+    .filter((each) => name !== undefined && textAt(each, "name") === name)
+    .map((each) => numberAt(each, "containerPort"))
+    .find((each) => each !== undefined);
+}
+
+const SLICE_MANAGER = "endpointslice-controller.k8s.io";
+/** The most addresses in an EndpointSlice or Endpoints object. */
+const ADDRESSES_MAX = 1_000;
+
+/**
+ * The Endpoints of a Service, with one subset for each set of ports. Terminating pods are left out.
+ */
+function endpointsOf(service: JsonObject, pods: readonly ServicePod[], now: number): JsonObject {
+  const listed = pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX);
+  const groups = groupBy(listed, (pod) => canonicalText(pod.ports));
+  const subsets = [...groups.values()].map((group) => {
+    const ready = group.filter((each) => each.isReady).map(addressOf);
+    const waiting = group.filter((each) => !each.isReady).map(addressOf);
+    const ports = group[0]?.ports ?? [];
+    return definedOnly({
+      addresses: ready.length === 0 ? undefined : ready,
+      notReadyAddresses: waiting.length === 0 ? undefined : waiting,
+      ports: ports.length === 0 ? undefined : ports,
+    });
+  });
+  return {
+    apiVersion: "v1",
+    kind: "Endpoints",
+    metadata: {
+      name: idOf(service).name,
+      namespace: idOf(service).namespace,
+      annotations: triggered(now),
+      labels: labelsOf(service, { "endpoints.kubernetes.io/managed-by": "endpoint-controller" }),
+    },
+    ...(subsets.length === 0 ? {} : { subsets }),
+  };
+}
+
+/** The EndpointSlice of a Service. Its ports are those of the first pod. */
+function endpointSlice(
+  service: JsonObject,
+  pods: readonly ServicePod[],
+  { name, now }: { readonly name: string; readonly now: number },
+): JsonObject {
+  const id = idOf(service);
+  const ports = pods[0]?.ports ?? [];
+  return {
+    apiVersion: "discovery.k8s.io/v1",
+    kind: "EndpointSlice",
+    metadata: {
+      name,
+      generateName: `${id.name}-`,
+      namespace: id.namespace,
+      annotations: triggered(now),
+      labels: labelsOf(service, {
+        "endpointslice.kubernetes.io/managed-by": SLICE_MANAGER,
+        "kubernetes.io/service-name": id.name,
+      }),
+      ownerReferences: [controlledBy(service)],
+    },
+    addressType: "IPv4",
+    endpoints: pods.length === 0 ? null : pods.slice(0, ADDRESSES_MAX).map(endpointOf),
+    ports: ports.length === 0 ? null : ports,
+  };
+}
+
+function labelsOf(service: JsonObject, own: JsonObject): JsonObject {
+  return {
+    ...objectAt(service, "metadata", "labels"),
+    ...own,
+    ...(isHeadless(service) ? { "service.kubernetes.io/headless": "" } : {}),
+  };
+}
+
+function triggered(now: number): JsonObject {
+  return { "endpoints.kubernetes.io/last-change-trigger-time": timeText(now) };
+}
+
+function addressOf({ ip, hostname, nodeName, targetRef }: ServicePod): JsonObject {
+  return definedOnly({ ip, hostname, nodeName, targetRef });
+}
+
+function endpointOf(pod: ServicePod): JsonObject {
+  return definedOnly({
+    addresses: [pod.ip],
+    conditions: {
+      ready: pod.isReady && !pod.isTerminating,
+      serving: pod.isReady,
+      terminating: pod.isTerminating,
+    },
+    hostname: pod.hostname,
+    nodeName: pod.nodeName,
+    targetRef: pod.targetRef,
+  });
+}

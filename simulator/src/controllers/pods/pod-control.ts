@@ -1,0 +1,120 @@
+import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  idOf,
+  isTerminating,
+  podTemplateOf,
+  uidOf,
+} from "../../../../src/core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
+import { isSelected } from "../../kinds/syntax/selector.ts";
+import { type ClusterView, generatedName } from "../runtime/controller.ts";
+import {
+  controlledBy,
+  controllerOf,
+  isControlledBy,
+  ownersOf,
+  type UncontrolledKind,
+} from "../runtime/ownership.ts";
+import { create, mergePatch, remove, tell, type Write } from "../runtime/writes.ts";
+
+/** The metadata that a pod gets in addition to its template's. */
+interface PodExtras {
+  readonly name: string;
+  readonly generateName?: string;
+  readonly labels?: JsonObject;
+  readonly finalizers?: readonly string[];
+}
+
+/** A new pod of `owner` made from `template` (`metadata` and `spec`). */
+export function podFromTemplate(
+  owner: JsonObject,
+  template: JsonObject,
+  extras: PodExtras,
+): JsonObject {
+  const labels = { ...objectAt(template, "metadata", "labels"), ...extras.labels };
+  const annotations = objectAt(template, "metadata", "annotations") ?? {};
+  const finalizers = [...listAt(template, "metadata", "finalizers"), ...(extras.finalizers ?? [])];
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: definedOnly({
+      name: extras.name,
+      generateName: extras.generateName,
+      namespace: idOf(owner).namespace,
+      labels: someOf(labels),
+      annotations: someOf(annotations),
+      finalizers: finalizers.length === 0 ? undefined : finalizers,
+      ownerReferences: [controlledBy(owner)],
+    }),
+    spec: objectAt(template, "spec") ?? {},
+  };
+}
+
+/** The object, unless it is empty. */
+export function someOf(object: JsonObject): JsonObject | undefined {
+  return Object.keys(object).length === 0 ? undefined : object;
+}
+
+/** Deletes a pod, and records the Event on its owner. */
+export function deletePod(owner: JsonObject, pod: JsonObject): readonly Write[] {
+  return [remove(pod), tell(owner, "SuccessfulDelete", `Deleted pod: ${idOf(pod).name}`)];
+}
+
+/** Creates a pod with a generated name from the owner's template, and records the Event. */
+export function createPod(
+  owner: JsonObject,
+  view: ClusterView,
+  finalizers: readonly string[] = [],
+): readonly Write[] {
+  const generateName = `${idOf(owner).name}-`;
+  const name = generatedName(generateName, view);
+  const pod = podFromTemplate(owner, podTemplateOf(owner) ?? {}, {
+    name,
+    generateName,
+    finalizers,
+  });
+  return [create(pod), tell(owner, "SuccessfulCreate", `Created pod: ${name}`)];
+}
+
+/**
+ * Adopts matching objects that have no controller, such as after an orphaning delete. It also
+ * releases owned objects that no longer match the selector.
+ */
+export function claimObjects(
+  owner: JsonObject,
+  kind: UncontrolledKind,
+  view: ClusterView,
+): readonly Write[] {
+  const selector = selectorOf(owner);
+  if (isTerminating(owner) || selector === undefined) return [];
+  const owned = view.ownedBy(uidOf(owner)).filter((each) => idOf(each).kind === kind);
+  const free = view.uncontrolled(kind, idOf(owner).namespace);
+  return [...free, ...owned]
+    .filter((each) => !isTerminating(each))
+    .flatMap((each) => {
+      const selected = isSelected(each, selector);
+      if (selected && controllerOf(each) === undefined) {
+        return [withOwners(each, [...ownersOf(each), controlledBy(owner)])];
+      }
+      if (!selected && isControlledBy(each, owner)) {
+        const kept = ownersOf(each).filter((other) => textAt(other, "uid") !== uidOf(owner));
+        return [withOwners(each, kept)];
+      }
+      return [];
+    });
+}
+
+/** A merge patch replaces the whole list; the resourceVersion guards it. */
+function withOwners(object: JsonObject, owners: ReturnType<typeof ownersOf>): Write {
+  const resourceVersion = textAt(object, "metadata", "resourceVersion") ?? "";
+  return mergePatch(object, {
+    metadata: { resourceVersion, ownerReferences: owners.length === 0 ? null : owners },
+  });
+}
+
+/** The selector of a workload; the plain labels of a ReplicationController are turned into one. */
+function selectorOf(owner: JsonObject): JsonObject | undefined {
+  const selector = objectAt(owner, "spec", "selector");
+  if (selector === undefined || Object.keys(selector).length === 0) return undefined;
+  return owner["kind"] === "ReplicationController" ? { matchLabels: selector } : selector;
+}

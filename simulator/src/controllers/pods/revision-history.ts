@@ -1,0 +1,120 @@
+import {
+  canonicalText,
+  isJsonEqual,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { idOf, podTemplateOf } from "../../../../src/core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
+import type { ClusterView } from "../runtime/controller.ts";
+import { controlledBy, controlledObjects } from "../runtime/ownership.ts";
+import { create, remove, replace, type Write } from "../runtime/writes.ts";
+
+/** The ControllerRevisions of a StatefulSet or DaemonSet. */
+export interface RevisionHistory {
+  /** Oldest first. */
+  readonly all: readonly JsonObject[];
+  /** The revision of the current template. `undefined` until it has been created or renumbered. */
+  readonly present: JsonObject | undefined;
+  /** The writes that create or renumber the current revision. */
+  readonly writes: readonly Write[];
+}
+
+/** How the two kinds name and label their revisions. */
+interface RevisionStyle {
+  readonly hashLabel: string;
+  readonly annotations?: JsonObject;
+}
+
+/**
+ * Finds the revision of the current template. After a rollback, an earlier revision is renumbered.
+ * If none matches, a new one is created.
+ */
+export function readHistory(
+  owner: JsonObject,
+  view: ClusterView,
+  style: RevisionStyle,
+): RevisionHistory {
+  const all = controlledObjects(owner, "ControllerRevision", view).toSorted(
+    (a, b) => revisionNumber(a) - revisionNumber(b),
+  );
+  const data = revisionData(owner);
+  const last = all.at(-1);
+  const equal = all.findLast((each) => isJsonEqual(each["data"], data));
+  if (equal !== undefined && equal === last) return { all, present: equal, writes: [] };
+  const next = (last === undefined ? 0 : revisionNumber(last)) + 1;
+  if (equal !== undefined) {
+    return { all, present: undefined, writes: [replace({ ...equal, revision: next })] };
+  }
+  return { all, present: undefined, writes: [create(newRevision(owner, next, style))] };
+}
+
+/** Removes the oldest revisions beyond the limit, but none that is in use. */
+export function trimHistory(
+  owner: JsonObject,
+  { all }: RevisionHistory,
+  inUse: ReadonlySet<string>,
+): readonly Write[] {
+  const limit = numberAt(owner, "spec", "revisionHistoryLimit") ?? 10;
+  const unused = all.filter((each) => !inUse.has(idOf(each).name));
+  return unused.slice(0, Math.max(0, unused.length - limit)).map((each) => remove(each));
+}
+
+/** The pod template stored in a revision. */
+export function templateOfRevision(revision: JsonObject | undefined): JsonObject | undefined {
+  const template = objectAt(revision, "data", "spec", "template");
+  if (template === undefined) return undefined;
+  const { $patch: _, ...rest } = template;
+  return rest;
+}
+
+function revisionNumber(revision: JsonObject): number {
+  return numberAt(revision, "revision") ?? 0;
+}
+
+/** A strategic merge patch that restores the template, as used by `kubectl rollout undo`. */
+function revisionData(owner: JsonObject): JsonObject {
+  return { spec: { template: { ...podTemplateOf(owner), $patch: "replace" } } };
+}
+
+function newRevision(owner: JsonObject, revision: number, style: RevisionStyle): JsonObject {
+  const { namespace, name } = idOf(owner);
+  const template = podTemplateOf(owner) ?? {};
+  const hash = templateHash(template, numberAt(owner, "status", "collisionCount") ?? 0);
+  return {
+    apiVersion: "apps/v1",
+    kind: "ControllerRevision",
+    metadata: definedOnly({
+      name: `${name}-${hash}`,
+      namespace,
+      labels: { ...objectAt(template, "metadata", "labels"), [style.hashLabel]: hash },
+      annotations: style.annotations,
+      ownerReferences: [controlledBy(owner)],
+    }),
+    data: revisionData(owner),
+    revision,
+  };
+}
+
+/** The hash label of a revision. */
+export function hashOf(revision: JsonObject | undefined, style: RevisionStyle): string {
+  return textAt(revision, "metadata", "labels", style.hashLabel) ?? "";
+}
+
+/** The digits 0 to 9 as Kubernetes writes them in names, so that they spell no words. */
+const SAFE_DIGITS = "456789bcdf";
+
+/**
+ * The hash for `pod-template-hash` and revision names. It is a 32-bit FNV-1a like the real one, but
+ * its value differs, because Kubernetes hashes a dump of its Go structs.
+ */
+export function templateHash(template: JsonObject, collisionCount: number): string {
+  const text = canonicalText(template) + (collisionCount === 0 ? "" : `${collisionCount}`);
+  let hash = 0x811c9dc5;
+  for (const byte of Buffer.from(text)) {
+    hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
+  }
+  return String(hash).replaceAll(/\d/g, (digit) => SAFE_DIGITS[Number(digit)] ?? "");
+}

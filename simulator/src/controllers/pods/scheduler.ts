@@ -1,0 +1,183 @@
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import { generationOf, idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+import { conditionOf, conditionsOf, setCondition } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
+import { timeText } from "../../base/time-text.ts";
+import { isOf, NODES, PODS, placeIn, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
+import { isSelected } from "../../kinds/syntax/selector.ts";
+import type { Change, Place } from "../../store/object-store.ts";
+import {
+  type ClusterView,
+  type Controller,
+  type Decision,
+  SETTLED,
+} from "../runtime/controller.ts";
+import { tell, warn, writeStatus } from "../runtime/writes.ts";
+import { claimNamesOf, hasLabels, isFinished, nodeOf } from "./pod-facts.ts";
+
+/**
+ * Binds pending pods to nodes.
+ * @see https://kubernetes.io/docs/concepts/scheduling-eviction/kube-scheduler/
+ */
+export function scheduler(): Controller {
+  return { name: "default-scheduler", userAgent: "kube-scheduler", concerns, decide };
+}
+
+/** A changed node or claim, or a deleted pod, requeues the unscheduled pods. */
+function concerns(change: Change, view: ClusterView): readonly Place[] {
+  const { place, kind } = change;
+  if (isOf(place, PODS) && kind !== "deleted") return isWaiting(change.object) ? [place] : [];
+  if (![PODS, NODES, VOLUME_CLAIMS].some((each) => isOf(place, each))) return [];
+  return view
+    .list(PODS, isOf(place, VOLUME_CLAIMS) ? place.namespace : "")
+    .filter(isWaiting)
+    .map((pod) => placeIn(PODS, pod));
+}
+
+function decide(place: Place, view: ClusterView): Decision {
+  const pod = view.get(place);
+  if (pod === undefined || !isWaiting(pod)) return SETTLED;
+  const found = findNode(pod, view);
+  if (found.kind === "node") {
+    const text = `Successfully assigned ${place.namespace}/${place.name} to ${found.name}`;
+    return { writes: [{ kind: "bind", pod, node: found.name }, tell(pod, "Scheduled", text)] };
+  }
+  const condition = conditionOf(pod, "PodScheduled");
+  if (textAt(condition, "message") === found.message) return SETTLED;
+  const next = definedOnly({
+    type: "PodScheduled",
+    observedGeneration: generationOf(pod),
+    status: "False",
+    lastProbeTime: null,
+    lastTransitionTime: timeText(view.now),
+    reason: "Unschedulable",
+    message: found.message,
+  });
+  return {
+    writes: [
+      ...writeStatus(pod, {
+        ...objectAt(pod, "status"),
+        conditions: setCondition(conditionsOf(pod), next),
+      }),
+      warn(pod, "FailedScheduling", found.message),
+    ],
+  };
+}
+
+function isWaiting(pod: JsonObject): boolean {
+  return (
+    nodeOf(pod) === "" &&
+    !isTerminating(pod) &&
+    !isFinished(pod) &&
+    (textAt(pod, "spec", "schedulerName") ?? "default-scheduler") === "default-scheduler" &&
+    listAt(pod, "spec", "schedulingGates").length === 0
+  );
+}
+
+/** The node for a pod, or the scheduler's message if none fits. */
+type FoundNode =
+  | { readonly kind: "node"; readonly name: string }
+  | { readonly kind: "none"; readonly message: string };
+
+/** Checks pod capacity, selectors, taints and volumes, but not CPU or memory. */
+function findNode(pod: JsonObject, view: ClusterView): FoundNode {
+  const nodes = view.list(NODES);
+  if (nodes.length === 0) return none("no nodes available to schedule pods");
+  const start = `0/${nodes.length} nodes are available:`;
+  const volumes = volumeTrouble(pod, view);
+  if (volumes !== undefined) return none(`${start} ${volumes}.`);
+  const troubles = new Map<string, number>();
+  for (const node of nodes) {
+    const trouble = nodeTrouble(pod, node, view);
+    if (trouble === undefined) return { kind: "node", name: idOf(node).name };
+    troubles.set(trouble, (troubles.get(trouble) ?? 0) + 1);
+  }
+  const counted = [...troubles].map(([trouble, count]) => `${count} ${trouble}`).toSorted();
+  const preemption = `preemption: 0/${nodes.length} nodes are available: ${nodes.length} Preemption is not helpful for scheduling.`;
+  return none(`${start} ${counted.join(", ")}. ${preemption}`);
+}
+
+function none(message: string): FoundNode {
+  return { kind: "none", message };
+}
+
+function volumeTrouble(pod: JsonObject, view: ClusterView): string | undefined {
+  const { namespace } = idOf(pod);
+  for (const name of claimNamesOf(pod)) {
+    const claim = view.get({ ...VOLUME_CLAIMS, namespace, name });
+    if (claim === undefined) return `persistentvolumeclaim "${name}" not found`;
+    if (textAt(claim, "status", "phase") !== "Bound") {
+      return "pod has unbound immediate PersistentVolumeClaims";
+    }
+  }
+  return undefined;
+}
+
+function nodeTrouble(pod: JsonObject, node: JsonObject, view: ClusterView): string | undefined {
+  if (!matchesNode(pod, node)) return "node(s) didn't match Pod's node affinity/selector";
+  if (valueAt(node, "spec", "unschedulable") === true && !toleratesUnschedulable(pod)) {
+    return "node(s) were unschedulable";
+  }
+  const taint = listAt(node, "spec", "taints").find((each) => !isTolerated(each, pod));
+  if (taint !== undefined) return `node(s) had untolerated taint {${taintText(taint)}}`;
+  const { name } = idOf(node);
+  const room = Number(textAt(node, "status", "allocatable", "pods")?.replace(/k$/, "000") ?? 110);
+  const used = view.list(PODS).filter((each) => nodeOf(each) === name && !isFinished(each));
+  return used.length < room ? undefined : "Too many pods";
+}
+
+/** Whether a node satisfies the pod's node selector and required node affinity. */
+export function matchesNode(pod: JsonObject, node: JsonObject): boolean {
+  if (!hasLabels(node, objectAt(pod, "spec", "nodeSelector") ?? {})) return false;
+  const terms = listAt(pod, ...NODE_TERMS);
+  return terms.length === 0 || terms.some((term) => matchesTerm(term, node));
+}
+
+function matchesTerm(term: Json, node: JsonObject): boolean {
+  const names = listAt(term, "matchFields");
+  return (
+    names.every((each) => listAt(each, "values").includes(idOf(node).name)) &&
+    isSelected(node, { matchExpressions: listAt(term, "matchExpressions") })
+  );
+}
+
+function toleratesUnschedulable(pod: JsonObject): boolean {
+  return isTolerated({ key: "node.kubernetes.io/unschedulable", effect: "NoSchedule" }, pod);
+}
+
+/** @see https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/ */
+function isTolerated(taint: Json, pod: JsonObject): boolean {
+  const effect = textAt(taint, "effect");
+  if (effect === "PreferNoSchedule") return true;
+  return listAt(pod, "spec", "tolerations").some((each) => {
+    const wanted = textAt(each, "effect") ?? "";
+    const key = textAt(each, "key") ?? "";
+    if (wanted !== "" && wanted !== effect) return false;
+    if (textAt(each, "operator") === "Exists") return key === "" || key === textAt(taint, "key");
+    return key === textAt(taint, "key") && valueText(each) === valueText(taint);
+  });
+}
+
+function taintText(taint: Json): string {
+  return `${textAt(taint, "key") ?? ""}: ${valueText(taint)}`;
+}
+
+function valueText(value: Json): string {
+  return textAt(value, "value") ?? "";
+}
+
+/** The path of a pod's required node affinity terms. */
+export const NODE_TERMS: readonly string[] = [
+  "spec",
+  "affinity",
+  "nodeAffinity",
+  "requiredDuringSchedulingIgnoredDuringExecution",
+  "nodeSelectorTerms",
+];

@@ -1,0 +1,65 @@
+import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { StatusError } from "../../base/status-error.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+import type { Change, Collection, Place } from "../../store/object-store.ts";
+import type { UncontrolledKind } from "./ownership.ts";
+import type { Write } from "./writes.ts";
+
+/** A read-only view of the cluster's current state. */
+export interface ClusterView {
+  /** Epoch milliseconds. */
+  readonly now: number;
+  get(place: Place): JsonObject | undefined;
+  /** Sorted by namespace and name. The default is all namespaces. */
+  list(collection: Collection, namespace?: string): readonly JsonObject[];
+  /** The objects of any kind with an owner reference to this uid. */
+  ownedBy(uid: string): readonly JsonObject[];
+  /** The Pods or ReplicaSets in a namespace that have no controller. */
+  uncontrolled(kind: UncontrolledKind, namespace: string): readonly JsonObject[];
+  /** The API resource of a kind, or `undefined` if it is not served. */
+  resourceOf(of: { readonly apiVersion: string; readonly kind: string }): Resource | undefined;
+  /** All kinds that are served, in all versions. */
+  resources(): readonly Resource[];
+  /** Lower-case letters and digits, as in generated names. */
+  randomText(length: number): string;
+}
+
+/** The result of one reconcile. */
+export interface Decision {
+  /** Executed in order, until one fails. */
+  readonly writes: readonly Write[];
+  /** Requeues the object after this delay, even if nothing changes. */
+  readonly againMs?: number;
+}
+
+export const SETTLED: Decision = { writes: [] };
+
+/**
+ * Reconciles the objects of one kind. It is level-triggered: `concerns` maps a change to the
+ * objects to requeue, and `decide` reads only the current state.
+ * @see https://kubernetes.io/docs/concepts/architecture/controller/
+ */
+export interface Controller {
+  /** Source of its events, such as `deployment-controller`. */
+  readonly name: string;
+  /** The field manager of its writes, which matches the real controller's. */
+  readonly userAgent: string;
+  /** The objects to reconcile after a change to any object. */
+  readonly concerns: (change: Change, view: ClusterView) => readonly Place[];
+  /** It has no side effects, except on the controller's own timing state. */
+  readonly decide: (place: Place, view: ClusterView) => Decision;
+  /** The writes that report a failed write of the last decision. The task is retried regardless. */
+  readonly reportRefusal?: (
+    place: Place,
+    view: ClusterView,
+    refusal: StatusError,
+  ) => readonly Write[];
+}
+
+/** The 63 characters of a DNS label, less the random suffix. */
+const BASE_MAX = 58;
+
+/** Appends a random suffix to `base`, as the API server does for `generateName`. */
+export function generatedName(base: string, view: ClusterView): string {
+  return `${base.slice(0, BASE_MAX)}${view.randomText(5)}`;
+}

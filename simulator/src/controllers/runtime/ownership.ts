@@ -1,0 +1,143 @@
+import { uniqueBy } from "../../../../src/core/base/collections.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { groupOf } from "../../../../src/core/object/object-id.ts";
+import { isOf } from "../../kinds/model/collections.ts";
+import type { Change, Collection, ObjectStore, Place } from "../../store/object-store.ts";
+import type { ClusterView } from "./controller.ts";
+
+/** The controller owner reference to `owner`. */
+export function controlledBy(owner: JsonObject): JsonObject {
+  return {
+    apiVersion: textAt(owner, "apiVersion") ?? "",
+    kind: textAt(owner, "kind") ?? "",
+    name: textAt(owner, "metadata", "name") ?? "",
+    uid: uidOf(owner),
+    controller: true,
+    blockOwnerDeletion: true,
+  };
+}
+
+export function ownersOf(object: JsonObject | undefined): readonly Json[] {
+  return listAt(object, "metadata", "ownerReferences");
+}
+
+export function controllerOf(object: JsonObject | undefined): Json | undefined {
+  return ownersOf(object).find((each) => valueAt(each, "controller") === true);
+}
+
+/** Whether `owner` controls the object, by uid. */
+export function isControlledBy(object: JsonObject, owner: JsonObject): boolean {
+  return textAt(controllerOf(object), "uid") === uidOf(owner);
+}
+
+interface OwnerKind {
+  readonly collection: Collection;
+  readonly kind: string;
+}
+
+/**
+ * Maps a change to objects of one kind: the changed object itself, or its current and previous
+ * controller.
+ */
+export function selfOrController(change: Change, owner: OwnerKind): readonly Place[] {
+  if (isOf(change.place, owner.collection)) return [change.place];
+  const now = controllerPlace(change.object, change, owner);
+  const before = controllerPlace(change.before, change, owner);
+  if (now === undefined || before === undefined) return [now ?? before ?? []].flat();
+  return now.name === before.name ? [now] : [before, now];
+}
+
+function controllerPlace(
+  object: JsonObject | undefined,
+  change: Change,
+  { collection, kind }: OwnerKind,
+): Place | undefined {
+  const reference = controllerOf(object);
+  if (textAt(reference, "kind") !== kind) return undefined;
+  if (groupOf(textAt(reference, "apiVersion") ?? "") !== collection.group) return undefined;
+  const name = textAt(reference, "name") ?? "";
+  return { ...collection, namespace: change.place.namespace, name };
+}
+
+/** The objects of one kind that `owner` controls. */
+export function controlledObjects(
+  owner: JsonObject,
+  kind: string,
+  view: ClusterView,
+): readonly JsonObject[] {
+  return view
+    .ownedBy(uidOf(owner))
+    .filter((each) => idOf(each).kind === kind && isControlledBy(each, owner));
+}
+
+/** Indexes objects by owner uid. It watches the store to stay current. */
+export interface OwnerIndex {
+  ownedBy(uid: string): readonly JsonObject[];
+  /** The Pods or ReplicaSets in a namespace that have no controller. */
+  uncontrolled(kind: UncontrolledKind, namespace: string): readonly JsonObject[];
+  /** Adds an object that existed before the index was opened. */
+  add(object: JsonObject): void;
+  stop(): void;
+}
+
+/** The kinds that can be adopted when they have no controller. */
+export type UncontrolledKind = "Pod" | "ReplicaSet";
+
+type Objects = Map<string, Map<string, JsonObject>>;
+
+/** Indexes all later changes. The caller must `add` the existing objects. */
+export function openOwnerIndex(store: ObjectStore): OwnerIndex {
+  const objects: Objects = new Map();
+  function add(object: JsonObject): void {
+    for (const key of keysOf(object)) {
+      const found = objects.get(key) ?? new Map<string, JsonObject>();
+      objects.set(key, found.set(uidOf(object), object));
+    }
+  }
+  const stop = store.follow((change) => {
+    if (change.before !== undefined) remove(objects, change.before);
+    if (change.kind !== "deleted") add(change.object);
+  });
+  return {
+    ownedBy: (uid) => [...(objects.get(uid)?.values() ?? [])],
+    uncontrolled: (kind, namespace) => [...(objects.get(`${kind} ${namespace}`)?.values() ?? [])],
+    add,
+    stop,
+  };
+}
+
+/** The objects of all given collections, each once. */
+export function objectsOf(
+  store: ObjectStore,
+  collections: readonly Collection[],
+): readonly { readonly collection: Collection; readonly object: JsonObject }[] {
+  return uniqueBy(collections, (each) => `${each.group}/${each.plural}`).flatMap((collection) =>
+    store.list(collection).items.map((object) => ({ collection, object })),
+  );
+}
+
+function remove(objects: Objects, object: JsonObject): void {
+  for (const key of keysOf(object)) {
+    const found = objects.get(key);
+    found?.delete(uidOf(object));
+    if (found?.size === 0) objects.delete(key);
+  }
+}
+
+/**
+ * The index keys of an object: its owners' uids, plus its kind and namespace if it can be adopted.
+ */
+function keysOf(object: JsonObject): readonly string[] {
+  const owners = ownersOf(object).map((owner) => textAt(owner, "uid") ?? "");
+  const { kind, namespace } = idOf(object);
+  const mayBeAdopted = kind === "Pod" || kind === "ReplicaSet";
+  if (!mayBeAdopted || controllerOf(object) !== undefined) return owners;
+  return [...owners, `${kind} ${namespace}`];
+}

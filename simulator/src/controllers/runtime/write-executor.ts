@@ -1,0 +1,126 @@
+import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { groupOf } from "../../../../src/core/object/object-id.ts";
+import { noSuchResource } from "../../base/status-error.ts";
+import {
+  type Catalogue,
+  type Resource,
+  typeMetaOf,
+  type World,
+} from "../../kinds/model/resource.ts";
+import type { ObjectAnswer, ObjectCall } from "../../requests/call/object-call.ts";
+import { MERGE_PATCH } from "../../requests/call/patch-types.ts";
+import type { Write } from "./writes.ts";
+
+type AnswerCall = (call: ObjectCall, world: World) => ObjectAnswer;
+
+/** The in-process API that handles the controllers' writes. */
+export interface Api {
+  readonly world: World;
+  readonly answer: AnswerCall;
+}
+
+/** Any write except an Event, which goes through the recorder. */
+export type ObjectWrite = Exclude<Write, { readonly kind: "event" }>;
+
+type Request = Pick<ObjectCall, "verb" | "name" | "subresource" | "contentType" | "body">;
+
+/**
+ * Sends a write as the request that the real controller would send.
+ * @returns The response body.
+ * @throws {StatusError} If the API rejects it.
+ */
+export function executeWrite(write: ObjectWrite, userAgent: string, api: Api): JsonObject {
+  const target = targetOf(write);
+  const { namespace } = idOf(target);
+  const resource = resourceOf(api.world.catalogue, typeMetaOf(target));
+  if (resource === undefined) {
+    throw noSuchResource();
+  }
+  const call: ObjectCall = {
+    ...requestOf(write),
+    resource,
+    namespace: resource.isNamespaced ? namespace : "",
+    query: new URLSearchParams(),
+    userAgent,
+  };
+  return api.answer(call, api.world).body;
+}
+
+function targetOf(write: ObjectWrite): JsonObject {
+  switch (write.kind) {
+    case "create":
+    case "update":
+      return write.object;
+    case "patch":
+    case "delete":
+      return write.of;
+    case "bind":
+      return write.pod;
+  }
+}
+
+function requestOf(write: ObjectWrite): Request {
+  const { name } = idOf(targetOf(write));
+  const json = { name, subresource: "", contentType: "application/json" };
+  switch (write.kind) {
+    case "create":
+      return { ...json, verb: "create", name: "", body: JSON.stringify(write.object) };
+    case "update":
+      return {
+        ...json,
+        verb: "update",
+        subresource: write.subresource,
+        body: JSON.stringify(write.object),
+      };
+    case "patch":
+      return {
+        ...json,
+        verb: "patch",
+        subresource: write.subresource,
+        contentType: MERGE_PATCH,
+        body: JSON.stringify(write.patch),
+      };
+    case "delete":
+      return { ...json, verb: "delete", body: JSON.stringify(deleteOptions(write)) };
+    case "bind":
+      return {
+        ...json,
+        verb: "create",
+        subresource: "binding",
+        body: JSON.stringify(bindingOf(write.pod, write.node)),
+      };
+  }
+}
+
+/** The uid makes sure that a new object of the same name is not deleted instead. */
+function deleteOptions({ of, options }: Extract<Write, { readonly kind: "delete" }>): JsonObject {
+  const preconditions = { ...objectAt(options, "preconditions"), uid: uidOf(of) };
+  return { apiVersion: "v1", kind: "DeleteOptions", ...options, preconditions };
+}
+
+function bindingOf(pod: JsonObject, node: string): JsonObject {
+  const { namespace, name } = idOf(pod);
+  return {
+    apiVersion: "v1",
+    kind: "Binding",
+    metadata: { namespace, name, uid: uidOf(pod) },
+    target: { kind: "Node", name: node },
+  };
+}
+
+/**
+ * The API resource of a kind, or `undefined` if it is unknown. It falls back to any served version,
+ * because an object may be stored in one that its CRD no longer serves.
+ */
+export function resourceOf(
+  catalogue: Catalogue,
+  { apiVersion, kind }: { readonly apiVersion: string; readonly kind: string },
+): Resource | undefined {
+  const group = groupOf(apiVersion);
+  const version = group === "" ? apiVersion : apiVersion.slice(group.length + 1);
+  return (
+    catalogue.ofKind({ group, version, kind }) ??
+    catalogue.resources().find((each) => each.group === group && each.kind === kind)
+  );
+}

@@ -1,0 +1,91 @@
+import {
+  isJsonEqual,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+} from "../../../../src/core/object/json.ts";
+import { definedOnly } from "../../base/fields.ts";
+
+export interface EventText {
+  readonly type: "Normal" | "Warning";
+  /** One word, such as `ScalingReplicaSet`. */
+  readonly reason: string;
+  readonly message: string;
+}
+
+/**
+ * One write that a controller requests. `object` and `of` are whole objects, whose kind and name
+ * identify the target.
+ */
+export type Write =
+  | { readonly kind: "create"; readonly object: JsonObject }
+  /** Replaces the object. It fails if the resourceVersion is stale. */
+  | {
+      readonly kind: "update";
+      readonly object: JsonObject;
+      readonly subresource: "" | "status" | "finalize";
+    }
+  /** A JSON merge patch. */
+  | {
+      readonly kind: "patch";
+      readonly of: JsonObject;
+      readonly patch: JsonObject;
+      readonly subresource: "" | "status" | "scale";
+    }
+  /** `options` as in the body of a DELETE; the uid is added. */
+  | { readonly kind: "delete"; readonly of: JsonObject; readonly options: JsonObject }
+  | { readonly kind: "bind"; readonly pod: JsonObject; readonly node: string }
+  | { readonly kind: "event"; readonly about: JsonObject; readonly event: EventText };
+
+export function create(object: JsonObject): Write {
+  return { kind: "create", object };
+}
+
+export function replace(object: JsonObject): Write {
+  return { kind: "update", object, subresource: "" };
+}
+
+/** Updates the status if it has changed. Fields that are `undefined` are omitted. */
+export function writeStatus(
+  object: JsonObject,
+  status: Readonly<Record<string, JsonObject[string] | undefined>>,
+): readonly Write[] {
+  const next = definedOnly(status);
+  if (isJsonEqual(objectAt(object, "status") ?? {}, next)) return [];
+  return [{ kind: "update", object: { ...object, status: next }, subresource: "status" }];
+}
+
+export function mergePatch(of: JsonObject, patch: JsonObject): Write {
+  return { kind: "patch", of, patch, subresource: "" };
+}
+
+export function remove(of: JsonObject, options: JsonObject = {}): Write {
+  return { kind: "delete", of, options };
+}
+
+export function tell(about: JsonObject, reason: string, message: string): Write {
+  return eventWrite(about, { type: "Normal", reason, message });
+}
+
+export function warn(about: JsonObject, reason: string, message: string): Write {
+  return eventWrite(about, { type: "Warning", reason, message });
+}
+
+/** Omits a zero count, like Go's `omitempty`. */
+export function orNone(count: number): number | undefined {
+  return count === 0 ? undefined : count;
+}
+
+function eventWrite(about: JsonObject, event: EventText): Write {
+  return { kind: "event", about, event };
+}
+
+/**
+ * The object's finalizers without one, for a merge patch. An empty list becomes `null`, which
+ * removes the field.
+ */
+export function finalizersWithout(object: JsonObject, finalizer: string): Json {
+  const kept = listAt(object, "metadata", "finalizers").filter((each) => each !== finalizer);
+  return kept.length === 0 ? null : kept;
+}

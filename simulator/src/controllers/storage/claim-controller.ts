@@ -1,0 +1,241 @@
+import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  annotationOf,
+  idOf,
+  isTerminating,
+  uidOf,
+} from "../../../../src/core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
+import { timeOf } from "../../base/time-text.ts";
+import {
+  isOf,
+  PODS,
+  placeIn,
+  STORAGE_CLASSES,
+  VOLUME_CLAIMS,
+  VOLUMES,
+} from "../../kinds/model/collections.ts";
+import { quantityNanos } from "../../kinds/model/quantity.ts";
+import type { Change, Place } from "../../store/object-store.ts";
+import { claimNamesOf, isFinished } from "../pods/pod-facts.ts";
+import {
+  type ClusterView,
+  type Controller,
+  type Decision,
+  SETTLED,
+} from "../runtime/controller.ts";
+import type { Pace } from "../runtime/pace.ts";
+import {
+  create,
+  finalizersWithout,
+  mergePatch,
+  tell,
+  type Write,
+  warn,
+  writeStatus,
+} from "../runtime/writes.ts";
+
+const PROTECTION = "kubernetes.io/pvc-protection";
+const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
+
+/**
+ * Provisions volumes and binds claims to them.
+ * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/
+ */
+export function claimController(pace: Pace): Controller {
+  return {
+    name: "persistentvolume-controller",
+    userAgent: "kube-controller-manager",
+    concerns,
+    decide: (place, view) => {
+      const claim = view.get(place);
+      if (claim === undefined) return SETTLED;
+      if (isTerminating(claim)) return { writes: letGo(claim, view) };
+      if (textAt(claim, "status", "phase") === "Bound") return SETTLED;
+      return bind(claim, view, pace);
+    },
+  };
+}
+
+function concerns(change: Change, view: ClusterView): readonly Place[] {
+  const { place, object } = change;
+  if (isOf(place, VOLUME_CLAIMS)) return [place];
+  if (isOf(place, PODS)) {
+    return claimNamesOf(object).map((name) => ({
+      ...VOLUME_CLAIMS,
+      namespace: place.namespace,
+      name,
+    }));
+  }
+  if (!isOf(place, VOLUMES) && !isOf(place, STORAGE_CLASSES)) return [];
+  return view
+    .list(VOLUME_CLAIMS)
+    .filter((each) => textAt(each, "status", "phase") !== "Bound")
+    .map((each) => placeIn(VOLUME_CLAIMS, each));
+}
+
+/** Removes the finalizer of a terminating claim once no pod uses it. */
+function letGo(claim: JsonObject, view: ClusterView): readonly Write[] {
+  const finalizers = listAt(claim, "metadata", "finalizers");
+  if (!finalizers.includes(PROTECTION) || isUsed(claim, view)) return [];
+  return [mergePatch(claim, { metadata: { finalizers: finalizersWithout(claim, PROTECTION) } })];
+}
+
+function isUsed(claim: JsonObject, view: ClusterView): boolean {
+  const { namespace, name } = idOf(claim);
+  return view
+    .list(PODS, namespace)
+    .some((pod) => !isFinished(pod) && claimNamesOf(pod).includes(name));
+}
+
+function bind(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
+  const className = classOf(claim);
+  if (className === undefined) {
+    const byDefault = defaultClass(view);
+    if (byDefault !== undefined) {
+      return { writes: [mergePatch(claim, { spec: { storageClassName: byDefault } })] };
+    }
+  }
+  const volume = findVolume(claim, className ?? "", view.list(VOLUMES));
+  if (volume !== undefined) return { writes: bindTo(claim, volume) };
+  if (textAt(claim, "spec", "volumeName") !== undefined) return SETTLED;
+  return provision(claim, view, pace);
+}
+
+function provision(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
+  const name = classOf(claim) ?? "";
+  if (name === "") {
+    const text = "no persistent volumes available for this claim and no storage class is set";
+    return { writes: [tell(claim, "FailedBinding", text)] };
+  }
+  const storageClass = view.get({ ...STORAGE_CLASSES, namespace: "", name });
+  if (storageClass === undefined) {
+    const text = `storageclass.storage.k8s.io "${name}" not found`;
+    return { writes: [warn(claim, "ProvisioningFailed", text)] };
+  }
+  const waits = textAt(storageClass, "volumeBindingMode") === "WaitForFirstConsumer";
+  if (waits && !isUsed(claim, view)) {
+    const text = "waiting for first consumer to be created before binding";
+    return { writes: [tell(claim, "WaitForFirstConsumer", text)] };
+  }
+  const created = timeOf(textAt(claim, "metadata", "creationTimestamp")) ?? view.now;
+  const wait = created + pace.provisionMs - view.now;
+  if (wait > 0) return { writes: [], againMs: wait };
+  const volume = newVolume(claim, storageClass);
+  const text = `Successfully provisioned volume ${idOf(volume).name}`;
+  return { writes: [create(volume), tell(claim, "ProvisioningSucceeded", text)] };
+}
+
+/**
+ * Binds in three steps: the volume's `claimRef`, the claim's `volumeName`, then the claim's status.
+ */
+function bindTo(claim: JsonObject, volume: JsonObject): readonly Write[] {
+  if (textAt(volume, "spec", "claimRef", "uid") !== uidOf(claim)) {
+    return [mergePatch(volume, { spec: { claimRef: referenceTo(claim) } })];
+  }
+  if (textAt(claim, "spec", "volumeName") === undefined) {
+    const annotations = {
+      "pv.kubernetes.io/bind-completed": "yes",
+      "pv.kubernetes.io/bound-by-controller": "yes",
+    };
+    const spec = { volumeName: idOf(volume).name };
+    return [mergePatch(claim, { metadata: { annotations }, spec })];
+  }
+  return writeStatus(claim, {
+    ...objectAt(claim, "status"),
+    phase: "Bound",
+    accessModes: listAt(volume, "spec", "accessModes"),
+    capacity: objectAt(volume, "spec", "capacity") ?? {},
+  });
+}
+
+/** `undefined` means the default class, and an empty string means no class. */
+function classOf(claim: JsonObject): string | undefined {
+  return textAt(claim, "spec", "storageClassName");
+}
+
+function defaultClass(view: ClusterView): string | undefined {
+  const found = view
+    .list(STORAGE_CLASSES)
+    .find((each) => annotationOf(each, DEFAULT_CLASS) === "true");
+  return found === undefined ? undefined : idOf(found).name;
+}
+
+/**
+ * The volume for a claim: the one that it names, one reserved for it, or else the smallest free one
+ * that fits.
+ */
+function findVolume(
+  claim: JsonObject,
+  className: string,
+  volumes: readonly JsonObject[],
+): JsonObject | undefined {
+  const named = textAt(claim, "spec", "volumeName");
+  const free = volumes.filter((each) => isFreeFor(each, claim));
+  if (named !== undefined) return free.find((each) => idOf(each).name === named);
+  const mine = free.find((each) => textAt(each, "spec", "claimRef", "name") !== undefined);
+  if (mine !== undefined) return mine;
+  const wanted = requestOf(claim);
+  return free
+    .filter(
+      (each) =>
+        (textAt(each, "spec", "storageClassName") ?? "") === className &&
+        capacityOf(each) >= wanted &&
+        hasModes(each, claim),
+    )
+    .toSorted((a, b) => (capacityOf(a) < capacityOf(b) ? -1 : 1))[0];
+}
+
+/** A provisioned volume for a claim. It has no real storage. */
+function newVolume(claim: JsonObject, storageClass: JsonObject): JsonObject {
+  const volumeName = `pvc-${uidOf(claim)}`;
+  const provisioner = textAt(storageClass, "provisioner") ?? "";
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: {
+      name: volumeName,
+      annotations: { "pv.kubernetes.io/provisioned-by": provisioner },
+    },
+    spec: definedOnly({
+      accessModes: listAt(claim, "spec", "accessModes"),
+      capacity: { storage: textAt(claim, "spec", "resources", "requests", "storage") ?? "1Gi" },
+      claimRef: referenceTo(claim),
+      csi: { driver: provisioner, volumeHandle: volumeName },
+      persistentVolumeReclaimPolicy: textAt(storageClass, "reclaimPolicy") ?? "Delete",
+      storageClassName: idOf(storageClass).name,
+      volumeMode: textAt(claim, "spec", "volumeMode"),
+    }),
+  };
+}
+
+/** Whether a volume is unclaimed, or reserved for this claim. */
+function isFreeFor(volume: JsonObject, claim: JsonObject): boolean {
+  const reference = objectAt(volume, "spec", "claimRef");
+  if (reference === undefined) return true;
+  const { namespace, name } = idOf(claim);
+  const uid = textAt(reference, "uid");
+  return (
+    textAt(reference, "namespace") === namespace &&
+    textAt(reference, "name") === name &&
+    (uid === undefined || uid === uidOf(claim))
+  );
+}
+
+function hasModes(volume: JsonObject, claim: JsonObject): boolean {
+  const modes = listAt(volume, "spec", "accessModes");
+  return listAt(claim, "spec", "accessModes").every((each) => modes.includes(each));
+}
+
+function requestOf(claim: JsonObject): bigint {
+  return quantityNanos(textAt(claim, "spec", "resources", "requests", "storage") ?? "");
+}
+
+function capacityOf(volume: JsonObject): bigint {
+  return quantityNanos(textAt(volume, "spec", "capacity", "storage") ?? "");
+}
+
+function referenceTo(claim: JsonObject): JsonObject {
+  const { namespace, name } = idOf(claim);
+  return { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid: uidOf(claim) };
+}

@@ -1,0 +1,191 @@
+import { randomInt, randomUUID } from "node:crypto";
+import type { JsonObject } from "../../src/core/object/json.ts";
+import { keepCredentials } from "./api/credentials/credentials.ts";
+import { type ClusterAddress, writeKubeconfig } from "./api/credentials/kubeconfig.ts";
+import { startApiServer } from "./api/server.ts";
+import { StatusError } from "./base/status-error.ts";
+import { startControllers } from "./controllers/controller-manager.ts";
+import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
+import { systemTimers } from "./controllers/runtime/timers.ts";
+import { executeWrite } from "./controllers/runtime/write-executor.ts";
+import { openCatalogue } from "./kinds/catalogue.ts";
+import type { World } from "./kinds/model/resource.ts";
+import { answerCall } from "./requests/dispatch.ts";
+import { openStore } from "./store/memory-store.ts";
+import type { ObjectStore } from "./store/object-store.ts";
+
+interface EmbeddedClusterOptions {
+  /**
+   * The folder for the state, certificate and token. It is created if missing. `undefined` keeps
+   * everything in memory.
+   */
+  readonly folder: string | undefined;
+  /** A loopback address; port 0 lets the system choose. */
+  readonly listen: { readonly host: string; readonly port: number };
+  /** Path of the kubeconfig to write. */
+  readonly kubeconfig?: string;
+  /** The default is `HUMAN_PACE`. */
+  readonly pace?: Pace;
+  /**
+   * `api-server` runs only the controllers that are part of kube-apiserver. The default is all of
+   * them.
+   */
+  readonly controllers?: "api-server" | "cluster";
+  /**
+   * Receives internal errors, after which the cluster keeps running. By default they are thrown as
+   * uncaught exceptions.
+   */
+  readonly onDefect?: (error: unknown) => void;
+  /** Receives one sentence for each repair made at startup. */
+  readonly report?: (message: string) => void;
+}
+
+/** A running embedded cluster. */
+export interface EmbeddedCluster extends ClusterAddress {
+  /** Stops watches and controllers, and flushes the state. It resolves within a second. */
+  close(): Promise<void>;
+}
+
+/** The number of changes kept per collection, for watches and paginated lists. */
+const HISTORY_MAX = 2000;
+const LETTERS = "bcdfghjklmnpqrstvwxz2456789";
+
+/**
+ * Starts a simulated Kubernetes cluster in this process, with an HTTPS API server and controllers.
+ * @throws {EmbeddedError} If the folder or the port cannot be used.
+ */
+export async function startEmbeddedCluster(
+  options: EmbeddedClusterOptions,
+): Promise<EmbeddedCluster> {
+  const { folder, report } = options;
+  const store = openStore({
+    folder,
+    historyMax: HISTORY_MAX,
+    ...(report === undefined ? {} : { report }),
+  });
+  try {
+    return await startOn(store, options);
+  } catch (error) {
+    store.close();
+    throw error;
+  }
+}
+
+async function startOn(
+  store: ObjectStore,
+  options: EmbeddedClusterOptions,
+): Promise<EmbeddedCluster> {
+  const { folder, listen, kubeconfig, onDefect = throwLater } = options;
+  const world: World = {
+    store,
+    catalogue: openCatalogue(store),
+    now: () => Date.now(),
+    randomText,
+    newUid: () => randomUUID(),
+  };
+  const { certificate, token } = await keepCredentials(folder, world.now());
+  seedCluster(world);
+  const server = await startApiServer({ world, listen, token, certificate, onDefect });
+  try {
+    const client = { url: urlOf(listen.host, server.port), token, ca: certificate.cert };
+    if (kubeconfig !== undefined) writeKubeconfig(kubeconfig, client);
+    const controllers = startControllers({
+      world,
+      timers: systemTimers(),
+      pace: options.pace ?? HUMAN_PACE,
+      scope: options.controllers ?? "cluster",
+      rootCa: certificate.cert,
+      onDefect,
+    });
+    return {
+      ...client,
+      async close() {
+        controllers.stop();
+        await server.close();
+        store.close();
+      },
+    };
+  } catch (error) {
+    await server.close();
+    throw error;
+  }
+}
+
+function urlOf(host: string, port: number): string {
+  return `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
+/** Throws an uncaught exception, which ends the process. */
+function throwLater(error: unknown): void {
+  setImmediate(() => {
+    throw error;
+  });
+}
+
+/** Uses the alphabet of Kubernetes' generated names, which has no vowels and so spells no words. */
+function randomText(length: number): string {
+  return Array.from({ length }, () => LETTERS[randomInt(LETTERS.length)] ?? "").join("");
+}
+
+/** The field manager of the server's own objects. */
+const USER_AGENT = "kube-apiserver";
+
+const NAMESPACES = ["kube-system", "kube-public", "kube-node-lease", "default"];
+
+const PRIORITY_CLASSES: readonly JsonObject[] = [
+  priorityClass("system-node-critical", {
+    value: 2_000_001_000,
+    description: "Pods that keep their node going and have to stay on it.",
+  }),
+  priorityClass("system-cluster-critical", {
+    value: 2_000_000_000,
+    description: "Pods that the cluster needs, on whichever node.",
+  }),
+];
+
+/** This Service has no endpoints, because the server's loopback address is not a valid one. */
+const API_SERVICE: JsonObject = {
+  apiVersion: "v1",
+  kind: "Service",
+  metadata: {
+    name: "kubernetes",
+    namespace: "default",
+    labels: { component: "apiserver", provider: "kubernetes" },
+  },
+  spec: {
+    clusterIP: "10.0.0.1",
+    ports: [{ name: "https", port: 443, protocol: "TCP", targetPort: 6443 }],
+    sessionAffinity: "None",
+    type: "ClusterIP",
+  },
+};
+
+/** Creates the built-in objects of a new cluster, unless they exist. */
+function seedCluster(world: World): void {
+  for (const name of NAMESPACES) {
+    ensure({ apiVersion: "v1", kind: "Namespace", metadata: { name } }, world);
+  }
+  for (const each of PRIORITY_CLASSES) ensure(each, world);
+  ensure(API_SERVICE, world);
+}
+
+function priorityClass(
+  name: string,
+  { value, description }: { readonly value: number; readonly description: string },
+): JsonObject {
+  return {
+    apiVersion: "scheduling.k8s.io/v1",
+    kind: "PriorityClass",
+    metadata: { name },
+    value,
+    description,
+  };
+}
+
+function ensure(object: JsonObject, world: World): void {
+  try {
+    executeWrite({ kind: "create", object }, USER_AGENT, { world, answer: answerCall });
+  } catch (error) {
+    if (!(error instanceof StatusError) || error.code !== 409) throw error;
+  }
+}

@@ -1,0 +1,311 @@
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { withoutStatus } from "../../base/fields.ts";
+import { forbidden } from "../../base/status-error.ts";
+import { timeText } from "../../base/time-text.ts";
+import { PODS } from "../model/collections.ts";
+import { quantityNanos } from "../model/quantity.ts";
+import type { World } from "../model/resource.ts";
+
+const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
+
+/**
+ * Admits a new pod, in the order of the real server's admission plugins.
+ *
+ * @throws {StatusError} 403 if its service account, priority class or runtime class is missing.
+ * @see https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
+ */
+export function admitPod(pod: JsonObject, world: World): JsonObject {
+  const rest = withoutStatus(pod);
+  const spec = { ...objectAt(rest, "spec"), ...graceOf(rest), ...podPriority(rest, world) };
+  const served = addServiceAccount({ ...rest, spec }, world);
+  const tolerant = addTolerations(objectAt(served, "spec") ?? {});
+  checkRuntimeClass(served, world);
+  return { ...served, spec: tolerant, status: initialStatus(tolerant, world.now()) };
+}
+
+/** Restores fields that admission set, if an update omits them. */
+export function admitPodUpdate(next: JsonObject, live: JsonObject): JsonObject {
+  const spec = objectAt(next, "spec") ?? {};
+  const was = objectAt(live, "spec") ?? {};
+  const kept = ["priority", "preemptionPolicy"].flatMap((field): [string, Json][] => {
+    const value = was[field];
+    return value === undefined || spec[field] !== undefined ? [] : [[field, value]];
+  });
+  return { ...next, spec: addTolerations({ ...spec, ...Object.fromEntries(kept) }) };
+}
+
+/** A negative grace period becomes one second. */
+function graceOf(pod: JsonObject): JsonObject {
+  const seconds = numberAt(objectAt(pod, "spec"), "terminationGracePeriodSeconds") ?? 0;
+  return seconds < 0 ? { terminationGracePeriodSeconds: 1 } : {};
+}
+
+function checkRuntimeClass(pod: JsonObject, world: World): void {
+  const name = textAt(pod, "spec", "runtimeClassName");
+  if (name === undefined) return;
+  const place = { group: "node.k8s.io", plural: "runtimeclasses", namespace: "", name };
+  if (world.store.get(place) !== undefined) return;
+  throw refused(pod, `pod rejected: RuntimeClass "${name}" not found`);
+}
+
+function initialStatus(spec: JsonObject, now: number): JsonObject {
+  const isGated = listAt(spec, "schedulingGates").some(isJsonObject);
+  return {
+    phase: "Pending",
+    ...(isGated ? { conditions: [gatedCondition(now)] } : {}),
+    qosClass: qosClass(spec),
+  };
+}
+
+function gatedCondition(now: number): JsonObject {
+  return {
+    type: "PodScheduled",
+    status: "False",
+    lastProbeTime: null,
+    lastTransitionTime: timeText(now),
+    reason: "SchedulingGated",
+    message: GATED_MESSAGE,
+  };
+}
+
+/** How long a pod tolerates a node that is not ready or unreachable. */
+const SECONDS = 300;
+
+const TAINTS = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+
+/** Like the DefaultTolerationSeconds admission plugin, adds the tolerations that the pod lacks. */
+function addTolerations(spec: JsonObject): JsonObject {
+  const tolerations = listAt(spec, "tolerations").filter(isJsonObject);
+  const missing = TAINTS.filter((key) => !tolerations.some((each) => covers(each, key)));
+  if (missing.length === 0) return spec;
+  const added = missing.map((key) => ({
+    key,
+    operator: "Exists",
+    effect: "NoExecute",
+    tolerationSeconds: SECONDS,
+  }));
+  return { ...spec, tolerations: [...tolerations, ...added] };
+}
+
+function covers(toleration: JsonObject, key: string): boolean {
+  const { key: ownKey = "", effect = "" } = toleration;
+  return (ownKey === key || ownKey === "") && (effect === "NoExecute" || effect === "");
+}
+
+const CLASSES = { group: "scheduling.k8s.io", plural: "priorityclasses" };
+
+/** Built-in priority classes. */
+const SYSTEM_CLASSES: ReadonlyMap<string, number> = new Map([
+  ["system-cluster-critical", 2_000_000_000],
+  ["system-node-critical", 2_000_001_000],
+]);
+
+interface Priority {
+  readonly className: string;
+  readonly value: number;
+  readonly preemption: string;
+}
+
+/**
+ * The fields that a new pod gets from its priority class.
+ *
+ * @throws {StatusError} 403 if the class is missing, or the pod's values conflict with it.
+ * @see https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
+ */
+function podPriority(pod: JsonObject, world: World): JsonObject {
+  const { className, value, preemption } = priorityOf(pod, world);
+  const said = numberAt(pod, "spec", "priority");
+  if (said !== undefined && said !== value) {
+    throw refused(
+      pod,
+      `the integer value of priority (${said}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`,
+    );
+  }
+  const policy = textAt(pod, "spec", "preemptionPolicy");
+  if (policy !== undefined && policy !== preemption) {
+    throw refused(
+      pod,
+      `the string value of PreemptionPolicy (${policy}) must not be provided in pod spec; priority admission controller computed ${preemption} from the given PriorityClass name`,
+    );
+  }
+  return {
+    ...(className === "" ? {} : { priorityClassName: className }),
+    priority: value,
+    preemptionPolicy: preemption,
+  };
+}
+
+function priorityOf(pod: JsonObject, world: World): Priority {
+  const name = textAt(pod, "spec", "priorityClassName") ?? "";
+  if (name === "") return globalDefault(world);
+  const stored = world.store.get({ ...CLASSES, namespace: "", name });
+  if (stored !== undefined) return priorityOfClass(stored);
+  const value = SYSTEM_CLASSES.get(name);
+  if (value === undefined) throw refused(pod, `no PriorityClass with name ${name} was found`);
+  return { className: name, value, preemption: "PreemptLowerPriority" };
+}
+
+/** The default priority class. If there are several, the lowest wins. */
+function globalDefault(world: World): Priority {
+  const classes = world.store
+    .list(CLASSES)
+    .items.filter((each) => each["globalDefault"] === true)
+    .map(priorityOfClass)
+    .toSorted((a, b) => a.value - b.value);
+  return classes[0] ?? { className: "", value: 0, preemption: "PreemptLowerPriority" };
+}
+
+function priorityOfClass(object: JsonObject): Priority {
+  return {
+    className: textAt(object, "metadata", "name") ?? "",
+    value: numberAt(object, "value") ?? 0,
+    preemption: textAt(object, "preemptionPolicy") ?? "PreemptLowerPriority",
+  };
+}
+
+function refused(pod: JsonObject, why: string): Error {
+  const name = textAt(pod, "metadata", "name") ?? "";
+  return forbidden(PODS, { name, why });
+}
+
+const COUNTED = ["cpu", "memory"];
+
+/** @see https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
+function qosClass(spec: JsonObject): "Guaranteed" | "Burstable" | "BestEffort" {
+  const ofPod = objectAt(spec, "resources");
+  const all =
+    ofPod === undefined
+      ? [...listAt(spec, "containers"), ...listAt(spec, "initContainers")].map(
+          (each) => objectAt(each, "resources") ?? {},
+        )
+      : [ofPod];
+  if (!all.some((each) => asks(each))) return "BestEffort";
+  return all.every((each) => COUNTED.every((name) => isExact(each, name)))
+    ? "Guaranteed"
+    : "Burstable";
+}
+
+function asks(resources: JsonObject): boolean {
+  return COUNTED.some(
+    (name) => amountOf(resources, "requests", name) + amountOf(resources, "limits", name) > 0n,
+  );
+}
+
+function isExact(resources: JsonObject, name: string): boolean {
+  const limit = amountOf(resources, "limits", name);
+  return limit > 0n && amountOf(resources, "requests", name) === limit;
+}
+
+function amountOf(resources: JsonObject, side: string, name: string): bigint {
+  return quantityNanos(textAt(resources, side, name) ?? "0");
+}
+
+const MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+/** The real server recognizes the tokens that it injected by this exact lifetime. */
+const TOKEN_SECONDS = 3607;
+
+const SUFFIX_LENGTH = 5;
+
+/**
+ * Adds the service account, its pull secrets and the token volume to a pod.
+ *
+ * @throws {StatusError} 403 if the account is missing. `default` is exempt, because it is created
+ * shortly after its namespace.
+ * @see https://kubernetes.io/docs/tasks/configure-pod-container/configure-service-account/
+ */
+function addServiceAccount(pod: JsonObject, world: World): JsonObject {
+  const written = objectAt(pod, "spec") ?? {};
+  const name = textAt(written, "serviceAccountName") ?? "default";
+  const account = accountOf(pod, { name, world });
+  const spec = {
+    ...written,
+    serviceAccountName: name,
+    serviceAccount: name,
+    ...pullSecrets(written, account),
+  };
+  return { ...pod, spec: isMounted(spec, account) ? withToken(spec, world) : spec };
+}
+
+function accountOf(
+  pod: JsonObject,
+  { name, world }: { readonly name: string; readonly world: World },
+): JsonObject {
+  const namespace = textAt(pod, "metadata", "namespace") ?? "";
+  const account = world.store.get({ group: "", plural: "serviceaccounts", namespace, name });
+  if (account !== undefined) return account;
+  if (name === "default") return {};
+  throw forbidden(PODS, {
+    name: textAt(pod, "metadata", "name") ?? "",
+    why: `error looking up service account ${namespace}/${name}: serviceaccount "${name}" not found`,
+  });
+}
+
+function pullSecrets(spec: JsonObject, account: JsonObject): JsonObject {
+  const secrets = listAt(account, "imagePullSecrets");
+  const hasOwn = listAt(spec, "imagePullSecrets").length > 0;
+  return hasOwn || secrets.length === 0 ? {} : { imagePullSecrets: secrets };
+}
+
+function isMounted(spec: JsonObject, account: JsonObject): boolean {
+  return (
+    (spec["automountServiceAccountToken"] ?? account["automountServiceAccountToken"]) !== false
+  );
+}
+
+function withToken(spec: JsonObject, world: World): JsonObject {
+  const containers = [...listAt(spec, "containers"), ...listAt(spec, "initContainers")];
+  if (containers.every(hasMount)) return spec;
+  const name = `kube-api-access-${world.randomText(SUFFIX_LENGTH)}`;
+  return {
+    ...spec,
+    volumes: [...listAt(spec, "volumes"), tokenVolume(name)],
+    ...withMounts(spec, "containers", name),
+    ...withMounts(spec, "initContainers", name),
+  };
+}
+
+function withMounts(spec: JsonObject, field: string, name: string): JsonObject {
+  if (spec[field] === undefined) return {};
+  const mount = { name, readOnly: true, mountPath: MOUNT_PATH };
+  const containers = listAt(spec, field).map((each): Json => {
+    if (!isJsonObject(each) || hasMount(each)) return each;
+    return { ...each, volumeMounts: [...listAt(each, "volumeMounts"), mount] };
+  });
+  return { [field]: containers };
+}
+
+function hasMount(container: Json): boolean {
+  return listAt(container, "volumeMounts").some((each) => textAt(each, "mountPath") === MOUNT_PATH);
+}
+
+function tokenVolume(name: string): JsonObject {
+  return {
+    name,
+    projected: {
+      sources: [
+        { serviceAccountToken: { expirationSeconds: TOKEN_SECONDS, path: "token" } },
+        { configMap: { name: "kube-root-ca.crt", items: [{ key: "ca.crt", path: "ca.crt" }] } },
+        {
+          downwardAPI: {
+            items: [
+              {
+                path: "namespace",
+                fieldRef: { apiVersion: "v1", fieldPath: "metadata.namespace" },
+              },
+            ],
+          },
+        },
+      ],
+      defaultMode: 420,
+    },
+  };
+}

@@ -1,0 +1,300 @@
+import {
+  isJsonEqual,
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../src/core/object/json.ts";
+import { withAnnotations, withMetadata, withoutStatus } from "../base/fields.ts";
+import { forbidden, groupKind } from "../base/status-error.ts";
+import { timeText } from "../base/time-text.ts";
+import type { Schema } from "../schema/schema.ts";
+import { warningsOf } from "./admission/object-warnings.ts";
+import { admitPod, admitPodUpdate } from "./admission/pod-admission.ts";
+import { claimTemplateFaults } from "./apps/workload-checks.ts";
+import { fillBuiltIn } from "./defaults/built-in-defaults.ts";
+import { TEMPLATE_GENERATION } from "./defaults/object-defaults.ts";
+import { definitionNameFaults } from "./extensions/definition-checks.ts";
+import { STORAGE_CLASSES, VOLUME_CLAIMS } from "./model/collections.ts";
+import { quantityNanos } from "./model/quantity.ts";
+import { makeStrategy, type ResourceRow, type Strategy, type World } from "./model/resource.ts";
+import { allocateService, reallocateService } from "./network/allocation.ts";
+import { checkOf } from "./object-checks.ts";
+import { updateCheckOf } from "./update-checks.ts";
+
+type Parts = Partial<Strategy>;
+
+/** The kinds with their own preparation or validation, by `Kind.group`. */
+const PARTS: ReadonlyMap<string, Parts> = new Map<string, Parts>([
+  [
+    "CustomResourceDefinition.apiextensions.k8s.io",
+    {
+      prepareCreate: withoutStatus,
+      prepareUpdate: keepStoredVersions,
+      validateCreate: definitionNameFaults,
+    },
+  ],
+  ["DaemonSet.apps", { prepareCreate: prepareDaemonSet, prepareUpdate: keepTemplateGeneration }],
+  ["Ingress.networking.k8s.io", { prepareCreate: prepareIngress }],
+  ["Job.batch", { prepareCreate: prepareJob }],
+  ["Namespace", { prepareCreate: prepareNamespace, prepareUpdate: keepSpec }],
+  ["Node", { prepareCreate: prepareNode }],
+  ["PersistentVolume", { prepareCreate: preparePersistentVolume }],
+  ["PersistentVolumeClaim", { prepareCreate: prepareClaim, prepareUpdate: admitClaimUpdate }],
+  ["Pod", { prepareCreate: admitPod, prepareUpdate: admitPodUpdate }],
+  [
+    "PriorityClass.scheduling.k8s.io",
+    { prepareCreate: withFirstGeneration, prepareUpdate: keepGeneration },
+  ],
+  ["Service", { prepareCreate: allocateService, prepareUpdate: reallocateService }],
+  ["StatefulSet.apps", { validateCreate: claimTemplateFaults }],
+]);
+
+/** The kinds that have `metadata.generation`, and what increments it. */
+const COUNTING: ReadonlyMap<string, Strategy["generation"]> = new Map([
+  ["CronJob.batch", "spec"],
+  ["CustomResourceDefinition.apiextensions.k8s.io", "spec"],
+  ["DaemonSet.apps", "spec"],
+  ["Deployment.apps", "spec-and-annotations"],
+  ["EndpointSlice.discovery.k8s.io", "spec"],
+  ["Ingress.networking.k8s.io", "spec"],
+  ["IngressClass.networking.k8s.io", "spec"],
+  ["Job.batch", "spec"],
+  ["MutatingWebhookConfiguration.admissionregistration.k8s.io", "spec"],
+  ["NetworkPolicy.networking.k8s.io", "spec"],
+  ["Pod", "spec"],
+  ["PodDisruptionBudget.policy", "spec"],
+  ["PodTemplate", "spec"],
+  ["ReplicaSet.apps", "spec"],
+  ["ReplicationController", "spec"],
+  ["StatefulSet.apps", "spec"],
+  ["ValidatingAdmissionPolicy.admissionregistration.k8s.io", "spec"],
+  ["ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io", "spec"],
+  ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", "spec"],
+]);
+
+const withIngressClass = withDefaultClass({
+  group: "networking.k8s.io",
+  plural: "ingressclasses",
+  annotation: "ingressclass.kubernetes.io/is-default-class",
+  field: "ingressClassName",
+});
+
+const withStorageClass = withDefaultClass({
+  ...STORAGE_CLASSES,
+  annotation: "storageclass.kubernetes.io/is-default-class",
+  field: "storageClassName",
+});
+
+/** The strategy of a built-in kind: schema defaults, plus its overrides. */
+export function chooseStrategy(row: ResourceRow, schema: Schema): Strategy {
+  const key = groupKind(row);
+  return makeStrategy({
+    setDefaults: (object) => fillBuiltIn(object, schema),
+    prepareCreate: schema.properties.has("status") ? withoutStatus : (object) => object,
+    generation: COUNTING.get(key) ?? "none",
+    validate: checkOf(key),
+    validateUpdate: updateCheckOf(key),
+    warn: warningsOf(key),
+    ...PARTS.get(key),
+  });
+}
+
+function prepareIngress(object: JsonObject, world: World): JsonObject {
+  return withIngressClass(withoutStatus(object), world);
+}
+
+function prepareClaim(object: JsonObject, world: World): JsonObject {
+  const classed = withStorageClass(withoutStatus(object), world);
+  return withFinalizer("kubernetes.io/pvc-protection")(classed, world);
+}
+
+function preparePersistentVolume(object: JsonObject, world: World): JsonObject {
+  return withFinalizer("kubernetes.io/pv-protection")(prepareVolume(object, world), world);
+}
+
+type Prepare = Strategy["prepareCreate"];
+
+const NOT_READY: JsonObject = { key: "node.kubernetes.io/not-ready", effect: "NoSchedule" };
+
+/** Adds a protection finalizer to a new object. */
+function withFinalizer(name: string): Prepare {
+  return (object) => {
+    const finalizers = listAt(object, "metadata", "finalizers");
+    if (finalizers.includes(name)) return object;
+    return withMetadata(object, { finalizers: [...finalizers, name] });
+  };
+}
+
+/** Sets the class to the one annotated as default. If there are several, the newest wins. */
+function withDefaultClass(classes: {
+  readonly group: string;
+  readonly plural: string;
+  readonly annotation: string;
+  readonly field: string;
+}): Prepare {
+  return (object, world) => {
+    const spec = objectAt(object, "spec") ?? {};
+    const [chosen] = world.store
+      .list(classes)
+      .items.filter(
+        (each) => textAt(each, "metadata", "annotations", classes.annotation) === "true",
+      )
+      .toSorted(newestFirst);
+    if (chosen === undefined || spec[classes.field] !== undefined) return object;
+    return {
+      ...object,
+      spec: { ...spec, [classes.field]: textAt(chosen, "metadata", "name") ?? "" },
+    };
+  };
+}
+
+function prepareVolume(object: JsonObject, world: World): JsonObject {
+  const status = { phase: "Pending", lastPhaseTransitionTime: timeText(world.now()) };
+  return { ...object, status };
+}
+
+function prepareNamespace(object: JsonObject): JsonObject {
+  const finalizers = listAt(object, "spec", "finalizers");
+  const isHeld = finalizers.includes("kubernetes");
+  return {
+    ...withoutStatus(object),
+    spec: { finalizers: isHeld ? finalizers : [...finalizers, "kubernetes"] },
+  };
+}
+
+/** A namespace's `spec.finalizers` can be changed only through the `finalize` subresource. */
+function keepSpec(next: JsonObject, live: JsonObject): JsonObject {
+  return { ...next, spec: live["spec"] ?? {} };
+}
+
+/** Adds the current storage version to `status.storedVersions`. */
+function keepStoredVersions(next: JsonObject, live: JsonObject): JsonObject {
+  const stored = listAt(live, "status", "storedVersions");
+  const version = listAt(next, "spec", "versions").find(
+    (each) => objectAt(each)?.["storage"] === true,
+  );
+  const name = textAt(version, "name");
+  if (name === undefined || stored.includes(name)) return next;
+  const status = { ...objectAt(next, "status"), storedVersions: [...stored, name] };
+  return { ...next, status };
+}
+
+/** A new node is tainted until it reports that it is ready. */
+function prepareNode(object: JsonObject): JsonObject {
+  const taints = listAt(object, "spec", "taints").filter(isJsonObject);
+  const isTainted = taints.some(
+    (each) => each["key"] === NOT_READY["key"] && each["effect"] === NOT_READY["effect"],
+  );
+  if (isTainted) return object;
+  return { ...object, spec: { ...objectAt(object, "spec"), taints: [...taints, NOT_READY] } };
+}
+
+/** The generation starts at 1 and never changes. */
+function withFirstGeneration(object: JsonObject): JsonObject {
+  return withMetadata(object, { generation: 1 });
+}
+
+function keepGeneration(next: JsonObject, live: JsonObject): JsonObject {
+  const generation = objectAt(live, "metadata")?.["generation"];
+  return generation === undefined ? next : withMetadata(next, { generation });
+}
+
+function prepareDaemonSet(object: JsonObject): JsonObject {
+  return withTemplateGeneration(withoutStatus(object), 1);
+}
+
+/** Increments the template generation annotation when the template changes. */
+function keepTemplateGeneration(next: JsonObject, live: JsonObject): JsonObject {
+  const count = Number(textAt(live, "metadata", "annotations", TEMPLATE_GENERATION) ?? "0");
+  const isSame = isJsonEqual(
+    objectAt(next, "spec", "template"),
+    objectAt(live, "spec", "template"),
+  );
+  return withTemplateGeneration(next, isSame ? count : count + 1);
+}
+
+function withTemplateGeneration(object: JsonObject, count: number): JsonObject {
+  return withAnnotations(object, { [TEMPLATE_GENERATION]: String(count) });
+}
+
+/** Ties are broken by name. */
+function newestFirst(a: JsonObject, b: JsonObject): number {
+  const [timeOfA = "", timeOfB = ""] = [a, b].map(
+    (each) => textAt(each, "metadata", "creationTimestamp") ?? "",
+  );
+  if (timeOfA !== timeOfB) return timeOfA > timeOfB ? -1 : 1;
+  const [nameOfA = "", nameOfB = ""] = [a, b].map((each) => textAt(each, "metadata", "name") ?? "");
+  return nameOfA < nameOfB ? -1 : 1;
+}
+
+/**
+ * Generates a Job's selector and pod labels, unless it has `manualSelector`.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-labels
+ */
+function prepareJob(written: JsonObject): JsonObject {
+  const job = withoutStatus(written);
+  const spec = objectAt(job, "spec") ?? {};
+  if (spec["manualSelector"] === true) return job;
+  const uid = textAt(job, "metadata", "uid") ?? "";
+  const name = textAt(job, "metadata", "name") ?? "";
+  const labels = {
+    "batch.kubernetes.io/controller-uid": uid,
+    "batch.kubernetes.io/job-name": name,
+    "controller-uid": uid,
+    "job-name": name,
+  };
+  const template = objectAt(spec, "template") ?? {};
+  const ownLabels = objectAt(template, "metadata", "labels");
+  const selector = objectAt(spec, "selector") ?? {};
+  // On the real server, labels that were defaulted from the template share its map, so both get the
+  // additions.
+  const areShared = isJsonEqual(objectAt(job, "metadata", "labels"), ownLabels);
+  return {
+    ...job,
+    metadata: {
+      ...objectAt(job, "metadata"),
+      ...(areShared ? { labels: { ...labels, ...ownLabels } } : {}),
+    },
+    spec: {
+      ...spec,
+      selector: {
+        ...selector,
+        matchLabels: {
+          ...objectAt(selector, "matchLabels"),
+          "batch.kubernetes.io/controller-uid": uid,
+        },
+      },
+      template: {
+        ...template,
+        metadata: { ...objectAt(template, "metadata"), labels: { ...labels, ...ownLabels } },
+      },
+    },
+  };
+}
+
+const NOT_RESIZED =
+  "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize";
+
+/**
+ * A bound claim grows only when its class allows it.
+ * @throws {StatusError} 403
+ * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
+ */
+function admitClaimUpdate(next: JsonObject, live: JsonObject, world: World): JsonObject {
+  const isBound = textAt(live, "status", "phase") === "Bound";
+  if (!isBound || sizeOf(next) <= sizeOf(live)) return next;
+  const name = textAt(live, "spec", "storageClassName") ?? "";
+  const place = { ...STORAGE_CLASSES, namespace: "", name };
+  if (objectAt(world.store.get(place))?.["allowVolumeExpansion"] === true) return next;
+  throw forbidden(VOLUME_CLAIMS, {
+    name: textAt(live, "metadata", "name") ?? "",
+    why: NOT_RESIZED,
+  });
+}
+
+function sizeOf(claim: JsonObject): bigint {
+  return quantityNanos(textAt(claim, "spec", "resources", "requests", "storage") ?? "0");
+}

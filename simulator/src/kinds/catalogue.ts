@@ -1,0 +1,101 @@
+import { compareUtf16 } from "../../../src/core/base/text.ts";
+import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
+import type { ObjectStore } from "../store/object-store.ts";
+import { builtInColumns } from "../tables/built-in-columns.ts";
+import { chooseStrategy } from "./built-in-strategies.ts";
+import { customResources } from "./custom-resources.ts";
+import { CRDS } from "./model/collections.ts";
+import type { Catalogue, Resource, ResourceRow, ScalePaths } from "./model/resource.ts";
+import { readResourceRows } from "./resource-row.ts";
+import { answerReview } from "./reviews.ts";
+import { compareVersions } from "./version-order.ts";
+
+/**
+ * The served kinds: the built-in ones, and those of the CRDs in the store, which it watches.
+ *
+ * @throws {Error} if a data file cannot be read.
+ */
+export function openCatalogue(store: ObjectStore): Catalogue {
+  const builtIn = builtInResources();
+  const custom = new Map<string, readonly Resource[]>();
+  let served = builtIn;
+  let index = indexOf(served);
+
+  function learn(crd: JsonObject): void {
+    custom.set(textAt(crd, "metadata", "name") ?? "", customResources(crd));
+  }
+
+  function refresh(): void {
+    served = [...builtIn, ...inOrderOfDiscovery([...custom.values()].flat())];
+    index = indexOf(served);
+  }
+
+  store.list(CRDS).items.forEach(learn);
+  refresh();
+  store.follow((change) => {
+    if (change.kind === "deleted") custom.delete(change.place.name);
+    else learn(change.object);
+    refresh();
+  }, CRDS);
+
+  return {
+    resources: () => served,
+    find: ({ group, version, plural }) => index.get(`plural ${group}/${version}/${plural}`),
+    ofKind: ({ group, version, kind }) => index.get(`kind ${group}/${version}/${kind}`),
+  };
+}
+
+function indexOf(resources: readonly Resource[]): ReadonlyMap<string, Resource> {
+  return new Map(
+    resources.flatMap((each) => [
+      [`plural ${each.group}/${each.version}/${each.plural}`, each],
+      [`kind ${each.group}/${each.version}/${each.kind}`, each],
+    ]),
+  );
+}
+
+/** Groups of CRDs have equal priority; the server then orders them by the name of their first APIService. */
+function inOrderOfDiscovery(resources: readonly Resource[]): readonly Resource[] {
+  const rank = new Map<string, string>();
+  for (const { group, version } of resources) {
+    const service = `${version}.${group}`;
+    const before = rank.get(group);
+    if (before === undefined || service < before) rank.set(group, service);
+  }
+  return resources.toSorted(
+    (a, b) =>
+      compareUtf16(rank.get(a.group) ?? "", rank.get(b.group) ?? "") ||
+      compareVersions(a.version, b.version) ||
+      compareUtf16(a.plural, b.plural),
+  );
+}
+
+const WORKLOAD_SCALE: ScalePaths = {
+  specReplicas: ["spec", "replicas"],
+  statusReplicas: ["status", "replicas"],
+  selector: ["spec", "selector"],
+};
+
+/** Every built-in kind, in the order of discovery. @throws {Error} when a table cannot be read. */
+function builtInResources(): readonly Resource[] {
+  return readResourceRows().map(resourceOf);
+}
+
+function resourceOf(row: ResourceRow): Resource {
+  const schema = loadKubernetesTypes().ofKind(row);
+  if (schema === undefined) {
+    throw new Error(`no type of ${row.kind} in ${row.group}/${row.version}`);
+  }
+  const answer = answerReview(row.kind);
+  return {
+    ...row,
+    listKind: `${row.kind}List`,
+    scale: row.subresources.some((each) => each.name === "scale") ? WORKLOAD_SCALE : undefined,
+    schema,
+    isCustom: false,
+    columns: builtInColumns(row),
+    strategy: chooseStrategy(row, schema),
+    ...(answer === undefined ? {} : { answer }),
+  };
+}

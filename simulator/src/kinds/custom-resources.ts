@@ -1,0 +1,164 @@
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../src/core/object/json.ts";
+import { withoutStatus } from "../base/fields.ts";
+import { schemaOfCrd } from "../schema/crd-schema.ts";
+import { decodeTyped } from "../schema/decoding/typed-decoder.ts";
+import { fillDefaults } from "../schema/default-values.ts";
+import type { Schema } from "../schema/schema.ts";
+import { checkValues } from "../schema/validation/object-checks.ts";
+import { columnsOfCrd } from "../tables/crd-columns.ts";
+import { isEstablished } from "./extensions/definition-checks.ts";
+import {
+  makeStrategy,
+  type Resource,
+  type ScalePaths,
+  type Strategy,
+  type Subresource,
+} from "./model/resource.ts";
+import { withinTime } from "./model/time-limit.ts";
+import { SUBRESOURCE_VERBS } from "./resource-row.ts";
+import { compareVersions } from "./version-order.ts";
+
+/** In the order that the real server's discovery uses for custom resources. */
+const VERBS = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
+
+/** One resource for each served version of a CRD, or none until it is established. */
+export function customResources(crd: JsonObject): readonly Resource[] {
+  if (!isEstablished(crd)) return [];
+  const versions = listAt(crd, "spec", "versions").filter(isJsonObject);
+  return versions
+    .filter((version) => version["served"] === true)
+    .map((version) => resourceOf(crd, version));
+}
+
+function resourceOf(crd: JsonObject, version: JsonObject): Resource {
+  const names = objectAt(crd, "status", "acceptedNames") ?? objectAt(crd, "spec", "names") ?? {};
+  const kind = textAt(names, "kind") ?? "";
+  const place = {
+    group: textAt(crd, "spec", "group") ?? "",
+    version: textAt(version, "name") ?? "",
+  };
+  const subresources = subresourcesOf(version, { ...place, kind });
+  const schema = schemaOfCrd(objectAt(version, "schema", "openAPIV3Schema") ?? {});
+  const isNamespaced = textAt(crd, "spec", "scope") === "Namespaced";
+  return {
+    ...place,
+    kind,
+    listKind: textAt(names, "listKind") ?? `${kind}List`,
+    plural: textAt(names, "plural") ?? "",
+    singular: textAt(names, "singular") ?? kind.toLowerCase(),
+    shortNames: textsAt(names, "shortNames"),
+    categories: textsAt(names, "categories"),
+    isNamespaced,
+    verbs: VERBS,
+    subresources,
+    scale: scalePathsOf(objectAt(version, "subresources", "scale")),
+    schema,
+    isCustom: true,
+    selectableFields: listAt(version, "selectableFields").flatMap(
+      (each) => textAt(each, "jsonPath") ?? [],
+    ),
+    columns: columnsOfCrd(version),
+    ...deprecationOf(crd, version),
+    strategy: customStrategy({
+      ...place,
+      kind,
+      schema,
+      isNamespaced,
+      hasStatus: subresources.some((each) => each.name === "status"),
+    }),
+  };
+}
+
+/** The default warning recommends the newest served version that is newer and not deprecated. */
+function deprecationOf(crd: JsonObject, version: JsonObject): { readonly deprecation?: string } {
+  if (version["deprecated"] !== true) return {};
+  const own = textAt(version, "deprecationWarning");
+  if (own !== undefined) return { deprecation: own };
+  const name = textAt(version, "name") ?? "";
+  const kind = textAt(crd, "spec", "names", "kind") ?? "";
+  const group = textAt(crd, "spec", "group") ?? "";
+  const [newest] = listAt(crd, "spec", "versions")
+    .filter(isJsonObject)
+    .filter((each) => each["served"] === true && each["deprecated"] !== true)
+    .map((each) => textAt(each, "name") ?? "")
+    .filter((each) => compareVersions(each, name) < 0)
+    .toSorted(compareVersions);
+  const advice = newest === undefined ? "" : `; use ${group}/${newest} ${kind}`;
+  return { deprecation: `${group}/${name} ${kind} is deprecated${advice}` };
+}
+
+function subresourcesOf(
+  version: JsonObject,
+  owner: { readonly group: string; readonly version: string; readonly kind: string },
+): readonly Subresource[] {
+  const written = objectAt(version, "subresources");
+  const status: Subresource = { name: "status", ...owner, verbs: SUBRESOURCE_VERBS };
+  const scale: Subresource = {
+    name: "scale",
+    kind: "Scale",
+    group: "autoscaling",
+    version: "v1",
+    verbs: SUBRESOURCE_VERBS,
+  };
+  return [
+    ...(objectAt(written, "status") === undefined ? [] : [status]),
+    ...(objectAt(written, "scale") === undefined ? [] : [scale]),
+  ];
+}
+
+function scalePathsOf(scale: JsonObject | undefined): ScalePaths | undefined {
+  if (scale === undefined) return undefined;
+  return {
+    specReplicas: fieldNames(textAt(scale, "specReplicasPath")),
+    statusReplicas: fieldNames(textAt(scale, "statusReplicasPath")),
+    selector: fieldNames(textAt(scale, "labelSelectorPath")),
+  };
+}
+
+/** Splits a path such as `.spec.replicas`. */
+function fieldNames(path: string | undefined): readonly string[] {
+  return (path ?? "").split(".").filter((each) => each !== "");
+}
+
+/** The parts of a CRD version that writes depend on. */
+interface CustomKind {
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+  readonly schema: Schema;
+  readonly isNamespaced: boolean;
+  readonly hasStatus: boolean;
+}
+
+/**
+ * The strategy for custom resources, with defaults and validation from the CRD's schema.
+ *
+ * @param timeMsMax The time limit for each of them. It cannot exceed the request's shared limit.
+ */
+export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
+  return makeStrategy({
+    setDefaults: (object) =>
+      withinTime(
+        () => fillDefaults(withPlainMetadata(object, kind.schema), kind.schema),
+        timeMsMax,
+      ),
+    prepareCreate: (object) => (kind.hasStatus ? withoutStatus(object) : object),
+    validate: (object) => withinTime(() => checkValues(object, kind.schema), timeMsMax),
+    generation: "spec",
+  });
+}
+
+/** Metadata passes through the same Go struct for all kinds, which drops nulls and empty maps. */
+function withPlainMetadata(object: JsonObject, schema: Schema): JsonObject {
+  const type = schema.properties.get("metadata");
+  const metadata = objectAt(object, "metadata");
+  if (type === undefined || metadata === undefined) return object;
+  return { ...object, metadata: decodeTyped(metadata, type).object };
+}

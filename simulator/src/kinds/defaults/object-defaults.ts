@@ -1,0 +1,275 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { withMetadata } from "../../base/fields.ts";
+import { WITH_ADDRESS } from "../network/service-fields.ts";
+
+const RBAC = "rbac.authorization.k8s.io";
+
+export const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
+
+/** With `backoffLimitPerIndex`, the overall limit defaults to the largest int32. */
+const NO_BACKOFF_LIMIT = 2_147_483_647;
+
+/** `rollingUpdate` gets defaults only for the RollingUpdate type. */
+export function rollingUpdateDefaults(strategy: JsonObject): JsonObject {
+  return strategy["type"] === "RollingUpdate" ? { rollingUpdate: {}, ...strategy } : strategy;
+}
+
+/** A StatefulSet gets `rollingUpdate` defaults only if it omits the strategy's type. */
+export function statefulUpdateDefaults(strategy: JsonObject): JsonObject {
+  if (strategy["type"] !== undefined) return strategy;
+  return { rollingUpdate: {}, ...strategy, type: "RollingUpdate" };
+}
+
+export function daemonSetDefaults(object: JsonObject): JsonObject {
+  const annotations = {
+    [TEMPLATE_GENERATION]: "0",
+    ...objectAt(object, "metadata", "annotations"),
+  };
+  return withMetadata(object, { annotations });
+}
+
+/** A Job without labels takes those of its pod template. */
+export function jobDefaults(job: JsonObject): JsonObject {
+  const spec = objectAt(job, "spec") ?? {};
+  const hasOneRun = spec["completions"] === undefined && spec["parallelism"] === undefined;
+  return {
+    ...withTemplateLabels(job),
+    spec: {
+      parallelism: 1,
+      ...(hasOneRun ? { completions: 1 } : {}),
+      backoffLimit: spec["backoffLimitPerIndex"] === undefined ? 6 : NO_BACKOFF_LIMIT,
+      completionMode: "NonIndexed",
+      suspend: false,
+      manualSelector: false,
+      podReplacementPolicy:
+        spec["podFailurePolicy"] === undefined ? "TerminatingOrFailed" : "Failed",
+      ...spec,
+    },
+  };
+}
+
+export function replicationControllerDefaults(object: JsonObject): JsonObject {
+  const spec = objectAt(object, "spec") ?? {};
+  const labels = objectAt(spec, "template", "metadata", "labels");
+  const labelled = withTemplateLabels(object);
+  const hasSelector = Object.keys(objectAt(spec, "selector") ?? {}).length > 0;
+  if (labels === undefined || hasSelector) return labelled;
+  return { ...labelled, spec: { ...spec, selector: labels } };
+}
+
+/** Adds the label that lets a namespace be selected by name. */
+export function namespaceDefaults(object: JsonObject): JsonObject {
+  const name = textAt(object, "metadata", "name") ?? "";
+  if (name === "") return object;
+  const labels = { ...objectAt(object, "metadata", "labels"), "kubernetes.io/metadata.name": name };
+  return withMetadata(object, { labels });
+}
+
+export function networkPolicySpecDefaults(spec: JsonObject): JsonObject {
+  if (listAt(spec, "policyTypes").length > 0) return spec;
+  const hasEgress = listAt(spec, "egress").length > 0;
+  return { ...spec, policyTypes: ["Ingress", ...(hasEgress ? ["Egress"] : [])] };
+}
+
+/** A StatefulSet's claim template always gets this apiVersion and kind. */
+export function claimDefaults(claim: JsonObject): JsonObject {
+  return { ...claim, apiVersion: "v1", kind: "PersistentVolumeClaim" };
+}
+
+/** Keeps `podCIDR` and `podCIDRs` consistent. `podCIDR` wins. */
+export function nodeSpecDefaults(spec: JsonObject): JsonObject {
+  const [first = ""] = listAt(spec, "podCIDRs");
+  const range = spec["podCIDR"] ?? first;
+  if (range === "") return spec;
+  return {
+    ...spec,
+    podCIDR: range,
+    podCIDRs: first === range ? listAt(spec, "podCIDRs") : [range],
+  };
+}
+
+export function nodeStatusDefaults(status: JsonObject): JsonObject {
+  const { capacity, allocatable } = status;
+  return capacity === undefined || allocatable !== undefined
+    ? status
+    : { ...status, allocatable: capacity };
+}
+
+export function persistentVolumeDefaults(object: JsonObject): JsonObject {
+  const { persistentVolumeReclaimPolicy: policy = "", ...spec } = objectAt(object, "spec") ?? {};
+  const reclaimPolicy = policy === "" ? "Retain" : policy;
+  return {
+    ...object,
+    spec: { volumeMode: "Filesystem", ...spec, persistentVolumeReclaimPolicy: reclaimPolicy },
+  };
+}
+
+export function probeDefaults(probe: JsonObject): JsonObject {
+  const grpc = objectAt(probe, "grpc");
+  return grpc === undefined
+    ? probe
+    : { ...probe, grpc: { ...grpc, service: grpc["service"] ?? "" } };
+}
+
+/** Merges `stringData` into `data`. */
+export function secretDefaults({ stringData, ...secret }: JsonObject): JsonObject {
+  const texts = Object.entries(isJsonObject(stringData) ? stringData : {});
+  if (texts.length === 0) return secret;
+  const data = texts.map(([key, text]): [string, string] => [
+    key,
+    Buffer.from(typeof text === "string" ? text : "").toString("base64"),
+  ]);
+  return { ...secret, data: { ...objectAt(secret, "data"), ...Object.fromEntries(data) } };
+}
+
+/** Users and groups default to the RBAC API group. Service accounts stay in the core group. */
+export function subjectDefaults(subject: JsonObject): JsonObject {
+  const isPerson = subject["kind"] === "User" || subject["kind"] === "Group";
+  return isPerson && subject["apiGroup"] === undefined ? { ...subject, apiGroup: RBAC } : subject;
+}
+
+/** A volume without a source is an `emptyDir`. */
+export function volumeDefaults(volume: JsonObject): JsonObject {
+  const hasSource = Object.entries(volume).some(
+    ([field, value]) => field !== "name" && isJsonObject(value),
+  );
+  return hasSource ? volume : { ...volume, emptyDir: {} };
+}
+
+export function customDefinitionDefaults(crd: JsonObject): JsonObject {
+  const spec = objectAt(crd, "spec") ?? {};
+  const names = objectAt(spec, "names") ?? {};
+  const kind = textAt(names, "kind") ?? "";
+  const derived: JsonObject =
+    kind === "" ? {} : { singular: kind.toLowerCase(), listKind: `${kind}List` };
+  return {
+    ...crd,
+    spec: { ...spec, names: { ...derived, ...withoutEmpty(names) } },
+    status: { ...storedVersionsOf(spec), ...withoutEmpty(objectAt(crd, "status") ?? {}) },
+  };
+}
+
+function storedVersionsOf(spec: JsonObject): JsonObject {
+  const stored = listAt(spec, "versions").find((each) => objectAt(each)?.["storage"] === true);
+  return stored === undefined ? {} : { storedVersions: [textAt(stored, "name") ?? ""] };
+}
+
+/** Drops nulls, empty strings and empty lists. */
+function withoutEmpty(object: JsonObject): JsonObject {
+  const rest = Object.entries(object).filter(
+    ([, value]) => value !== "" && value !== null && !(isJsonList(value) && value.length === 0),
+  );
+  return Object.fromEntries(rest);
+}
+
+/** Drops an empty conversion webhook. */
+export function customConversionDefaults({ webhook, ...conversion }: JsonObject): JsonObject {
+  const isSaid =
+    objectAt(webhook, "clientConfig") !== undefined ||
+    listAt(webhook, "conversionReviewVersions").length > 0;
+  return webhook === undefined || !isSaid ? conversion : { ...conversion, webhook };
+}
+
+function withTemplateLabels(object: JsonObject): JsonObject {
+  const metadata = objectAt(object, "metadata") ?? {};
+  const labels = objectAt(object, "spec", "template", "metadata", "labels");
+  const hasOwn = Object.keys(objectAt(metadata, "labels") ?? {}).length > 0;
+  return labels === undefined || hasOwn ? object : { ...object, metadata: { ...metadata, labels } };
+}
+
+/** The default timeout of ClientIP session affinity: three hours. */
+const AFFINITY_SECONDS = 10_800;
+
+/** Defaults that depend on the Service's type. */
+export function serviceDefaults(service: JsonObject): JsonObject {
+  const { sessionAffinityConfig, ...spec } = objectAt(service, "spec") ?? {};
+  const type = textAt(spec, "type") ?? "ClusterIP";
+  return {
+    ...service,
+    spec: {
+      ...(WITH_ADDRESS.has(type) ? { internalTrafficPolicy: "Cluster" } : {}),
+      ...(isReachedFromOutside(spec, type) ? { externalTrafficPolicy: "Cluster" } : {}),
+      ...(type === "LoadBalancer" ? { allocateLoadBalancerNodePorts: true } : {}),
+      ...spec,
+      ...affinityOf(spec, sessionAffinityConfig),
+    },
+  };
+}
+
+/** `targetPort` defaults to `port`. */
+export function servicePortDefaults(port: JsonObject): JsonObject {
+  const target = port["targetPort"] ?? 0;
+  return target === 0 || target === "" ? { ...port, targetPort: port["port"] ?? 0 } : port;
+}
+
+function isReachedFromOutside(spec: JsonObject, type: string): boolean {
+  if (type === "NodePort" || type === "LoadBalancer") return true;
+  return (
+    type === "ClusterIP" && Array.isArray(spec["externalIPs"]) && spec["externalIPs"].length > 0
+  );
+}
+
+function affinityOf(spec: JsonObject, config: Json | undefined): JsonObject {
+  const affinity = textAt(spec, "sessionAffinity") ?? "";
+  if (affinity === "" || affinity === "None") return {};
+  if (affinity !== "ClientIP") return config === undefined ? {} : { sessionAffinityConfig: config };
+  const timeoutSeconds = objectAt(config, "clientIP")?.["timeoutSeconds"] ?? AFFINITY_SECONDS;
+  return { sessionAffinityConfig: { clientIP: { timeoutSeconds } } };
+}
+
+const CPU_METRIC: JsonObject = {
+  type: "Resource",
+  resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 80 } },
+};
+
+const DOWN_POLICIES: readonly JsonObject[] = [{ type: "Percent", value: 100, periodSeconds: 15 }];
+
+const UP_POLICIES: readonly JsonObject[] = [
+  { type: "Pods", value: 4, periodSeconds: 15 },
+  ...DOWN_POLICIES,
+];
+
+/** Without metrics, an autoscaler targets CPU utilization. */
+export function autoscalerSpecDefaults(spec: JsonObject): JsonObject {
+  return listAt(spec, "metrics").length > 0 ? spec : { ...spec, metrics: [CPU_METRIC] };
+}
+
+/** Completes a partial `behavior`. */
+export function autoscalerBehaviorDefaults(behavior: JsonObject): JsonObject {
+  const up = { stabilizationWindowSeconds: 0, ...objectAt(behavior, "scaleUp") };
+  return {
+    scaleUp: scalingRules(up, UP_POLICIES),
+    scaleDown: scalingRules(objectAt(behavior, "scaleDown") ?? {}, DOWN_POLICIES),
+  };
+}
+
+function scalingRules(rules: JsonObject, policies: readonly JsonObject[]): JsonObject {
+  return {
+    selectPolicy: "Max",
+    ...rules,
+    ...(rules["policies"] === undefined ? { policies } : {}),
+  };
+}
+
+/**
+ * For containers, `default` falls back to `max`, and `defaultRequest` to `min` or else the default
+ * limit.
+ */
+export function limitRangeItemDefaults(item: JsonObject): JsonObject {
+  if (item["type"] !== "Container") return item;
+  const limits = { ...objectAt(item, "max"), ...objectAt(item, "default") };
+  const requests = { ...limits, ...objectAt(item, "min"), ...objectAt(item, "defaultRequest") };
+  return { ...item, ...withEntries("default", limits), ...withEntries("defaultRequest", requests) };
+}
+
+function withEntries(field: string, amounts: JsonObject): JsonObject {
+  return Object.keys(amounts).length === 0 ? {} : { [field]: amounts };
+}

@@ -1,0 +1,166 @@
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  configKey,
+  environmentName,
+  labelKeyFaults,
+  subdomainName,
+} from "../../base/name-syntax.ts";
+import {
+  itemFaults,
+  objectFaults,
+  optionalFaults,
+  requiredFaults,
+} from "../syntax/field-checks.ts";
+
+/** Fields that an environment variable may take its value from. */
+const POD_FIELDS = [
+  "metadata.name",
+  "metadata.namespace",
+  "metadata.uid",
+  "spec.nodeName",
+  "spec.serviceAccountName",
+  "status.hostIP",
+  "status.hostIPs",
+  "status.podIP",
+  "status.podIPs",
+];
+
+const ONE_OF =
+  "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`";
+
+const MORE_THAN_ONE = "may not have more than one field specified at a time";
+
+/** Validates a container's `env` and `envFrom`. */
+export function environmentFaults(container: JsonObject, at: string): readonly Fault[] {
+  return [
+    ...itemFaults(container, `${at}.env`, variableFaults),
+    ...itemFaults(container, `${at}.envFrom`, (source, path) =>
+      sourceFaults(source, path, `${at}.envFrom`),
+    ),
+  ];
+}
+
+function variableFaults(variable: JsonObject, at: string): readonly Fault[] {
+  return [
+    ...requiredFaults(variable, `${at}.name`, environmentName),
+    ...valueFromFaults(variable, `${at}.valueFrom`),
+  ];
+}
+
+function valueFromFaults(variable: JsonObject, at: string): readonly Fault[] {
+  const from = objectAt(variable, "valueFrom");
+  if (from === undefined) return [];
+  const sources = [
+    ...objectFaults(from, `${at}.fieldRef`, (each, path) =>
+      fieldReferenceFaults(each, path, POD_FIELDS),
+    ),
+    ...objectFaults(from, `${at}.resourceFieldRef`, (each, path) =>
+      resourceReferenceFaults(each, path, { isContainerNamed: false }),
+    ),
+    ...objectFaults(from, `${at}.configMapKeyRef`, keyFaults),
+    ...objectFaults(from, `${at}.secretKeyRef`, keyFaults),
+  ];
+  const count = Object.keys(from).length;
+  return [
+    ...sources,
+    ...(count === 0 ? [invalid(at, "", ONE_OF)] : []),
+    ...(count > 0 && (textAt(variable, "value") ?? "") !== ""
+      ? [invalid(at, "", "may not be specified when `value` is not empty")]
+      : []),
+    ...(count > 1 ? [invalid(at, "", MORE_THAN_ONE)] : []),
+  ];
+}
+
+function keyFaults(reference: JsonObject, at: string): readonly Fault[] {
+  const name = textAt(reference, "name") ?? "";
+  return [
+    ...subdomainName(name).map((each) => invalid(`${at}.name`, name, each)),
+    ...requiredFaults(reference, `${at}.key`, configKey),
+  ];
+}
+
+function sourceFaults(source: JsonObject, at: string, list: string): readonly Fault[] {
+  const references = ["configMapRef", "secretRef"].filter((each) => objectAt(source, each));
+  return [
+    ...optionalFaults(source, `${at}.prefix`, environmentName),
+    ...references.flatMap((field) =>
+      requiredFaults(objectAt(source, field) ?? {}, `${at}.${field}.name`, subdomainName),
+    ),
+    ...(references.length === 0
+      ? [invalid(list, "", "must specify one of: `configMapRef` or `secretRef`")]
+      : []),
+    ...(references.length > 1 ? [invalid(list, "", MORE_THAN_ONE)] : []),
+  ];
+}
+
+/** All pod fields that the server recognizes in a `fieldRef`. */
+const KNOWN_FIELDS = new Set([
+  "metadata.annotations",
+  "metadata.labels",
+  "metadata.name",
+  "metadata.namespace",
+  "metadata.uid",
+  "spec.nodeName",
+  "spec.restartPolicy",
+  "spec.schedulerName",
+  "spec.serviceAccountName",
+  "spec.hostNetwork",
+  "status.hostIP",
+  "status.hostIPs",
+  "status.nominatedNodeName",
+  "status.phase",
+  "status.podIP",
+  "status.podIPs",
+]);
+
+const SUBSCRIPT = /^(?<path>metadata\.(?:annotations|labels))\['(?<key>.*)'\]$/;
+
+const RESOURCES = [
+  "limits.cpu",
+  "limits.ephemeral-storage",
+  "limits.memory",
+  "requests.cpu",
+  "requests.ephemeral-storage",
+  "requests.memory",
+];
+
+/**
+ * Validates a `fieldRef`.
+ *
+ * @param supported The fields that are allowed here, in the error message's order.
+ */
+export function fieldReferenceFaults(
+  reference: JsonObject,
+  at: string,
+  supported: readonly string[],
+): readonly Fault[] {
+  const path = textAt(reference, "fieldPath") ?? "";
+  if ((textAt(reference, "apiVersion") ?? "") === "") return [required(`${at}.apiVersion`)];
+  if (path === "") return [required(`${at}.fieldPath`)];
+  const subscript = SUBSCRIPT.exec(path)?.groups;
+  if (subscript !== undefined) {
+    const key = (subscript["key"] ?? "").toLowerCase();
+    return labelKeyFaults(key).map((each) => invalid(at, key, each));
+  }
+  if (!KNOWN_FIELDS.has(path)) {
+    const detail = `error converting fieldPath: field label not supported: ${path}`;
+    return [invalid(`${at}.fieldPath`, path, detail)];
+  }
+  return supported.includes(path) ? [] : [notSupported(`${at}.fieldPath`, path, supported)];
+}
+
+/** Validates a `resourceFieldRef`. */
+export function resourceReferenceFaults(
+  reference: JsonObject,
+  at: string,
+  { isContainerNamed }: { readonly isContainerNamed: boolean },
+): readonly Fault[] {
+  const resource = textAt(reference, "resource") ?? "";
+  if (isContainerNamed && (textAt(reference, "containerName") ?? "") === "") {
+    return [required(`${at}.containerName`)];
+  }
+  if (resource === "") return [required(`${at}.resource`)];
+  const isKnown = RESOURCES.includes(resource) || /^(?:limits|requests)\.hugepages-/.test(resource);
+  return isKnown ? [] : [notSupported(`${at}.resource`, resource, RESOURCES)];
+}

@@ -1,0 +1,106 @@
+import {
+  isJsonEqual,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { type Fault, forbidden, invalid } from "../../base/fault.ts";
+import { requiredFaults } from "../syntax/field-checks.ts";
+
+const ALLOWED =
+  "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
+
+/** Validates a pod update. Almost all of the spec is immutable. */
+export function podUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+  const spec = objectAt(next, "spec") ?? {};
+  const was = objectAt(live, "spec") ?? {};
+  const resized = ["containers", "initContainers"].filter(
+    (field) => listAt(spec, field).length !== listAt(was, field).length,
+  );
+  if (resized.length > 0) {
+    const text = "pod updates may not add or remove containers";
+    return resized.map((field) => forbidden(`spec.${field}`, text));
+  }
+  const images = [...imageFaults(spec, "containers"), ...imageFaults(spec, "initContainers")];
+  const deadline = deadlineFaults(spec, was);
+  // The real server stops validating after an increased deadline.
+  if (deadline.some((fault) => fault.value !== undefined)) return [...images, ...deadline];
+  const faults = [...images, ...deadline, ...tolerationFaults(spec, was), ...gateFaults(spec, was)];
+  const isGated = listAt(was, "schedulingGates").length > 0;
+  const isSame = isJsonEqual(fixedPart(spec, isGated), fixedPart(was, isGated));
+  return isSame ? faults : [...faults, forbidden("spec", ALLOWED)];
+}
+
+/** An update reports a missing image once more than a create does. */
+function imageFaults(spec: JsonObject, list: string): readonly Fault[] {
+  return listAt(spec, list).flatMap((container, index) =>
+    requiredFaults(objectAt(container) ?? {}, `spec.${list}[${index}].image`),
+  );
+}
+
+/**
+ * The immutable part of the spec. A pod with scheduling gates may still change its node selector
+ * and affinity.
+ */
+function fixedPart(spec: JsonObject, isGated: boolean): JsonObject {
+  const {
+    activeDeadlineSeconds: _deadline,
+    tolerations: _tolerations,
+    schedulingGates: _gates,
+    ...rest
+  } = spec;
+  const { nodeSelector: _selector, affinity: _affinity, ...unplaced } = rest;
+  return {
+    ...(isGated ? unplaced : rest),
+    containers: listAt(spec, "containers").map(withoutImage),
+    initContainers: listAt(spec, "initContainers").map(withoutImage),
+  };
+}
+
+function withoutImage(container: Json): Json {
+  return isJsonObject(container) ? { ...container, image: "" } : container;
+}
+
+function deadlineFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
+  const field = "spec.activeDeadlineSeconds";
+  const seconds = numberAt(spec, "activeDeadlineSeconds");
+  const before = numberAt(was, "activeDeadlineSeconds");
+  if (before === undefined || seconds === before) return [];
+  if (seconds === undefined) {
+    const detail = "must not update from a positive integer to nil value";
+    return [{ kind: "invalid", field, detail }];
+  }
+  return seconds > before
+    ? [invalid(field, seconds, "must be less than or equal to previous value")]
+    : [];
+}
+
+/** Scheduling gates can only be removed. */
+function gateFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
+  const closed = new Set(listAt(was, "schedulingGates").map((gate) => textAt(gate, "name")));
+  return listAt(spec, "schedulingGates").flatMap((gate, index) => {
+    const name = textAt(gate, "name") ?? "";
+    const text = `only deletion is allowed, but found new scheduling gate '${name}'`;
+    return closed.has(name) ? [] : [forbidden(`spec.schedulingGates[${index}].name`, text)];
+  });
+}
+
+/** Tolerations can be added. An existing one may change only its `tolerationSeconds`. */
+function tolerationFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
+  const kept = listAt(spec, "tolerations").map(untimed);
+  const isKept = listAt(was, "tolerations")
+    .map(untimed)
+    .every((each) => kept.some((other) => isJsonEqual(each, other)));
+  const text = "existing toleration can not be modified except its tolerationSeconds";
+  return isKept ? [] : [forbidden("spec.tolerations", text)];
+}
+
+function untimed(toleration: Json): Json {
+  if (!isJsonObject(toleration)) return toleration;
+  const { tolerationSeconds: _, ...rest } = toleration;
+  return rest;
+}

@@ -1,0 +1,176 @@
+import {
+  isJsonEqual,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import {
+  type Fault,
+  forbidden,
+  invalid,
+  invalidOrAbsent,
+  notSupported,
+  required,
+} from "../../base/fault.ts";
+import { portName } from "../../base/name-syntax.ts";
+import type { Strategy } from "../model/resource.ts";
+
+/** Returns the real server's error messages for a string. Empty if it is valid. */
+type Syntax = (text: string) => readonly string[];
+
+export type ObjectCheck = (object: JsonObject, at: string) => readonly Fault[];
+
+function syntaxFaults(path: string, text: string, syntax: Syntax): readonly Fault[] {
+  return syntax(text).map((detail) => invalid(path, text, detail));
+}
+
+/** Validates a required string. */
+export function requiredFaults(
+  owner: JsonObject,
+  path: string,
+  syntax: Syntax = () => [],
+): readonly Fault[] {
+  const text = textAt(owner, fieldOf(path)) ?? "";
+  return text === "" ? [required(path)] : syntaxFaults(path, text, syntax);
+}
+
+/** Validates a string if it is set and not empty. */
+export function optionalFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
+  const text = textAt(owner, fieldOf(path)) ?? "";
+  return text === "" ? [] : syntaxFaults(path, text, syntax);
+}
+
+/** Validates an object if it is set. */
+export function objectFaults(
+  owner: JsonObject,
+  path: string,
+  check: ObjectCheck,
+): readonly Fault[] {
+  const part = objectAt(owner, fieldOf(path));
+  return part === undefined ? [] : check(part, path);
+}
+
+/**
+ * Validates each object in a list.
+ *
+ * @param path The list's field path, whose last part is its name in `owner`.
+ */
+export function itemFaults(
+  owner: JsonObject,
+  path: string,
+  check: (item: JsonObject, at: string, index: number) => readonly Fault[],
+): readonly Fault[] {
+  return listAt(owner, fieldOf(path)).flatMap((each, index) =>
+    isJsonObject(each) ? check(each, `${path}[${index}]`, index) : [],
+  );
+}
+
+/** Validates each string in a list. */
+export function textFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
+  return listAt(owner, fieldOf(path)).flatMap((each, index) =>
+    syntaxFaults(`${path}[${index}]`, typeof each === "string" ? each : "", syntax),
+  );
+}
+
+/** Validates a string against its allowed values, if it is set. */
+export function choiceFaults(
+  owner: JsonObject,
+  path: string,
+  choices: readonly string[],
+): readonly Fault[] {
+  const value = textAt(owner, fieldOf(path));
+  if (value === undefined || choices.includes(value)) return [];
+  return [notSupported(path, value, choices)];
+}
+
+/** Rejects a negative number. */
+export function negativeFaults(owner: JsonObject, path: string): readonly Fault[] {
+  const value = owner[fieldOf(path)];
+  if (typeof value !== "number" || value >= 0) return [];
+  return [invalid(path, value, "must be greater than or equal to 0")];
+}
+
+export function fieldOf(path: string): string {
+  return path.slice(path.lastIndexOf(".") + 1);
+}
+
+/** The update check for an immutable field, such as `spec.selector`. */
+export function fixed(path: string): Strategy["validateUpdate"] {
+  const steps = path.split(".");
+  return (next, live) => {
+    const value = valueAt(next, ...steps);
+    if (isJsonEqual(value ?? null, valueAt(live, ...steps) ?? null)) return [];
+    return [invalidOrAbsent(path, value, "field is immutable")];
+  };
+}
+
+export const PORT_MAX = 65_535;
+
+/** In the order of the error message. */
+export const PROTOCOLS = ["SCTP", "TCP", "UDP"];
+
+const PORT_TEXT = "must be between 1 and 65535, inclusive";
+
+export function portNumberFaults(field: string, port: Json): readonly Fault[] {
+  const isPort = typeof port === "number" && port >= 1 && port <= PORT_MAX;
+  return isPort ? [] : [invalid(field, port, PORT_TEXT)];
+}
+
+/** Validates a port number or a port name. */
+export function portFaults(field: string, port: Json): readonly Fault[] {
+  if (typeof port !== "string") return portNumberFaults(field, port);
+  return portName(port).map((detail) => invalid(field, port, detail));
+}
+
+const PERCENT = /^[0-9]+%$/;
+
+const PERCENT_TEXT =
+  "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')";
+
+const PERCENT_MAX = 100;
+
+/** Validates a non-negative integer or a percentage, such as `25%`. */
+export function shareFaults(field: string, share: Json): readonly Fault[] {
+  if (typeof share === "string") {
+    return PERCENT.test(share) ? [] : [invalid(field, share, PERCENT_TEXT)];
+  }
+  if (typeof share === "number" && share >= 0) return [];
+  return [invalid(field, share, "must be greater than or equal to 0")];
+}
+
+/** Rejects a percentage over 100. */
+export function overAllFaults(field: string, share: Json): readonly Fault[] {
+  const isOver =
+    typeof share === "string" && PERCENT.test(share) && Number.parseInt(share, 10) > PERCENT_MAX;
+  return isOver ? [invalid(field, share, "must not be greater than 100%")] : [];
+}
+
+/** Whether an integer or percentage is zero. An invalid string counts as zero. */
+export function isNoShare(share: Json | undefined): boolean {
+  if (typeof share === "string") return !PERCENT.test(share) || Number.parseInt(share, 10) === 0;
+  return share === undefined || share === 0;
+}
+
+/**
+ * Validates the first of the `choices` that `owner` has, and forbids the others.
+ *
+ * @param what Names the choice in messages, such as `volume type`.
+ */
+export function oneOfFaults(
+  owner: JsonObject,
+  at: string,
+  choices: Iterable<readonly [string, ObjectCheck]>,
+  what: string,
+): readonly Fault[] {
+  const given = [...choices].filter(([field]) => isJsonObject(owner[field]));
+  if (given.length === 0) return [required(at, `must specify a ${what}`)];
+  return given.flatMap(([field, check], index) =>
+    index === 0
+      ? objectFaults(owner, `${at}.${field}`, check)
+      : [forbidden(`${at}.${field}`, `may not specify more than 1 ${what}`)],
+  );
+}

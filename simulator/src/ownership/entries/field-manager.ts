@@ -1,0 +1,171 @@
+import { compareText } from "../../../../src/core/base/text.ts";
+import {
+  differenceSets,
+  type FieldSet,
+  intersectSets,
+  isEmptySet,
+  sortedNodes,
+  unionSets,
+} from "../../../../src/core/ownership/fields/field-set.ts";
+import type { FieldPath } from "../../../../src/core/ownership/fields/path.ts";
+import { StatusError } from "../../base/status-error.ts";
+import type { Comparison } from "../values/comparison.ts";
+import { fieldPathText } from "../values/field-sets.ts";
+
+/** A parsed entry of `metadata.managedFields`. */
+export interface Manager {
+  readonly name: string;
+  readonly operation: "Apply" | "Update";
+  /** Empty for the main resource. */
+  readonly subresource: string;
+  readonly apiVersion: string;
+  /** Seconds since 1970; `undefined` for an entry without a time. */
+  readonly seconds: number | undefined;
+  readonly fields: FieldSet;
+}
+
+/** Keyed by `managerIdentity`. */
+export type Managers = ReadonlyMap<string, Manager>;
+
+export const NOBODY: Managers = new Map();
+
+export type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
+
+/**
+ * The key of an entry. For Apply it excludes the API version. The server also sorts by this key
+ * when times are equal.
+ */
+export function managerIdentity({ name, operation, subresource, apiVersion }: Identity): string {
+  return JSON.stringify({
+    ...(name === "" ? {} : { manager: name }),
+    operation,
+    ...(operation === "Apply" ? {} : { apiVersion }),
+    ...(subresource === "" ? {} : { subresource }),
+  });
+}
+
+/** Owns the fields that an object had before ownership was tracked. */
+export const UNKNOWN_MANAGER = "before-first-apply";
+
+/**
+ * Removes the fields that a write touched from all managers except `self`. Managers left without
+ * fields are dropped.
+ */
+export function giveWay(managers: Managers, changes: Comparison, self: string): Managers {
+  const touched = unionSets(unionSets(changes.added, changes.modified), changes.removed);
+  const left = new Map<string, Manager>();
+  for (const [identity, manager] of managers) {
+    const isUntouched = identity === self || isEmptySet(intersectSets(touched, manager.fields));
+    const fields = isUntouched ? manager.fields : differenceSets(manager.fields, touched);
+    if (!isEmptySet(fields)) left.set(identity, isUntouched ? manager : { ...manager, fields });
+  }
+  return left;
+}
+
+const UPDATERS_MAX = 10;
+const BUCKET_NAME = "ancient-changes";
+
+/**
+ * Keeps at most ten Update entries, by merging the oldest of each API version into
+ * `ancient-changes`. An entry is merged only once a second one of its version must go.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+ */
+export function limitUpdaters(managers: Managers): Managers {
+  const updaters = [...managers]
+    .filter(([, manager]) => manager.operation === "Update")
+    .toSorted(compareAge);
+  if (updaters.length <= UPDATERS_MAX) return managers;
+  const kept = new Map(managers);
+  const firsts = new Map<string, string>();
+  let count = updaters.length;
+  for (const [identity, manager] of updaters) {
+    if (count <= UPDATERS_MAX) break;
+    const first = firsts.get(manager.apiVersion);
+    if (first === undefined) {
+      firsts.set(manager.apiVersion, identity);
+      continue;
+    }
+    moveToBucket(kept, { first, identity, manager });
+    count -= 1;
+  }
+  return kept;
+}
+
+function moveToBucket(
+  kept: Map<string, Manager>,
+  { first, identity, manager }: { first: string; identity: string; manager: Manager },
+): void {
+  const named: Identity = {
+    name: BUCKET_NAME,
+    operation: "Update",
+    apiVersion: manager.apiVersion,
+    subresource: "",
+  };
+  const bucket = managerIdentity(named);
+  const old = kept.get(bucket) ?? kept.get(first);
+  if (!kept.has(bucket)) kept.delete(first);
+  kept.delete(identity);
+  const fields = old === undefined ? manager.fields : unionSets(manager.fields, old.fields);
+  kept.set(bucket, { ...manager, ...named, fields });
+}
+
+function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager]): number {
+  return (first.seconds ?? 0) - (second.seconds ?? 0) || compareText(a, b);
+}
+
+/** The fields that an apply would take from another manager. */
+export interface Conflict {
+  readonly manager: Manager;
+  readonly fields: FieldSet;
+}
+
+/**
+ * The 409 for a conflicting apply, with one cause for each field. The real server lists managers in
+ * arbitrary order. This keeps the given order.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
+ */
+export function conflictError(conflicts: readonly Conflict[]): StatusError {
+  const groups = conflicts.map(({ manager, fields }) => ({
+    name: managerText(manager),
+    paths: membersFirst(fields, []).map(fieldPathText),
+  }));
+  const causes = groups.flatMap(({ name, paths }) =>
+    paths.map((field) => ({
+      reason: "FieldManagerConflict",
+      message: `conflict with ${name}`,
+      field,
+    })),
+  );
+  const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? "" : "s"}: ${listText(groups)}`;
+  return new StatusError(409, { reason: "Conflict", message, details: { causes } });
+}
+
+interface Group {
+  readonly name: string;
+  readonly paths: readonly string[];
+}
+
+function listText(groups: readonly Group[]): string {
+  const [only] = groups;
+  if (only !== undefined && groups.length === 1 && only.paths.length === 1) {
+    return `conflict with ${only.name}: ${only.paths.join("")}`;
+  }
+  return groups
+    .flatMap(({ name, paths }) => [`conflicts with ${name}:`, ...paths.map((path) => `- ${path}`)])
+    .join("\n");
+}
+
+function managerText({ name, operation, subresource, apiVersion }: Manager): string {
+  const through = subresource === "" ? "" : ` with subresource ${JSON.stringify(subresource)}`;
+  const using = operation === "Update" ? ` using ${apiVersion}` : "";
+  return `${JSON.stringify(name)}${through}${using}`;
+}
+
+/** The server lists all members of one level before their children. */
+function membersFirst(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
+  const nodes = sortedNodes(set);
+  return [
+    ...nodes.filter(({ isMember }) => isMember).map(({ element }) => [...prefix, element]),
+    ...nodes.flatMap(({ element, children }) => membersFirst(children, [...prefix, element])),
+  ];
+}

@@ -1,0 +1,78 @@
+import {
+  EMPTY_SET,
+  type FieldSet,
+  fieldSetOf,
+} from "../../../src/core/ownership/fields/field-set.ts";
+import type { Schema } from "../schema/schema.ts";
+import { excludePaths, fieldPathOf } from "./values/field-sets.ts";
+
+/** The part of a `Resource` that ownership tracking needs. */
+export interface TrackedResource {
+  /** Empty for the core group. */
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+  /** The schema of the whole object. */
+  readonly schema: Schema;
+  readonly isCustom: boolean;
+  readonly subresources: readonly { readonly name: string }[];
+  /**
+   * The versions that entries may have: the served ones of a built-in kind, or those that a CRD
+   * lists. The default is only `version` for a built-in kind, and any version for a custom one.
+   */
+  readonly versions?: readonly string[];
+  /** The path of the replica count, if the kind has a scale subresource. */
+  readonly scale?: { readonly specReplicas: readonly string[] } | undefined;
+}
+
+/** Which endpoint of a kind a request came through. */
+export interface Endpoint {
+  readonly resource: TrackedResource;
+  /** Empty for the object itself. */
+  readonly subresource: string;
+}
+
+const STATUS = fieldSetOf([fieldPathOf("status")]);
+const SPEC = fieldSetOf([fieldPathOf("spec")]);
+
+/**
+ * The fields that a status write cannot change, for kinds where that is more than `spec`. Keyed by
+ * group and kind.
+ */
+const OF_STATUS: ReadonlyMap<string, FieldSet> = new Map([
+  ["apps/Deployment", fieldSetOf([fieldPathOf("spec"), fieldPathOf("metadata", "labels")])],
+  [
+    "/Pod",
+    fieldSetOf([
+      fieldPathOf("spec"),
+      fieldPathOf("metadata", "deletionTimestamp"),
+      fieldPathOf("metadata", "ownerReferences"),
+    ]),
+  ],
+  ["storage.k8s.io/VolumeAttachment", fieldSetOf([fieldPathOf("spec"), fieldPathOf("metadata")])],
+]);
+
+/**
+ * The members of a set that can be owned through this endpoint: the status only through its subresource, where the kind
+ * has one, and the spec only through the object itself.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+ */
+export function trackedPart(set: FieldSet, endpoint: Endpoint): FieldSet {
+  return excludePaths(set, resetPaths(endpoint));
+}
+
+function resetPaths({ resource, subresource }: Endpoint): FieldSet {
+  if (subresource === "status") {
+    return OF_STATUS.get(`${resource.group}/${resource.kind}`) ?? SPEC;
+  }
+  const hasStatus = resource.subresources.some(({ name }) => name === "status");
+  return hasStatus && subresource === "" ? STATUS : EMPTY_SET;
+}
+
+/** The manager, endpoint and time of a write. */
+export interface Writer extends Endpoint {
+  /** Name of the field manager. */
+  readonly manager: string;
+  /** Epoch milliseconds. */
+  readonly now: number;
+}

@@ -1,0 +1,239 @@
+import { utf8Size } from "../../../src/core/base/encoding.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  parseJson,
+  textAt,
+  valueAt,
+} from "../../../src/core/object/json.ts";
+import { apiVersionOf } from "../../../src/core/object/object-id.ts";
+import {
+  differenceSets,
+  type FieldSet,
+  isEmptySet,
+  unionSets,
+} from "../../../src/core/ownership/fields/field-set.ts";
+import { badRequest, internalError } from "../base/status-error.ts";
+import { goJsonText } from "../schema/scalars/go-text.ts";
+import { zeroOf } from "../schema/zero-value.ts";
+import {
+  type Conflict,
+  conflictError,
+  type Managers,
+  NOBODY,
+  UNKNOWN_MANAGER,
+} from "./entries/field-manager.ts";
+import { managersOf, readManagers, withManagers } from "./entries/managed-fields.ts";
+import { recordApply, recordUpdate } from "./recording.ts";
+import { trackScaleApply, trackScaleUpdate } from "./scale-tracking.ts";
+import type { TrackedResource, Writer } from "./tracked-resource.ts";
+import { compareValues } from "./values/comparison.ts";
+import { ownedSet } from "./values/field-sets.ts";
+import { findTypeFaults } from "./values/type-faults.ts";
+
+interface Apply extends Writer {
+  /** `undefined` for a create. */
+  readonly live: JsonObject | undefined;
+  /** The configuration as sent, without defaults. */
+  readonly config: JsonObject;
+  readonly force: boolean;
+}
+
+/**
+ * Performs a server-side apply, and returns the merged object with its `managedFields`. Defaults
+ * are not filled in, and an emptied list or map becomes null. For `scale`, `live` is the scaled
+ * object and `config` has only its replica count.
+ * @throws {StatusError} 409 for conflicts, unless forced. 400 if the configuration has
+ * `managedFields` or another API version. 500, like the real server, if it does not match the
+ * schema.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
+ */
+export function trackApply(apply: Apply): JsonObject {
+  checkConfig(apply);
+  const { config } = apply;
+  if (apply.subresource === "scale" && apply.live !== undefined) {
+    return trackScaleApply({ ...apply, live: apply.live });
+  }
+  const live = apply.live === undefined ? {} : withManagers(apply.live, []);
+  const applied = recordApply(ownersBefore(apply, live), { ...apply, live });
+  const conflicts = apply.force ? [] : seriousConflicts(apply, applied.conflicts);
+  if (conflicts.length > 0) throw conflictError(conflicts);
+  const object = withManagers(applied.object, [...applied.managers.values()]);
+  return apply.manager === KUBECTL_APPLIER ? keepLastApplied(object, config) : object;
+}
+
+function checkConfig({ live, config, resource }: Apply): void {
+  const version = textAt(config, "apiVersion") ?? "";
+  const expected = apiVersionOf(resource);
+  if (version !== expected) {
+    throw badRequest(
+      `Incorrect version specified in apply patch. Specified patch version: ${version}, expected: ${expected}`,
+    );
+  }
+  if ((valueAt(config, "metadata", "managedFields") ?? null) !== null) {
+    throw badRequest("metadata.managedFields must be nil");
+  }
+  checkTypes("patch", { object: config, resource }, { isLive: false });
+  if (live !== undefined) checkTypes("live", { object: live, resource }, { isLive: true });
+}
+
+function checkTypes(
+  which: "patch" | "live",
+  { object, resource }: { readonly object: JsonObject; readonly resource: Apply["resource"] },
+  options: { readonly isLive: boolean },
+): void {
+  const faults = findTypeFaults(object, resource.schema, options);
+  if (faults.length === 0) return;
+  const namespace = textAt(object, "metadata", "namespace") ?? "";
+  const name = textAt(object, "metadata", "name") ?? "";
+  const kind = `${resource.group}/${resource.version}, Kind=${resource.kind}`;
+  const what = faults.length === 1 ? faults.join("") : ["errors:", ...faults].join("\n  ");
+  // The real server reports this as an internal error without a reason.
+  throw internalError(
+    `failed to create typed ${which} object (${namespace}/${name}; ${kind}): ${what}`,
+  );
+}
+
+/** The managers of the live object. If it has none, `before-first-apply` gets all its fields. */
+function ownersBefore({ live, resource, subresource, now }: Apply, body: JsonObject): Managers {
+  const managers = managersOf(live);
+  if (managers.size > 0 || live === undefined) return managers;
+  return recordUpdate(managers, {
+    live: zeroObject(resource),
+    next: body,
+    manager: UNKNOWN_MANAGER,
+    resource,
+    subresource,
+    now,
+  });
+}
+
+/** `kubectl` may take over the fields of its own client-side applies without a conflict. */
+function seriousConflicts(
+  { live, manager, resource }: Apply,
+  conflicts: readonly Conflict[],
+): readonly Conflict[] {
+  if (manager !== KUBECTL_APPLIER || live === undefined) return conflicts;
+  const allowed = lastAppliedSet(live, resource);
+  if (allowed === undefined) return conflicts;
+  return conflicts
+    .map((conflict) => ({ ...conflict, fields: differenceSets(conflict.fields, allowed) }))
+    .filter(({ fields }) => !isEmptySet(fields));
+}
+
+interface Update extends Writer {
+  /** `undefined` for a create. */
+  readonly live: JsonObject | undefined;
+  /** The new object, with defaults. */
+  readonly next: JsonObject;
+}
+
+/**
+ * Sets the `managedFields` of `next` after a create, an update or a patch other than apply. An
+ * object whose ownership was reset stays untracked until its next apply. For `scale`, `live` and
+ * `next` are the scaled object.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+ */
+export function trackUpdate(update: Update): JsonObject {
+  const { live, resource, subresource } = update;
+  if (subresource === "scale" && live !== undefined) return trackScaleUpdate({ ...update, live });
+  const next = withManagers(update.next, []);
+  const managers = chooseManagers(update);
+  if (managers.size === 0 && live !== undefined) return next;
+  const before = live === undefined ? zeroObject(resource) : withManagers(live, []);
+  const owners = recordUpdate(managers, { ...update, live: before, next });
+  return withManagers(next, [...owners.values()]);
+}
+
+/**
+ * Uses the request's `managedFields`, unless they are missing or invalid, or the request is for a
+ * subresource.
+ */
+function chooseManagers({ live, next, subresource, resource }: Update): Managers {
+  const given = valueAt(next, "metadata", "managedFields");
+  if (subresource === "") {
+    if (isReset(given, resource)) return NOBODY;
+    const managers = readManagers(given);
+    if (managers !== undefined && managers.size > 0) return managers;
+  }
+  return managersOf(live);
+}
+
+/**
+ * An empty list resets only a built-in kind. For a custom resource it is the same as no list.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
+ */
+function isReset(given: Json | undefined, { isCustom }: TrackedResource): boolean {
+  if (!isJsonList(given)) return false;
+  const [first, ...others] = given;
+  if (first === undefined) return !isCustom;
+  return others.length === 0 && isJsonObject(first) && Object.keys(first).length === 0;
+}
+
+/**
+ * The baseline for a create. A built-in kind is a Go struct, whose nested structs always exist. A
+ * custom resource starts empty.
+ */
+function zeroObject({ isCustom, schema }: TrackedResource): JsonObject {
+  const zero = isCustom ? {} : zeroOf(schema);
+  return isJsonObject(zero) ? zero : {};
+}
+
+/** Where `kubectl apply` without `--server-side` keeps what it applied last. */
+const ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
+const ANNOTATIONS_MAX_BYTES = 256 * 1024;
+
+/**
+ * The field manager of `kubectl apply --server-side`, for which the server keeps the annotation
+ * current.
+ */
+const KUBECTL_APPLIER = "kubectl";
+
+/**
+ * The fields of the last client-side apply that still have their values. `kubectl` may take them
+ * without force. Returns `undefined` if the annotation is missing or invalid.
+ * @see
+ * https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply
+ */
+function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet | undefined {
+  const last = objectAt(parseJson(annotationOf(live)));
+  if (last === undefined || textAt(last, "apiVersion") !== apiVersionOf(resource)) return undefined;
+  const { schema } = resource;
+  if (findTypeFaults(last, schema, { isLive: false }).length > 0) return undefined;
+  const { added, modified, removed } = compareValues(last, live, schema);
+  const differing = unionSets(unionSets(added, modified), removed);
+  return differenceSets(ownedSet(last, schema), differing);
+}
+
+/** Updates the last-applied annotation as a client-side apply would, if the object has one. */
+function keepLastApplied(object: JsonObject, config: JsonObject): JsonObject {
+  if (annotationOf(object) === "") return object;
+  const text = `${goJsonText(withoutAnnotation(config))}\n`;
+  const metadata = objectAt(object, "metadata") ?? {};
+  const { [ANNOTATION]: _, ...others } = objectAt(metadata, "annotations") ?? {};
+  const annotations = { ...others, [ANNOTATION]: text };
+  const isTooLong = sizeOf(annotations) > ANNOTATIONS_MAX_BYTES;
+  return { ...object, metadata: { ...metadata, annotations: isTooLong ? others : annotations } };
+}
+
+function annotationOf(object: JsonObject): string {
+  return textAt(object, "metadata", "annotations", ANNOTATION) ?? "";
+}
+
+function withoutAnnotation(config: JsonObject): JsonObject {
+  const metadata = objectAt(config, "metadata");
+  const annotations = objectAt(metadata, "annotations");
+  if (annotations === undefined) return config;
+  const { [ANNOTATION]: _, ...others } = annotations;
+  return { ...config, metadata: { ...metadata, annotations: others } };
+}
+
+function sizeOf(annotations: JsonObject): number {
+  return Object.entries(annotations).reduce(
+    (sum, [name, value]) => sum + utf8Size(name) + utf8Size(typeof value === "string" ? value : ""),
+    0,
+  );
+}

@@ -1,0 +1,135 @@
+import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
+import {
+  EMPTY_SET,
+  type FieldNode,
+  type FieldSet,
+  isEmptySet,
+} from "../../../../src/core/ownership/fields/field-set.ts";
+import {
+  type FieldPath,
+  type PathElement,
+  sortedKeys,
+} from "../../../../src/core/ownership/fields/path.ts";
+import type { Schema } from "../../schema/schema.ts";
+import { fieldTypeOf, isDeduced, itemElement, typeValue } from "./typed-value.ts";
+
+/**
+ * The paths that an applied configuration owns: leaves, list items, map keys, and empty maps or
+ * nulls. For a duplicate list item, it owns only the item itself.
+ */
+export function ownedSet(value: Json, schema: Schema | undefined): FieldSet {
+  const typed = typeValue(value, schema);
+  switch (typed.kind) {
+    case "leaf":
+      return EMPTY_SET;
+    case "list":
+      return itemsSet(typed.items, typed.schema);
+    case "map":
+      return fieldsSet(typed.fields, typed.schema);
+  }
+}
+
+function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
+  const nodes = new Map<string, FieldNode>();
+  for (const [name, value] of Object.entries(fields)) {
+    const type = fieldTypeOf(schema, name);
+    const isLeaf = typeValue(value, type.schema).kind === "leaf";
+    const isMember = isLeaf || !type.isDeclared || isNothing(value);
+    const children = isLeaf ? EMPTY_SET : ownedSet(value, type.schema);
+    // An empty list has no owner.
+    if (!isMember && isEmptySet(children)) continue;
+    nodes.set(`f:${name}`, { element: { kind: "field", name }, isMember, children });
+  }
+  return nodes.size === 0 ? EMPTY_SET : { nodes };
+}
+
+function itemsSet(items: readonly Json[], list: Schema): FieldSet {
+  const nodes = new Map<string, FieldNode>();
+  for (const item of items) {
+    const found = itemElement(item, list);
+    if (found.kind === "fault") continue;
+    const children = nodes.has(found.text) ? EMPTY_SET : ownedSet(item, list.items);
+    nodes.set(found.text, { element: found.element, isMember: true, children });
+  }
+  return { nodes };
+}
+
+function isNothing(value: Json): boolean {
+  return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
+}
+
+/**
+ * Collapses paths inside an atomic list or map to that list or map. A CRD may have made it atomic
+ * after managers took fields in it.
+ */
+export function fitSet(set: FieldSet, schema: Schema): FieldSet {
+  let isChanged = false;
+  const nodes = new Map<string, FieldNode>();
+  for (const [text, node] of set.nodes) {
+    const fitted = fitNode(node, schemaBelow(schema, node));
+    isChanged ||= fitted !== node;
+    nodes.set(text, fitted);
+  }
+  return isChanged ? { nodes } : set;
+}
+
+function fitNode(node: FieldNode, schema: Schema | undefined): FieldNode {
+  if (schema === undefined || node.children.nodes.size === 0) return node;
+  if (isWhole(schema)) return { element: node.element, isMember: true, children: EMPTY_SET };
+  const children = fitSet(node.children, schema);
+  return children === node.children ? node : { ...node, children };
+}
+
+function isWhole(schema: Schema): boolean {
+  if (schema.type === "array") return schema.listType === "atomic";
+  return schema.type === "object" && schema.isAtomic;
+}
+
+function schemaBelow(schema: Schema, { element }: FieldNode): Schema | undefined {
+  if (isDeduced(schema)) return undefined;
+  return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
+}
+
+/** Removes the members of `excluded`, and everything below them. */
+export function excludePaths(set: FieldSet, excluded: FieldSet): FieldSet {
+  if (isEmptySet(excluded)) return set;
+  const nodes = new Map<string, FieldNode>();
+  for (const [text, node] of set.nodes) {
+    const other = excluded.nodes.get(text);
+    if (other === undefined) {
+      nodes.set(text, node);
+      continue;
+    }
+    if (other.isMember) continue;
+    const children = excludePaths(node.children, other.children);
+    if (node.isMember || !isEmptySet(children)) nodes.set(text, { ...node, children });
+  }
+  return { nodes };
+}
+
+/** A path of named fields, from the root. */
+export function fieldPathOf(...names: readonly string[]): FieldPath {
+  return names.map((name) => ({ kind: "field", name }));
+}
+
+/** A path as the server writes it in messages: `.spec.containers[name="web"].image`. */
+export function fieldPathText(path: FieldPath): string {
+  return path.map(elementText).join("");
+}
+
+function elementText(element: PathElement): string {
+  switch (element.kind) {
+    case "field":
+      return `.${element.name}`;
+    case "key": {
+      const keys = sortedKeys(element.keys).map(
+        ([name, value]) => `${name}=${JSON.stringify(value)}`,
+      );
+      return `[${keys.join(",")}]`;
+    }
+    case "value":
+      return `[=${JSON.stringify(element.value)}]`;
+    case "index":
+      return `[${element.index}]`;
+  }
+}

@@ -1,0 +1,119 @@
+import { compareText } from "../../../../src/core/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/object/json.ts";
+import type { FieldPath } from "../../../../src/core/ownership/fields/path.ts";
+import { goSyntax, goText, goTypeName } from "../../schema/scalars/go-text.ts";
+import type { Schema } from "../../schema/schema.ts";
+import { fieldPathText } from "./field-sets.ts";
+import { fieldTypeOf, itemElement } from "./typed-value.ts";
+
+interface CheckOptions {
+  /**
+   * Tolerates duplicates and unknown fields, which a live object may have from an update or an
+   * older schema.
+   */
+  readonly isLive: boolean;
+}
+
+/**
+ * Checks an object against its schema, with the server's messages, such as `.spec.foo: field not
+ * declared in schema`. Fields are checked in name order. The real server's order is arbitrary.
+ */
+export function findTypeFaults(
+  object: JsonObject,
+  schema: Schema,
+  options: CheckOptions,
+): readonly string[] {
+  return checkValue({ value: object, schema, path: [] }, options);
+}
+
+interface Place {
+  readonly value: Json;
+  readonly schema: Schema;
+  readonly path: FieldPath;
+}
+
+function checkValue(place: Place, options: CheckOptions): readonly string[] {
+  const { value, schema } = place;
+  if (value === null) return [];
+  if (schema.type === "object") {
+    return isJsonObject(value)
+      ? checkFields(value, place, options)
+      : [fault(place, `expected map, got &{${goText(value)}}`)];
+  }
+  if (schema.type === "array") {
+    return isJsonList(value)
+      ? checkItems(value, place, options)
+      : [fault(place, `expected list, got &{${goText(value)}}`)];
+  }
+  const wanted = wrongScalar(place);
+  return wanted === undefined ? [] : [fault(place, wanted)];
+}
+
+function wrongScalar({ value, schema }: Place): string | undefined {
+  const { type, format } = schema;
+  if (type === "string" && format !== "quantity" && typeof value !== "string") {
+    return `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`;
+  }
+  if (type === "boolean" && typeof value !== "boolean") {
+    return `expected boolean, got &{${goText(value)}}`;
+  }
+  if ((type === "integer" || type === "number") && typeof value !== "number") {
+    return `expected numeric (int or float), got ${goTypeName(value)}`;
+  }
+  return undefined;
+}
+
+function checkFields(
+  fields: JsonObject,
+  { schema, path }: Place,
+  options: CheckOptions,
+): readonly string[] {
+  const faults: string[] = [];
+  for (const name of Object.keys(fields).toSorted(compareText)) {
+    const below: FieldPath = [...path, { kind: "field", name }];
+    const type = fieldTypeOf(schema, name).schema;
+    const value = fields[name] ?? null;
+    if (type === undefined) {
+      if (options.isLive) continue;
+      return [...faults, `${fieldPathText(below)}: field not declared in schema`];
+    }
+    faults.push(...checkValue({ value, schema: type, path: below }, options));
+  }
+  return faults;
+}
+
+function checkItems(
+  items: readonly Json[],
+  place: Place,
+  options: CheckOptions,
+): readonly string[] {
+  const { schema, path } = place;
+  const itemSchema = schema.items;
+  const seen = new Set<string>();
+  const faults: string[] = [];
+  for (const [index, value] of items.entries()) {
+    const found: ReturnType<typeof itemElement> =
+      schema.listType === "atomic"
+        ? { kind: "element", element: { kind: "index", index }, text: String(index) }
+        : itemElement(value, schema);
+    if (found.kind === "fault") return [...faults, fault(place, `element ${index}: ${found.what}`)];
+    if (seen.has(found.text) && !options.isLive) {
+      faults.push(fault(place, `duplicate entries for key ${fieldPathText([found.element])}`));
+    }
+    seen.add(found.text);
+    if (itemSchema === undefined) continue;
+    faults.push(
+      ...checkValue({ value, schema: itemSchema, path: [...path, found.element] }, options),
+    );
+  }
+  return faults;
+}
+
+function fault({ path }: Place, what: string): string {
+  return path.length === 0 ? what : `${fieldPathText(path)}: ${what}`;
+}

@@ -1,0 +1,127 @@
+import { compareText } from "../../../../src/core/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/object/json.ts";
+import { elementText, type PathElement } from "../../../../src/core/ownership/fields/path.ts";
+import { makeSchema, type Schema } from "../../schema/schema.ts";
+
+/**
+ * A value classified for ownership. A leaf is owned whole: a scalar, an atomic value, or a value of
+ * the wrong type. A null list or map counts as empty.
+ */
+export type TypedValue =
+  | { readonly kind: "leaf"; readonly value: Json }
+  | { readonly kind: "list"; readonly items: readonly Json[]; readonly schema: Schema }
+  | { readonly kind: "map"; readonly fields: JsonObject; readonly schema: Schema };
+
+/** The schema of one field of an object. */
+interface FieldType {
+  /** `undefined` if the field is not allowed. */
+  readonly schema: Schema | undefined;
+  /** A field of the struct, as opposed to a key of a map. */
+  readonly isDeclared: boolean;
+}
+
+/** The schema of untyped content. Its maps are owned by key, and its lists whole. */
+const DEDUCED: Schema = makeSchema({ type: "any", isOpen: true });
+const NO_FIELDS: JsonObject = {};
+const FREE_KEY: FieldType = { schema: DEDUCED, isDeclared: false };
+const UNKNOWN_FIELD: FieldType = { schema: undefined, isDeclared: false };
+
+/**
+ * How a value is owned and merged.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
+ */
+export function typeValue(value: Json, schema: Schema | undefined): TypedValue {
+  if (schema?.type === "array" && schema.listType !== "atomic") {
+    if (isJsonList(value)) return { kind: "list", items: value, schema };
+    if (value === null) return { kind: "list", items: [], schema };
+  }
+  if (schema !== undefined && isGranularMap(schema)) {
+    if (isJsonObject(value)) return { kind: "map", fields: value, schema };
+    if (value === null) return { kind: "map", fields: NO_FIELDS, schema };
+  }
+  return { kind: "leaf", value };
+}
+
+export function fieldTypeOf(schema: Schema, name: string): FieldType {
+  const declared = schema.properties.get(name);
+  if (declared !== undefined) return { schema: declared, isDeclared: true };
+  if (schema.values !== undefined) return { schema: schema.values, isDeclared: false };
+  return isOpenMap(schema) ? FREE_KEY : UNKNOWN_FIELD;
+}
+
+/** Whether the schema allows any type, so that the structure is deduced from the value. */
+export function isDeduced(schema: Schema): boolean {
+  // Raw content of the built-in kinds is owned as a whole, that of a CRD by its fields.
+  return schema.type === "any" && schema.typeName === "";
+}
+
+function isGranularMap(schema: Schema): boolean {
+  return schema.type === "object" ? !schema.isAtomic : isDeduced(schema);
+}
+
+/** An object without declared properties accepts any key. */
+function isOpenMap(schema: Schema): boolean {
+  return schema.isOpen || (schema.properties.size === 0 && schema.values === undefined);
+}
+
+/** The path element that identifies a list item. */
+type ItemElement =
+  | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
+  /** The item is not valid in this list. */
+  | { readonly kind: "fault"; readonly what: string };
+
+/**
+ * Identifies an item of a set or keyed list. An omitted key takes its default, and an item needs at
+ * least one key.
+ */
+export function itemElement(item: Json, list: Schema): ItemElement {
+  return list.listType === "map" ? keyedElement(item, list) : setElement(item);
+}
+
+function keyedElement(item: Json, list: Schema): ItemElement {
+  if (item === null) return fault("associative list with keys may not have a null element");
+  if (!isJsonObject(item)) {
+    return fault("associative list with keys may not have non-map elements");
+  }
+  const keys = new Map<string, Json>();
+  for (const name of list.mapKeys.toSorted(compareText)) {
+    const value = keyOf(item, name, list);
+    if (value !== undefined) keys.set(name, value);
+  }
+  if (keys.size > 0) return elementOf({ kind: "key", keys });
+  const names = list.mapKeys.map((name) => JSON.stringify(name)).join(" ");
+  return fault(
+    `associative list with keys has an element that omits all key fields [${names}] (and doesn't have default values for any key fields)`,
+  );
+}
+
+function keyOf(item: JsonObject, name: string, list: Schema): Json | undefined {
+  const written = Object.hasOwn(item, name) ? item[name] : undefined;
+  return written ?? (written === null ? null : list.items?.properties.get(name)?.defaultValue);
+}
+
+function setElement(item: Json): ItemElement {
+  if (item === null) {
+    return fault("associative list without keys has an element that's an explicit null");
+  }
+  if (isJsonList(item)) {
+    return fault("not supported: associative list with lists as elements");
+  }
+  if (isJsonObject(item)) {
+    return fault("associative list without keys has an element that's a map type");
+  }
+  return elementOf({ kind: "value", value: item });
+}
+
+function elementOf(element: PathElement): ItemElement {
+  return { kind: "element", element, text: elementText(element) };
+}
+
+function fault(what: string): ItemElement {
+  return { kind: "fault", what };
+}

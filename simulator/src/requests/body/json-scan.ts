@@ -1,0 +1,227 @@
+import type { Step } from "../../../../src/core/object/json.ts";
+
+/** What `JSON.parse` does not report. */
+interface JsonScan {
+  /** The syntax error, in the words of Go's decoder. `undefined` for valid JSON. */
+  readonly wrong: string | undefined;
+  /** The paths of duplicate keys in document order, each with the offset of its repetition. */
+  readonly duplicates: ReadonlyMap<string, number>;
+  /**
+   * The offset of each field's first occurrence, if requested. Paths look like
+   * `spec.containers[0].name`.
+   */
+  readonly offsets: ReadonlyMap<string, number>;
+}
+
+/**
+ * The maximum nesting depth. The real server allows ten times as much, which would overflow our
+ * stack.
+ */
+const DEPTH_MAX = 1_000;
+const END = "unexpected end of JSON input";
+
+const SPACE = /[ \t\n\r]*/y;
+// oxlint-disable-next-line no-control-regex -- JSON forbids exactly these characters in a string
+const PLAIN = /[^"\\\u0000-\u001f]*/y;
+const DIGITS = /[0-9]*/y;
+/** Matches the error locations that are inside a token. */
+const INSIDE = /numeric literal|in literal|escape/;
+const LITERALS: ReadonlyMap<string, string> = new Map([
+  ["t", "true"],
+  ["f", "false"],
+  ["n", "null"],
+]);
+
+interface Scan {
+  readonly text: string;
+  readonly path: Step[];
+  readonly duplicates: Map<string, number>;
+  /** `undefined` if offsets were not requested. */
+  readonly offsets: Map<string, number> | undefined;
+  at: number;
+  wrong: string | undefined;
+}
+
+/**
+ * Finds duplicate keys, and words syntax errors as Go does.
+ *
+ * @see https://pkg.go.dev/encoding/json#SyntaxError
+ */
+export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }): JsonScan {
+  const offsets = withOffsets ? new Map<string, number>() : undefined;
+  const duplicates = new Map<string, number>();
+  const scan: Scan = { text, path: [], duplicates, offsets, at: 0, wrong: undefined };
+  if (scanValue(scan)) {
+    skip(scan, SPACE);
+    if (scan.at < text.length) refuse(scan, "after top-level value");
+  }
+  return { wrong: scan.wrong, duplicates, offsets: offsets ?? new Map() };
+}
+
+/** Returns whether a valid value follows. If not, `scan.wrong` is set. */
+function scanValue(scan: Scan): boolean {
+  skip(scan, SPACE);
+  const first = scan.text[scan.at] ?? "";
+  if (first === "{") return scanObject(scan);
+  if (first === "[") return scanList(scan);
+  if (first === '"') return scanText(scan) !== undefined;
+  if (first === "-" || isDigit(first)) return scanNumber(scan);
+  const literal = LITERALS.get(first);
+  return literal === undefined
+    ? refuse(scan, "looking for beginning of value")
+    : scanLiteral(scan, literal);
+}
+
+function scanObject(scan: Scan): boolean {
+  if (isTooDeep(scan)) return false;
+  scan.at += 1;
+  skip(scan, SPACE);
+  if (take(scan, "}")) return true;
+  const keys = new Set<string>();
+  for (;;) {
+    skip(scan, SPACE);
+    if (scan.text[scan.at] !== '"') {
+      return refuse(scan, "looking for beginning of object key string");
+    }
+    const key = scanText(scan);
+    if (key === undefined) return false;
+    skip(scan, SPACE);
+    if (!take(scan, ":")) return refuse(scan, "after object key");
+    scan.path.push(key);
+    noteKey(scan, keys.has(key));
+    keys.add(key);
+    if (!scanValue(scan)) return false;
+    scan.path.pop();
+    skip(scan, SPACE);
+    if (take(scan, "}")) return true;
+    if (!take(scan, ",")) return refuse(scan, "after object key:value pair");
+  }
+}
+
+function noteKey({ path, duplicates, offsets, at }: Scan, isRepeated: boolean): void {
+  if (!isRepeated && offsets === undefined) return;
+  const field = fieldText(path);
+  if (isRepeated && !duplicates.has(field)) duplicates.set(field, at);
+  if (offsets !== undefined && !offsets.has(field)) offsets.set(field, at);
+}
+
+function scanList(scan: Scan): boolean {
+  if (isTooDeep(scan)) return false;
+  scan.at += 1;
+  skip(scan, SPACE);
+  if (take(scan, "]")) return true;
+  for (let index = 0; ; index += 1) {
+    scan.path.push(index);
+    if (!scanValue(scan)) return false;
+    scan.path.pop();
+    skip(scan, SPACE);
+    if (take(scan, "]")) return true;
+    if (!take(scan, ",")) return refuse(scan, "after array element");
+  }
+}
+
+/** Returns the string's value, or `undefined` after an error. */
+function scanText(scan: Scan): string | undefined {
+  const start = scan.at;
+  scan.at += 1;
+  for (;;) {
+    skip(scan, PLAIN);
+    if (take(scan, '"')) break;
+    if (!take(scan, "\\")) {
+      refuse(scan, "in string literal");
+      return undefined;
+    }
+    if (!scanEscape(scan)) return undefined;
+  }
+  const token = scan.text.slice(start, scan.at);
+  return token.includes("\\") ? String(JSON.parse(token)) : token.slice(1, -1);
+}
+
+function scanEscape(scan: Scan): boolean {
+  const escape = scan.text[scan.at] ?? "";
+  if (escape === "" || !'"\\/bfnrtu'.includes(escape)) return refuse(scan, "in string escape code");
+  scan.at += 1;
+  if (escape !== "u") return true;
+  for (let count = 0; count < 4; count += 1) {
+    if (!/^[0-9a-fA-F]$/.test(scan.text[scan.at] ?? "")) {
+      return refuse(scan, "in \\u hexadecimal character escape");
+    }
+    scan.at += 1;
+  }
+  return true;
+}
+
+function scanNumber(scan: Scan): boolean {
+  take(scan, "-");
+  if (!isDigit(scan.text[scan.at])) return refuse(scan, "in numeric literal");
+  if (!take(scan, "0")) skip(scan, DIGITS);
+  if (take(scan, ".") && !scanDigits(scan, "after decimal point in numeric literal")) return false;
+  if (!take(scan, "e") && !take(scan, "E")) return true;
+  if (!take(scan, "+")) take(scan, "-");
+  return scanDigits(scan, "in exponent of numeric literal");
+}
+
+function scanDigits(scan: Scan, where: string): boolean {
+  if (!isDigit(scan.text[scan.at])) return refuse(scan, where);
+  skip(scan, DIGITS);
+  return true;
+}
+
+function scanLiteral(scan: Scan, literal: string): boolean {
+  for (const expected of literal) {
+    if (!take(scan, expected)) {
+      return refuse(scan, `in literal ${literal} (expecting '${expected}')`);
+    }
+  }
+  return true;
+}
+
+function isTooDeep(scan: Scan): boolean {
+  if (scan.path.length < DEPTH_MAX) return false;
+  scan.wrong = "exceeded max depth";
+  return true;
+}
+
+function refuse(scan: Scan, where: string): false {
+  // At the end of the input, Go's decoder feeds itself a space, which is invalid only inside a
+  // token.
+  const isSpaceBad = INSIDE.test(where);
+  const character = scan.text.codePointAt(scan.at) ?? (isSpaceBad ? 0x20 : undefined);
+  scan.wrong =
+    character === undefined ? END : `invalid character ${characterText(character)} ${where}`;
+  return false;
+}
+
+/** Go's decoder reads bytes, so it reports the first byte of a non-ASCII character. */
+function characterText(codePoint: number): string {
+  const first =
+    codePoint < 0x80 ? codePoint : (Buffer.from(String.fromCodePoint(codePoint))[0] ?? 0);
+  const character = String.fromCodePoint(first);
+  if (character === "'") return String.raw`'\''`;
+  return character === '"' ? `'"'` : `'${JSON.stringify(character).slice(1, -1)}'`;
+}
+
+function skip(scan: Scan, pattern: RegExp): void {
+  pattern.lastIndex = scan.at;
+  scan.at += (pattern.exec(scan.text)?.[0] ?? "").length;
+}
+
+function take(scan: Scan, character: string): boolean {
+  if (scan.text[scan.at] !== character) return false;
+  scan.at += 1;
+  return true;
+}
+
+function isDigit(character: string | undefined): boolean {
+  return character !== undefined && character >= "0" && character <= "9";
+}
+
+/** Formats a path as the real server's decoder does. */
+function fieldText(path: readonly Step[]): string {
+  return path
+    .map((step, index) => {
+      if (typeof step === "number") return `[${String(step)}]`;
+      return index === 0 ? step : `.${step}`;
+    })
+    .join("");
+}

@@ -1,0 +1,113 @@
+import { quoted } from "../../../../src/core/base/text.ts";
+import { parseYaml } from "../../../../src/core/manifest/yaml/parser.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/object/json.ts";
+import { tooLargeToStore } from "../../base/status-error.ts";
+import { scanJson } from "./json-scan.ts";
+
+/** A parsed body, or its syntax error. */
+export type ParsedBody =
+  | {
+      readonly ok: true;
+      readonly value: Json;
+      /** Repeated keys of a JSON text, with their offsets. */
+      readonly duplicates: ReadonlyMap<string, number>;
+      /** Repeated keys of a YAML text as its decoder words them: `line 4: key "b" already set in map`. */
+      readonly repeats: readonly string[];
+    }
+  | { readonly ok: false; readonly wrong: string };
+
+/** The token limit for a YAML body. Parsing this many takes up to a second. */
+const YAML_PIECES_MAX = 400_000;
+/** An integer this long may not fit a double, which the YAML parser rejects. */
+const LONG_NUMBER = /[0-9]{16}/;
+
+/** Parses JSON, with the error messages of Go's decoder. Integers beyond 2^53 lose precision. */
+export function parseJsonBody(text: string): ParsedBody {
+  const { wrong, duplicates } = scanJson(text, { withOffsets: false });
+  if (wrong !== undefined) return { ok: false, wrong };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
+  return { ok: true, value: JSON.parse(text) as Json, duplicates, repeats: [] };
+}
+
+/**
+ * Parses the first YAML document. Empty input is null. Errors start with `yaml: `, as in Go.
+ *
+ * @throws {StatusError} 500 if aliases make it too large.
+ */
+export function parseYamlBody(text: string): ParsedBody {
+  const json = parseAsJson(text);
+  if (json !== undefined) return json;
+  const [document] = parseYaml(text, YAML_PIECES_MAX, Number.POSITIVE_INFINITY);
+  if (document === undefined) return { ok: true, value: null, duplicates: new Map(), repeats: [] };
+  const repeats: string[] = [];
+  for (const { what, line, repeatedKey } of document.problems) {
+    if (repeatedKey === undefined) {
+      return { ok: false, wrong: `yaml: line ${String(line)}: ${what}` };
+    }
+    repeats.push(`line ${String(line)}: key ${quoted(repeatedKey)} already set in map`);
+  }
+  checkSize(document.value);
+  return { ok: true, value: document.value, duplicates: new Map(), repeats };
+}
+
+/**
+ * Most YAML bodies are JSON, which parses much faster. Returns `undefined` if the YAML parser is
+ * needed.
+ */
+function parseAsJson(text: string): ParsedBody | undefined {
+  if (!text.startsWith("{") || LONG_NUMBER.test(text)) return undefined;
+  const parsed = parseJsonBody(text);
+  return parsed.ok && parsed.duplicates.size === 0 ? parsed : undefined;
+}
+
+/**
+ * Go's name for a JSON value that is not an object. `undefined` for an object, and for null, which
+ * counts as an empty one.
+ */
+export function wrongShape(value: Json): string | undefined {
+  if (value === null || isJsonObject(value)) return undefined;
+  if (Array.isArray(value)) return "array";
+  return typeof value === "boolean" ? "bool" : typeof value;
+}
+
+/** An object, or an empty one for null. */
+export function objectOf(value: Json): JsonObject {
+  return isJsonObject(value) ? value : {};
+}
+
+/**
+ * The body limit, which is twice the storage limit. It only avoids work on huge objects, so it need
+ * not be exact.
+ */
+const SIZE_MAX = 3 * 1024 * 1024;
+
+/**
+ * Rejects an object early if defaults, copies or aliases have made it far too large.
+ *
+ * @throws {StatusError} 500, like the store.
+ */
+export function checkSize(value: Json): void {
+  let size = 0;
+  const waiting: Json[] = [value];
+  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+    size += ownSize(next);
+    if (size > SIZE_MAX) throw tooLargeToStore();
+    if (isJsonList(next)) for (const item of next) waiting.push(item);
+    else if (isJsonObject(next)) for (const member of Object.values(next)) waiting.push(member);
+  }
+}
+
+/** The value's approximate JSON length, without its children. */
+function ownSize(value: Json): number {
+  if (typeof value === "string") return value.length + 2;
+  if (isJsonList(value)) return value.length + 2;
+  if (!isJsonObject(value)) return 1;
+  let size = 2;
+  for (const key of Object.keys(value)) size += key.length + 4;
+  return size;
+}

@@ -1,0 +1,114 @@
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import {
+  badRequest,
+  conflict,
+  groupResource,
+  notFound,
+  type StatusError,
+} from "../../base/status-error.ts";
+import type { Resource, World } from "../../kinds/model/resource.ts";
+import { decodeObject } from "../../schema/decoding/object-decoder.ts";
+import type { Place } from "../../store/object-store.ts";
+import type { ObjectCall } from "./object-call.ts";
+
+/** The store key of the request's object. */
+export function placeOf({ resource, namespace, name }: ObjectCall): Place {
+  const { group, plural, isNamespaced } = resource;
+  return { group, plural, namespace: isNamespaced ? namespace : "", name };
+}
+
+/**
+ * Converts a stored object to the resource's version. For a CRD, that version's schema prunes
+ * unknown fields and adds its defaults on every read.
+ */
+export function inVersion(object: JsonObject, resource: Resource): JsonObject {
+  const apiVersion = apiVersionOf(resource);
+  const named = object["apiVersion"] === apiVersion ? object : { ...object, apiVersion };
+  if (!resource.isCustom) return named;
+  const { schema, strategy } = resource;
+  return strategy.setDefaults(decodeObject(named, schema).object);
+}
+
+/** The request's stored object in the request's version, or `undefined`. */
+export function findLive(call: ObjectCall, world: World): JsonObject | undefined {
+  const stored = world.store.get(placeOf(call));
+  return stored === undefined ? undefined : inVersion(stored, call.resource);
+}
+
+/** As `findLive`. @throws {StatusError} 404 when there is none. */
+export function requireLive(call: ObjectCall, world: World): JsonObject {
+  const live = findLive(call, world);
+  if (live === undefined) throw notFound(call.resource, call.name);
+  return live;
+}
+
+/**
+ * Sets the namespace from the path, or removes it from a cluster-scoped object.
+ *
+ * @throws {StatusError} 400 if the body names another namespace.
+ */
+export function matchNamespace(object: JsonObject, call: ObjectCall): JsonObject {
+  const written = textAt(object, "metadata", "namespace");
+  const { namespace: _, ...metadata } = objectAt(object, "metadata") ?? {};
+  if (!call.resource.isNamespaced) return written === undefined ? object : { ...object, metadata };
+  if (written === call.namespace) return object;
+  if (written !== undefined && written !== "") {
+    throw badRequest(
+      "the namespace of the provided object does not match the namespace sent on the request",
+    );
+  }
+  return { ...object, metadata: { ...metadata, namespace: call.namespace } };
+}
+
+/** As `matchNamespace`, and the name must be that of the path. @throws {StatusError} 400. */
+export function matchIdentity(object: JsonObject, call: ObjectCall): JsonObject {
+  const matched = matchNamespace(object, call);
+  const name = textAt(object, "metadata", "name") ?? "";
+  if (name === call.name) return matched;
+  throw badRequest(
+    name === ""
+      ? `the name of the object (${call.name} based on URL) was undeterminable: name must be provided`
+      : `the name of the object (${name}) does not match the name on the URL (${call.name})`,
+  );
+}
+
+/** The etcd prefixes that differ from the resource's name. */
+const FOLDERS: ReadonlyMap<string, string> = new Map([
+  ["services", "services/specs"],
+  ["endpoints", "services/endpoints"],
+  ["nodes", "minions"],
+  ["ingresses.networking.k8s.io", "ingress"],
+  ["replicationcontrollers", "controllers"],
+  [
+    "customresourcedefinitions.apiextensions.k8s.io",
+    "apiextensions.k8s.io/customresourcedefinitions",
+  ],
+  ["apiservices.apiregistration.k8s.io", "apiregistration.k8s.io/apiservices"],
+]);
+
+/** Checks the uid in an update's body as a precondition. @throws {StatusError} 409. */
+export function checkUid(call: ObjectCall, { uid, live }: { uid: string; live: JsonObject }): void {
+  const actual = textAt(live, "metadata", "uid") ?? "";
+  if (uid === "" || uid === actual) return;
+  const { resource, name } = call;
+  throw conflict(resource, {
+    name,
+    why: `StorageError: invalid object, Code: 4, Key: ${storageKey(call)}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${actual}`,
+  });
+}
+
+/** The error for a body with a uid when the object does not exist. */
+export function missingUid({ resource, name }: ObjectCall, uid: string): StatusError {
+  return conflict(resource, {
+    name,
+    why: `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`,
+  });
+}
+
+/** The real server's etcd key, which its error message includes. */
+function storageKey({ resource, namespace, name }: ObjectCall): string {
+  const { group, plural, isCustom, isNamespaced } = resource;
+  const folder = isCustom ? `${group}/${plural}` : (FOLDERS.get(groupResource(resource)) ?? plural);
+  return ["/registry", folder, ...(isNamespaced ? [namespace] : []), name].join("/");
+}

@@ -1,0 +1,49 @@
+import type { JsonObject } from "../../../../src/core/object/json.ts";
+import { StatusError } from "../../base/status-error.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+
+/** A request about objects, after routing. */
+export interface ObjectCall {
+  readonly verb: "get" | "list" | "create" | "update" | "patch" | "delete" | "deletecollection";
+  readonly resource: Resource;
+  /** Empty for cluster-scoped kinds and for all namespaces. */
+  readonly namespace: string;
+  /** Empty for collections. */
+  readonly name: string;
+  /** Empty for the object itself. */
+  readonly subresource: string;
+  /** `fieldManager`, `force`, `dryRun`, `fieldValidation`, `labelSelector`, `limit` … */
+  readonly query: URLSearchParams;
+  /** Without parameters, lower case: `application/apply-patch+yaml`. Empty without a body. */
+  readonly contentType: string;
+  readonly body: string;
+  /** Its part before the first `/` is the default field manager. */
+  readonly userAgent: string;
+}
+
+/** The result of a successful request. A failed one throws `StatusError`. */
+export interface ObjectAnswer {
+  /** 200, 201 or 202. */
+  readonly code: number;
+  readonly body: JsonObject;
+  /** Sent as `text/plain` instead of `body`, for `pods/log`. */
+  readonly text?: string;
+  /** Texts of `Warning` headers. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Runs the rest of a request, and prepends the warnings so far to its result or its `StatusError`.
+ */
+export function carryWarnings<T extends { readonly warnings: readonly string[] }>(
+  warnings: readonly string[],
+  carryOut: () => T,
+): T {
+  try {
+    const answer = carryOut();
+    return { ...answer, warnings: [...warnings, ...answer.warnings] };
+  } catch (error) {
+    if (!(error instanceof StatusError) || warnings.length === 0) throw error;
+    throw error.withWarnings(warnings);
+  }
+}

@@ -1,0 +1,177 @@
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../../src/core/object/json.ts";
+import { isTerminating } from "../../../../src/core/object/live-object.ts";
+import { conditionsOf } from "../../base/conditions.ts";
+import { withMetadata } from "../../base/fields.ts";
+import { groupKind } from "../../base/status-error.ts";
+import { timeText } from "../../base/time-text.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+import type { DeleteOptions, Propagation } from "./deletion.ts";
+
+interface Marking {
+  readonly resource: Resource;
+  readonly options: DeleteOptions;
+  /** Epoch milliseconds. */
+  readonly now: number;
+}
+
+const FINALIZERS: Readonly<Record<Propagation, readonly string[]>> = {
+  Orphan: ["orphan"],
+  Foreground: ["foregroundDeletion"],
+  Background: [],
+};
+const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
+export const CRD_CLEANUP = "customresourcecleanup.apiextensions.k8s.io";
+
+/** Sets the deletion timestamp and finalizers. Returns `live` itself if nothing changes. */
+export function markForDeletion(live: JsonObject, marking: Marking): JsonObject {
+  switch (groupKind(marking.resource)) {
+    case "Namespace":
+      return markNamespace(live, marking);
+    case CRD:
+      return isTerminating(live) ? markFinalizers(live, marking) : markDefinition(live, marking);
+    default:
+      return markObject(live, marking);
+  }
+}
+
+/** Whether no finalizer or grace period remains. */
+export function mayGo(object: JsonObject): boolean {
+  return (
+    listAt(object, "metadata", "finalizers").length === 0 &&
+    listAt(object, "spec", "finalizers").length === 0 &&
+    (numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0) === 0
+  );
+}
+
+function markObject(live: JsonObject, marking: Marking): JsonObject {
+  const { resource, options, now } = marking;
+  const held = markFinalizers(live, marking);
+  if (isTerminating(live)) return shortenGrace(held, marking);
+  const grace = graceOf({ object: live, resource }, options.graceSeconds);
+  const end = { deletionTimestamp: timeText(now + grace * 1_000) };
+  const generation = numberAt(held, "metadata", "generation") ?? 0;
+  const next = generation > 0 ? { generation: generation + 1 } : {};
+  return withMetadata(held, { ...end, ...next, deletionGracePeriodSeconds: grace });
+}
+
+/** A second delete can only shorten the grace period, which still counts from the first delete. */
+function shortenGrace(object: JsonObject, { options, now }: Marking): JsonObject {
+  const was = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
+  const asked = options.graceSeconds ?? was;
+  const grace = asked < 0 ? 1 : asked;
+  if (grace >= was) return object;
+  const end = textAt(object, "metadata", "deletionTimestamp") ?? "";
+  const nextEndMs = Date.parse(end) + (grace - was) * 1_000;
+  const isOver = nextEndMs < now;
+  return withMetadata(object, {
+    deletionTimestamp: timeText(isOver ? now : nextEndMs),
+    deletionGracePeriodSeconds: isOver ? Math.min(grace, 1) : grace,
+  });
+}
+
+/** A namespace's own finalizer keeps it until it is empty. */
+function markNamespace(live: JsonObject, marking: Marking): JsonObject {
+  const held = markFinalizers(live, marking);
+  if (isTerminating(live)) return held;
+  const marked = withMetadata(held, { deletionTimestamp: timeText(marking.now) });
+  return { ...marked, status: { ...objectAt(marked, "status"), phase: "Terminating" } };
+}
+
+/** A cleanup finalizer keeps a CRD until its custom resources are deleted. */
+function markDefinition(live: JsonObject, { now }: Marking): JsonObject {
+  const finalizers = textsAt(live, "metadata", "finalizers");
+  const condition: JsonObject = {
+    type: "Terminating",
+    status: "True",
+    lastTransitionTime: timeText(now),
+    reason: "InstanceDeletionPending",
+    message:
+      "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
+  };
+  const others = conditionsOf(live).filter((each) => each["type"] !== "Terminating");
+  const marked = withMetadata(live, {
+    deletionTimestamp: timeText(now),
+    finalizers: finalizers.includes(CRD_CLEANUP) ? finalizers : [...finalizers, CRD_CLEANUP],
+  });
+  return {
+    ...marked,
+    status: { ...objectAt(live, "status"), conditions: [...others, condition] },
+  };
+}
+
+/** Sets the garbage collector's finalizer for the requested propagation policy. */
+function markFinalizers(live: JsonObject, { resource, options }: Marking): JsonObject {
+  const propagation = options.propagation ?? defaultPropagation(resource);
+  const held = textsAt(live, "metadata", "finalizers");
+  const others = held.filter((each) => each !== "orphan" && each !== "foregroundDeletion");
+  const next = [...others, ...FINALIZERS[propagation]];
+  if (next.join() === held.join()) return live;
+  const { finalizers: _, ...metadata } = objectAt(live, "metadata") ?? {};
+  return { ...live, metadata: next.length === 0 ? metadata : { ...metadata, finalizers: next } };
+}
+
+/** The kinds whose delete returns the object instead of a `Status`. */
+const SHOWN: ReadonlySet<string> = new Set([
+  "Pod",
+  "Service",
+  "ServiceAccount",
+  "PersistentVolume",
+  "PersistentVolumeClaim",
+  "PodTemplate",
+  "ResourceQuota",
+  "StorageClass.storage.k8s.io",
+  "CSIDriver.storage.k8s.io",
+  "CSINode.storage.k8s.io",
+  "VolumeAttachment.storage.k8s.io",
+]);
+
+/** The kinds whose default propagation policy is Orphan. */
+const ORPHANING: ReadonlySet<string> = new Set(["ReplicationController", "Job.batch"]);
+
+const ORPHANED_PODS =
+  "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
+
+export function isShownWhenDeleted(resource: Resource): boolean {
+  return SHOWN.has(groupKind(resource));
+}
+
+function defaultPropagation(resource: Resource): Propagation {
+  return ORPHANING.has(groupKind(resource)) ? "Orphan" : "Background";
+}
+
+/** Warns when a Job is deleted without a propagation policy. */
+export function deletionWarnings(
+  resource: Resource,
+  propagation: Propagation | undefined,
+): readonly string[] {
+  return propagation === undefined && groupKind(resource) === "Job.batch" ? [ORPHANED_PODS] : [];
+}
+
+/** Whether the kind supports graceful deletion. */
+export function isGraceful(resource: Resource): boolean {
+  return groupKind(resource) === "Pod";
+}
+
+/**
+ * The grace period in seconds. It is 0 for other kinds than Pod, and for unscheduled or finished
+ * pods.
+ */
+function graceOf(
+  { object, resource }: { object: JsonObject; resource: Resource },
+  asked: number | undefined,
+): number {
+  if (!isGraceful(resource)) return 0;
+  const isIdle =
+    (textAt(object, "spec", "nodeName") ?? "") === "" ||
+    ["Succeeded", "Failed"].includes(textAt(object, "status", "phase") ?? "");
+  if (isIdle) return 0;
+  const wanted = asked ?? numberAt(object, "spec", "terminationGracePeriodSeconds") ?? 30;
+  return wanted < 0 ? 1 : wanted;
+}

@@ -1,0 +1,183 @@
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../../src/core/object/json.ts";
+import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
+import { onlyFields } from "../../base/fields.ts";
+import {
+  labelKeyFaults,
+  labelName,
+  oldLabelName,
+  pathSegment,
+  subdomainName,
+} from "../../base/name-syntax.ts";
+import { groupKind } from "../../base/status-error.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+import { negativeFaults } from "../../kinds/syntax/field-checks.ts";
+import { labelFaults } from "../../kinds/syntax/selector.ts";
+
+/** The total size of an object's annotations, in bytes. */
+const ANNOTATIONS_SIZE_MAX = 262_144;
+const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
+  "kubernetes",
+  "orphan",
+  "foregroundDeletion",
+]);
+
+/** The built-in groups that accept finalizers without a domain. */
+const TAKING_SHORT: ReadonlySet<string> = new Set([
+  "admissionregistration.k8s.io",
+  "apiextensions.k8s.io",
+  "apiregistration.k8s.io",
+  "coordination.k8s.io",
+  "node.k8s.io",
+]);
+
+/** Validates a new object's metadata, in the real server's order. */
+export function checkMetadata(object: JsonObject, resource: Resource): readonly Fault[] {
+  const metadata = objectAt(object, "metadata") ?? {};
+  return [
+    ...nameFaults(metadata, nameRuleOf(resource)),
+    ...commonFaults(metadata),
+    ...finalizerFaults(metadata),
+    ...shortFinalizerFaults(metadata, resource),
+  ];
+}
+
+/** Validates `name` and `generateName` by the kind's rule, and `generation`. */
+export function nameFaults(metadata: JsonObject, rule: NameRule): readonly Fault[] {
+  const prefix = textAt(metadata, "generateName") ?? "";
+  const name = textAt(metadata, "name") ?? "";
+  // A prefix may end in a dash, because a suffix follows.
+  const generated = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
+  return [
+    ...generated.map((detail) => invalid("metadata.generateName", prefix, detail)),
+    ...(name === ""
+      ? [required("metadata.name", "name or generateName is required")]
+      : rule(name).map((detail) => invalid("metadata.name", name, detail))),
+    ...negativeFaults(metadata, "metadata.generation"),
+  ];
+}
+
+/** Validates labels, annotations and owner references. */
+export function commonFaults(metadata: JsonObject): readonly Fault[] {
+  return [
+    ...labelFaults(objectAt(metadata, "labels") ?? {}, "metadata.labels"),
+    ...annotationFaults(objectAt(metadata, "annotations") ?? {}),
+    ...ownerFaults(listAt(metadata, "ownerReferences").filter(isJsonObject)),
+  ];
+}
+
+/** The finalizer rules for all kinds. */
+export function finalizerFaults(metadata: JsonObject): readonly Fault[] {
+  const finalizers = textsAt(metadata, "finalizers");
+  const isContrary = finalizers.includes("orphan") && finalizers.includes("foregroundDeletion");
+  return [
+    ...finalizers.flatMap((name) =>
+      labelKeyFaults(name).map((detail) => invalid("metadata.finalizers", name, detail)),
+    ),
+    ...(isContrary
+      ? [
+          invalid(
+            "metadata.finalizers",
+            finalizers,
+            "finalizer orphan and foregroundDeletion cannot be both set",
+          ),
+        ]
+      : []),
+  ];
+}
+
+/** Most built-in kinds require a domain in non-standard finalizers. */
+export function shortFinalizerFaults(metadata: JsonObject, resource: Resource): readonly Fault[] {
+  if (resource.isCustom || TAKING_SHORT.has(resource.group)) return [];
+  return textsAt(metadata, "finalizers").flatMap((name, index) => {
+    if (name.includes("/") || STANDARD_FINALIZERS.has(name)) return [];
+    const field = `metadata.finalizers[${String(index)}]`;
+    return [
+      invalid(field, name, "name is neither a standard finalizer name nor is it fully qualified"),
+    ];
+  });
+}
+
+function annotationFaults(annotations: JsonObject): readonly Fault[] {
+  const size = Object.keys(annotations)
+    .map((key) => Buffer.byteLength(key) + Buffer.byteLength(textAt(annotations, key) ?? ""))
+    .reduce((sum, each) => sum + each, 0);
+  return [
+    ...Object.keys(annotations).flatMap((key) =>
+      labelKeyFaults(key.toLowerCase()).map((detail) =>
+        invalid("metadata.annotations", key, detail),
+      ),
+    ),
+    ...(size > ANNOTATIONS_SIZE_MAX
+      ? [tooManyBytes("metadata.annotations", ANNOTATIONS_SIZE_MAX)]
+      : []),
+  ];
+}
+
+/** Returns the real server's error messages for a name. Empty if it is valid. */
+type NameRule = (name: string) => readonly string[];
+
+const RULES: ReadonlyMap<string, NameRule> = new Map<string, NameRule>([
+  ["Namespace", labelName],
+  ["StatefulSet.apps", labelName],
+  ["Service", oldLabelName],
+  ["Role.rbac.authorization.k8s.io", pathSegment],
+  ["ClusterRole.rbac.authorization.k8s.io", pathSegment],
+  ["RoleBinding.rbac.authorization.k8s.io", pathSegment],
+  ["ClusterRoleBinding.rbac.authorization.k8s.io", pathSegment],
+  ["APIService.apiregistration.k8s.io", pathSegment],
+]);
+
+/** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
+function nameRuleOf(resource: Resource): NameRule {
+  return RULES.get(groupKind(resource)) ?? subdomainName;
+}
+
+const FIELD = "metadata.ownerReferences";
+
+const FIELDS = ["apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion"];
+
+/** The kinds that cannot be owners. */
+const NO_OWNERS: ReadonlySet<string> = new Set(["v1/Event"]);
+
+/** Validates owner references. At most one may be the controller. */
+function ownerFaults(owners: readonly JsonObject[]): readonly Fault[] {
+  const controllers = owners
+    .filter((owner) => owner["controller"] === true)
+    .map((owner) => `${textAt(owner, "kind") ?? ""}/${textAt(owner, "name") ?? ""}`);
+  const extra = controllers.slice(1).map((name, index): Fault => {
+    const detail = `Only one reference can have Controller set to true. Found "true" in references for ${controllers[index] ?? ""} and ${name}`;
+    return invalid(FIELD, owners.map(inOrder), detail);
+  });
+  return [...owners.flatMap(faultsOfOwner), ...extra];
+}
+
+function faultsOfOwner(owner: JsonObject): readonly Fault[] {
+  const apiVersion = textAt(owner, "apiVersion") ?? "";
+  const kind = textAt(owner, "kind") ?? "";
+  const isVersion = apiVersion !== "" && apiVersion.split("/").length <= 2;
+  const isBanned = NO_OWNERS.has(`${apiVersion}/${kind}`);
+  const banned = `/${apiVersion}, Kind=${kind} is disallowed from being an owner`;
+  return [
+    ...(isVersion ? [] : [fault("apiVersion", apiVersion, "version must not be empty")]),
+    ...["kind", "name", "uid"].flatMap((field) =>
+      (textAt(owner, field) ?? "") === "" ? [fault(field, "", "must not be empty")] : [],
+    ),
+    ...(isBanned ? [invalid(FIELD, inOrder(owner), banned)] : []),
+  ];
+}
+
+/** Orders the fields as in the Go struct, which the error message shows. */
+function inOrder(owner: JsonObject): JsonObject {
+  return onlyFields(owner, FIELDS);
+}
+
+function fault(field: string, value: string, detail: string): Fault {
+  return invalid(`${FIELD}.${field}`, value, detail);
+}

@@ -1,0 +1,157 @@
+import {
+  isJsonEqual,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textsAt,
+} from "../../../../src/core/object/json.ts";
+import { type Fault, forbidden } from "../../base/fault.ts";
+import { pathSegment } from "../../base/name-syntax.ts";
+import { quotedText } from "../../base/quoted-text.ts";
+import { groupKind } from "../../base/status-error.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+import type { ObjectCall } from "../call/object-call.ts";
+import {
+  checkMetadata,
+  commonFaults,
+  finalizerFaults,
+  nameFaults,
+  shortFinalizerFaults,
+} from "./metadata-checks.ts";
+
+const IMMUTABLE = [
+  "name",
+  "namespace",
+  "uid",
+  "creationTimestamp",
+  "deletionTimestamp",
+  "deletionGracePeriodSeconds",
+];
+
+/**
+ * Validates the metadata of an update. The real server validates it several times, generically and
+ * per kind, and repeats each error as often.
+ */
+export function checkMetadataUpdate(
+  next: JsonObject,
+  live: JsonObject,
+  call: ObjectCall,
+): readonly Fault[] {
+  const { resource } = call;
+  const metadata = objectAt(next, "metadata") ?? {};
+  const changes = [
+    ...changeFaults(metadata, objectAt(live, "metadata") ?? {}),
+    ...commonFaults(metadata),
+  ];
+  const forAll = [
+    ...nameFaults(metadata, pathSegment),
+    ...commonFaults(metadata),
+    ...finalizerFaults(metadata),
+    ...changes,
+  ];
+  if (forAll.length === 0 && (resource.isCustom || isFine(next, resource))) return [];
+  const short = shortFinalizerFaults(metadata, resource);
+  const { asUpdate, asNew } = metadataChecksOf(call);
+  const newFaults = checkMetadata(next, resource);
+  return [
+    ...forAll,
+    ...Array.from({ length: asUpdate }, () => [...changes, ...short]).flat(),
+    ...Array.from({ length: asNew }, () => newFaults).flat(),
+  ];
+}
+
+function isFine(object: JsonObject, resource: Resource): boolean {
+  return checkMetadata(object, resource).length === 0;
+}
+
+function changeFaults(metadata: JsonObject, was: JsonObject): readonly Fault[] {
+  return [
+    ...newFinalizerFaults(metadata, was),
+    ...IMMUTABLE.flatMap((field): readonly Fault[] => {
+      const value: Json | undefined = metadata[field];
+      if (isJsonEqual(value, was[field])) return [];
+      return [
+        {
+          kind: "immutable",
+          field: `metadata.${field}`,
+          value: value ?? null,
+          detail: "field is immutable",
+        },
+      ];
+    }),
+  ];
+}
+
+/** A terminating object cannot get new finalizers. */
+function newFinalizerFaults(metadata: JsonObject, was: JsonObject): readonly Fault[] {
+  if (was["deletionTimestamp"] === undefined) return [];
+  const held = textsAt(was, "finalizers");
+  const added = textsAt(metadata, "finalizers").filter((each) => !held.includes(each));
+  if (added.length === 0) return [];
+  const names = added.map((each) => quotedText(each)).join(", ");
+  return [
+    forbidden(
+      "metadata.finalizers",
+      `no new finalizers can be added if the object is being deleted, found new finalizers []string{${names}}`,
+    ),
+  ];
+}
+
+/** How often an update's metadata is validated, in addition to the two generic checks. */
+interface MetadataChecks {
+  /** With the kind's update validation. */
+  readonly asUpdate: number;
+  /** With the kind's create validation. */
+  readonly asNew: number;
+}
+
+/** The kinds whose updates also run their create validation, and how often. */
+const AS_NEW: ReadonlyMap<string, number> = new Map([
+  ...[
+    "ConfigMap",
+    "Secret",
+    "ServiceAccount",
+    "Endpoints",
+    "Pod",
+    "ReplicationController",
+    "Node",
+    "PersistentVolume",
+    "Namespace",
+    "Job.batch",
+    "Ingress.networking.k8s.io",
+    "NetworkPolicy.networking.k8s.io",
+    "IngressClass.networking.k8s.io",
+    "StorageClass.storage.k8s.io",
+    "CSINode.storage.k8s.io",
+    "VolumeAttachment.storage.k8s.io",
+    "RuntimeClass.node.k8s.io",
+    "APIService.apiregistration.k8s.io",
+  ].map((kind): [string, number] => [kind, 1]),
+  ...[
+    "PersistentVolumeClaim",
+    "Role.rbac.authorization.k8s.io",
+    "RoleBinding.rbac.authorization.k8s.io",
+    "ClusterRole.rbac.authorization.k8s.io",
+    "ClusterRoleBinding.rbac.authorization.k8s.io",
+  ].map((kind): [string, number] => [kind, 2]),
+]);
+
+/** The kinds that do not validate metadata themselves. */
+const NOT_AT_ALL: ReadonlySet<string> = new Set(["Event", "PodDisruptionBudget.policy"]);
+
+/** The kinds that do not validate metadata in a status update. */
+const NOT_WITH_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
+
+/**
+ * How often kube-apiserver 1.34 validates the metadata of a write, counted from the causes in its
+ * errors.
+ */
+function metadataChecksOf({ resource, subresource }: ObjectCall): MetadataChecks {
+  const kind = groupKind(resource);
+  const isStatus = subresource === "status";
+  const isUnchecked = NOT_AT_ALL.has(kind) || (isStatus && NOT_WITH_STATUS.has(kind));
+  return {
+    asUpdate: isUnchecked ? 0 : 1,
+    asNew: isStatus || resource.isCustom ? 0 : (AS_NEW.get(kind) ?? 0),
+  };
+}

@@ -1,0 +1,193 @@
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import { invalid, invalidObject } from "../../base/fault.ts";
+import { badRequest, type StatusError } from "../../base/status-error.ts";
+import { typeMetaOf, type World } from "../../kinds/model/resource.ts";
+import { goText } from "../../schema/scalars/go-text.ts";
+import { strategicMerge } from "../../schema/strategic-merge/strategic-merge.ts";
+import { duplicateErrors, foreignType, missingKind, wrongKind } from "../body/body-errors.ts";
+import { type BodyType, decodeFields } from "../body/object-body.ts";
+import { objectOf, parseJsonBody, wrongShape } from "../body/parsed-body.ts";
+import type { ObjectCall } from "../call/object-call.ts";
+import type { WriteOptions } from "../call/options.ts";
+import {
+  JSON_PATCH,
+  MERGE_PATCH,
+  patchTypesOf,
+  STRATEGIC_PATCH,
+  wrongPatchType,
+} from "../call/patch-types.ts";
+import { runJsonPatch } from "./json-patch.ts";
+
+interface Patching {
+  readonly call: ObjectCall;
+  readonly world: World;
+  readonly type: BodyType;
+  readonly validation: WriteOptions["fieldValidation"];
+}
+
+/** The result of a patch, before it is decoded against its type. */
+interface Patched {
+  readonly object: JsonObject;
+  /** Builds the error for a result that does not match its type. */
+  readonly refuse: (why: string) => StatusError;
+  /** Strict decoding errors of the patch itself, such as duplicate keys. */
+  readonly leftovers: readonly string[];
+}
+
+type Patch = (live: JsonObject, patching: Pick<Patching, "call" | "type">) => Patched;
+
+const PATCHES: ReadonlyMap<string, Patch> = new Map<string, Patch>([
+  [JSON_PATCH, runJson],
+  [MERGE_PATCH, runMergePatch],
+  [STRATEGIC_PATCH, runStrategicPatch],
+]);
+
+/**
+ * Applies a JSON, merge or strategic merge patch to the live object, and returns the result.
+ *
+ * @throws {StatusError} 415 for another content type, 400 for a malformed patch, 422 if the result
+ * does not match its type.
+ */
+export function runPatch(
+  live: JsonObject,
+  patching: Patching,
+): { next: JsonObject; warnings: readonly string[] } {
+  const { call, world, type, validation } = patching;
+  const { object: patched, leftovers, refuse } = patchOf(patching)(live, patching);
+  const object = type.isCustom ? patched : withType(patched, type);
+  const wrongType = type.isCustom
+    ? kindError(object, live)
+    : foreignType(object, { type, catalogue: world.catalogue });
+  const decoded = decodeFields(object, type.schema);
+  const why =
+    wrongType ?? (call.contentType === STRATEGIC_PATCH ? decoded.wrongInPatch : decoded.wrong);
+  if (why !== undefined) throw refuse(why);
+  const unknown = decoded.unknownFields.map((field) => `unknown field "${field}"`);
+  const strict = [...leftovers, ...unknown];
+  if (validation === "Strict" && strict.length > 0) {
+    throw refuse(`strict decoding error: ${strict.join(", ")}`);
+  }
+  if (type.isCustom) checkType(object, type);
+  return { next: decoded.object, warnings: validation === "Warn" ? strict : [] };
+}
+
+function patchOf({ call }: Patching): Patch {
+  const { contentType, resource } = call;
+  const patch = PATCHES.get(contentType);
+  if (patch === undefined || !patchTypesOf(resource).includes(contentType)) {
+    throw wrongPatchType(resource);
+  }
+  return patch;
+}
+
+function runJson(live: JsonObject, { call }: Pick<Patching, "call">): Patched {
+  const { object: changed, leftovers } = runJsonPatch(live, call);
+  // The key order determines which error is reported first.
+  const object = sortedWhereTouched(changed, live);
+  return { object, leftovers, refuse: (why) => badResult(object, why) };
+}
+
+function runMergePatch(live: JsonObject, { call }: Pick<Patching, "call">): Patched {
+  const parsed = parseJsonBody(call.body);
+  if (!parsed.ok) throw badRequest(`error decoding patch: ${parsed.wrong}`);
+  const shape = wrongShape(parsed.value);
+  if (shape !== undefined) throw badRequest(`error decoding patch: ${notMap(shape)}`);
+  if (parsed.value === null) throw badRequest("Invalid JSON Patch");
+  const object = sortedWhereTouched(objectOf(mergePatch(live, parsed.value)), live);
+  const leftovers = duplicateErrors(parsed.duplicates);
+  return { object, leftovers, refuse: (why) => badResult(object, why) };
+}
+
+function runStrategicPatch(
+  live: JsonObject,
+  { call, type }: Pick<Patching, "call" | "type">,
+): Patched {
+  const parsed = parseJsonBody(call.body);
+  if (!parsed.ok) throw badRequest(parsed.wrong);
+  const shape = wrongShape(parsed.value);
+  if (shape !== undefined) throw badRequest(notMap(shape));
+  const patch = objectOf(parsed.value);
+  // A patch cannot change apiVersion or kind.
+  const { kind, apiVersion } = typeMetaOf(live);
+  const object = { ...strategicMerge(live, patch, type.schema), kind, apiVersion };
+  return {
+    object,
+    leftovers: duplicateErrors(parsed.duplicates),
+    refuse: (why) => badPatch(goText(patch), why),
+  };
+}
+
+function notMap(shape: string): string {
+  return `json: cannot unmarshal ${shape} into Go value of type map[string]interface {}`;
+}
+
+function kindError(object: JsonObject, live: JsonObject): string | undefined {
+  if (typeMetaOf(object).kind !== "") return undefined;
+  return missingKind(JSON.stringify(sortedWhereTouched(object, live)));
+}
+
+/** A patch cannot change a custom object's apiVersion or kind. @throws {StatusError} 422. */
+function checkType(object: JsonObject, type: BodyType): void {
+  const { kind, apiVersion } = typeMetaOf(object);
+  if (kind !== type.kind) throw wrongKind(object, { type, kind });
+  const expected = apiVersionOf(type);
+  if (apiVersion === expected) return;
+  const [, group = ""] = apiVersion.split("/").toReversed();
+  throw invalidObject({ group, kind, name: textAt(object, "metadata", "name") ?? "" }, [
+    invalid("apiVersion", apiVersion, `must be ${expected}`),
+  ]);
+}
+
+/** Restores the apiVersion and kind of a built-in object if the patch removed them. */
+function withType(object: JsonObject, type: BodyType): JsonObject {
+  const { kind, apiVersion } = typeMetaOf(object);
+  if (kind !== "" && apiVersion !== "") return object;
+  return {
+    ...object,
+    kind: kind === "" ? type.kind : kind,
+    apiVersion: apiVersion === "" ? apiVersionOf(type) : apiVersion,
+  };
+}
+
+/** The 422 error that quotes the patched object. */
+function badResult(object: JsonObject, why: string): StatusError {
+  return badPatch(JSON.stringify(object), why);
+}
+
+function badPatch(value: string, why: string): StatusError {
+  return invalidObject({ group: "", kind: "", name: "" }, [invalid("patch", value, why)]);
+}
+
+/** The server's patch libraries write objects that they touched with sorted keys, and leave the others as they were. */
+function sortedWhereTouched(value: JsonObject, live: JsonObject | undefined): JsonObject {
+  if (value === live) return value;
+  const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(
+    entries.map(([key, child]): [string, Json] => [
+      key,
+      isJsonObject(child) ? sortedWhereTouched(child, objectAt(live, key)) : child,
+    ]),
+  );
+}
+
+/**
+ * Merges a patch into a value: objects key by key, null removes, all else replaces.
+ * @see https://www.rfc-editor.org/rfc/rfc7386
+ */
+export function mergePatch(target: Json | undefined, patch: Json): Json {
+  if (!isJsonObject(patch)) return patch;
+  const members = new Map(isJsonObject(target) ? Object.entries(target) : []);
+  for (const [key, value] of Object.entries(patch)) {
+    if (value === null) members.delete(key);
+    else members.set(key, mergePatch(members.get(key), value));
+  }
+  // `fromEntries` makes own members of all keys, `__proto__` as well.
+  return Object.fromEntries(members);
+}

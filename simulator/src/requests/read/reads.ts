@@ -1,0 +1,218 @@
+import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import { type Fault, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
+import { badRequest, StatusError } from "../../base/status-error.ts";
+import type { Resource, World } from "../../kinds/model/resource.ts";
+import {
+  decodeContinueToken,
+  encodeContinueToken,
+  expiredToken,
+  isFrom,
+  type ListPosition,
+  positionAfter,
+} from "../../store/continue-token.ts";
+import type { Listing } from "../../store/object-store.ts";
+import { matchesFields, parseFieldSelector } from "../../store/selectors/field-selector.ts";
+import { matchesLabels, parseLabelSelector } from "../../store/selectors/label-selector.ts";
+import { inVersion, requireLive } from "../call/identity.ts";
+import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
+import { wholeNumber } from "../call/options.ts";
+import { checkAge, versionFault } from "../call/resource-version.ts";
+
+/**
+ * Handles a `GET` of one object. @throws {StatusError} 404, or 504 for a future resourceVersion.
+ */
+export function readObject(call: ObjectCall, world: World): ObjectAnswer {
+  checkAge(call.query.get("resourceVersion") ?? "", world);
+  return { code: 200, body: requireLive(call, world), warnings: [] };
+}
+
+/** A list response, and its items with apiVersion and kind. */
+interface ObjectList {
+  readonly answer: ObjectAnswer;
+  readonly items: readonly JsonObject[];
+}
+
+/**
+ * Lists a collection, in pages if `limit` is set.
+ *
+ * @throws {StatusError} 400 for an invalid selector or token, 410 for an expired version.
+ */
+export function listObjects(call: ObjectCall, world: World): ObjectList {
+  const { resource } = call;
+  const within = resource.isNamespaced ? call.namespace : "";
+  const options = readListOptions(call, world);
+  const isWanted = readSelection(call.query, resource);
+  const { revision, items } = listingOf(call, { world, options });
+  const wanted = items
+    .filter((item) => options.from === undefined || isFrom(options.from, placeIn(item, within)))
+    .filter(isWanted);
+  const page = options.limit === 0 ? wanted : wanted.slice(0, options.limit);
+  const last = page.at(-1);
+  const left = wanted.length - page.length;
+  const hasSelector = ["labelSelector", "fieldSelector"].some(
+    (each) => (call.query.get(each) ?? "") !== "",
+  );
+  const more: JsonObject =
+    left === 0 || last === undefined
+      ? {}
+      : {
+          continue: encodeContinueToken(positionAfter(revision, placeIn(last, within))),
+          ...(hasSelector ? {} : { remainingItemCount: left }),
+        };
+  const shown = page.map((item) => inVersion(item, resource));
+  return {
+    items: shown,
+    answer: { code: 200, body: listBody(shown, { resource, revision, more }), warnings: [] },
+  };
+}
+
+function listingOf(
+  { resource, namespace }: ObjectCall,
+  { world, options }: { world: World; options: ListOptions },
+): Listing {
+  const { store } = world;
+  const { group, plural, isNamespaced } = resource;
+  const within = isNamespaced ? namespace : "";
+  const revision = options.from?.revision ?? options.exactRevision;
+  if (revision === undefined || revision === store.revision) {
+    return store.list({ group, plural }, within === "" ? undefined : within);
+  }
+  const listing = store.listAt({ group, plural }, { namespace: within, revision });
+  if (listing !== undefined) return listing;
+  throw options.from === undefined ? options.expired : expiredToken(options.from);
+}
+
+function placeIn(
+  object: JsonObject,
+  within: string,
+): { within: string; namespace: string; name: string } {
+  const namespace = textAt(object, "metadata", "namespace") ?? "";
+  return { within, namespace, name: textAt(object, "metadata", "name") ?? "" };
+}
+
+/**
+ * Items of built-in kinds omit apiVersion and kind. Custom ones keep them, and their list always
+ * has `continue`.
+ */
+function listBody(
+  items: readonly JsonObject[],
+  { resource, revision, more }: { resource: Resource; revision: number; more: JsonObject },
+): JsonObject {
+  const start = resource.isCustom ? { continue: "" } : {};
+  return {
+    kind: resource.listKind,
+    apiVersion: apiVersionOf(resource),
+    metadata: { ...start, resourceVersion: String(revision), ...more },
+    items: resource.isCustom ? items : items.map(withoutType),
+  };
+}
+
+function withoutType(object: JsonObject): JsonObject {
+  const { kind: _kind, apiVersion: _version, ...rest } = object;
+  return rest;
+}
+
+/**
+ * Parses a query's `labelSelector` and `fieldSelector` into a predicate. @throws {StatusError} 400.
+ */
+export function readSelection(
+  query: URLSearchParams,
+  resource: Resource,
+): (object: JsonObject) => boolean {
+  const labels = parseLabelSelector(query.get("labelSelector") ?? "");
+  const fields = parseFieldSelector(query.get("fieldSelector") ?? "", resource);
+  return (object) => matchesLabels(labels, object) && matchesFields(fields, object);
+}
+
+interface ListOptions {
+  /** 0 means no limit. */
+  readonly limit: number;
+  /** Where the page begins; `undefined` for the first one. */
+  readonly from: ListPosition | undefined;
+  /** The revision to list at, or `undefined` for the current one. */
+  readonly exactRevision: number | undefined;
+  /** The error to throw if `exactRevision` has been compacted. */
+  readonly expired: StatusError;
+}
+
+const MATCHES = ["Exact", "NotOlderThan", ""];
+
+/**
+ * The options of a list, from its query.
+ *
+ * @throws {StatusError} 400, 422, or 504 for a resourceVersion of the future.
+ * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
+ */
+function readListOptions({ query }: ObjectCall, world: World): ListOptions {
+  const limit = Math.max(0, wholeNumber(query.get("limit") ?? "0"));
+  wholeNumber(query.get("timeoutSeconds") ?? "0");
+  const faults = faultsOf(query);
+  if (faults.length > 0) {
+    throw invalidObject({ group: "meta.k8s.io", kind: "ListOptions", name: "" }, faults);
+  }
+  const version = query.get("resourceVersion") ?? "";
+  const from = positionOf(query.get("continue") ?? "", version);
+  checkVersion(version);
+  checkAge(version, world);
+  return {
+    // The real server serves version 0 from its watch cache, which ignores `limit`.
+    limit: version === "0" ? 0 : limit,
+    from,
+    exactRevision: isExact(query, limit) ? Number(version) : undefined,
+    expired: new StatusError(410, {
+      reason: "Expired",
+      message: "The resourceVersion for the provided list is too old.",
+    }),
+  };
+}
+
+function positionOf(token: string, version: string): ListPosition | undefined {
+  if (token === "") return undefined;
+  const position = decodeContinueToken(token);
+  if (version === "" || version === "0") return position;
+  throw badRequest("specifying resource version is not allowed when using continue");
+}
+
+function checkVersion(version: string): void {
+  const wrong = versionFault(version);
+  if (wrong === undefined) return;
+  throw badRequest(
+    `invalid resource version: resourceVersion: Invalid value: "${version}": ${wrong}`,
+  );
+}
+
+/**
+ * A paged list with a resourceVersion uses exactly that version, so that its pages are consistent.
+ */
+function isExact(query: URLSearchParams, limit: number): boolean {
+  const version = query.get("resourceVersion") ?? "";
+  const match = query.get("resourceVersionMatch") ?? "";
+  return match === "Exact" || (match === "" && limit > 0 && version !== "" && version !== "0");
+}
+
+function faultsOf(query: URLSearchParams): readonly Fault[] {
+  if (query.has("sendInitialEvents")) {
+    const field = "sendInitialEvents";
+    return [forbidden(field, "sendInitialEvents is forbidden for list")];
+  }
+  const match = query.get("resourceVersionMatch") ?? "";
+  return match === "" ? [] : faultsOfMatch(match, query);
+}
+
+function faultsOfMatch(match: string, query: URLSearchParams): readonly Fault[] {
+  const field = "resourceVersionMatch";
+  const version = query.get("resourceVersion") ?? "";
+  const isGoingOn = (query.get("continue") ?? "") !== "";
+  const rules = [
+    [version === "", "resourceVersionMatch is forbidden unless resourceVersion is provided"],
+    [isGoingOn, "resourceVersionMatch is forbidden when continue is provided"],
+  ] as const;
+  const faults = rules.flatMap(([isSo, detail]): Fault[] =>
+    isSo ? [forbidden(field, detail)] : [],
+  );
+  if (!MATCHES.includes(match)) return [...faults, notSupported(field, match, MATCHES)];
+  if (match !== "Exact" || version !== "0") return faults;
+  const detail = 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"';
+  return [...faults, forbidden(field, detail)];
+}

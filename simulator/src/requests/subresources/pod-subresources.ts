@@ -1,0 +1,170 @@
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import { generationOf, idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+import { conditionsOf } from "../../base/conditions.ts";
+import { badRequest, conflict, internalError, StatusError } from "../../base/status-error.ts";
+import { timeText } from "../../base/time-text.ts";
+import { DISRUPTION_BUDGETS, PODS } from "../../kinds/model/collections.ts";
+import type { World } from "../../kinds/model/resource.ts";
+import { isSelected } from "../../kinds/syntax/selector.ts";
+import { bodyTypeOf, readWrite } from "../body/object-body.ts";
+import { placeOf, requireLive } from "../call/identity.ts";
+import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
+import { readDeleteOptions, removeObject } from "../delete/deletion.ts";
+
+const BINDING = { group: "", version: "v1", kind: "Binding" };
+
+/** The response to creating a subresource that is not stored. */
+const CREATED: JsonObject = {
+  kind: "Status",
+  apiVersion: "v1",
+  metadata: {},
+  status: "Success",
+  code: 201,
+};
+
+/**
+ * Handles a `POST` to `binding`, which assigns the pod to a node. @throws {StatusError} 409 if it
+ * already has one.
+ */
+export function bindPod(call: ObjectCall, world: World): ObjectAnswer {
+  const { object: binding, warnings, options } = readWrite(call, bodyTypeOf(BINDING), world);
+  if (textAt(binding, "metadata", "name") !== call.name) {
+    throw badRequest("name in URL does not match name in Binding object");
+  }
+  const node = textAt(binding, "target", "name") ?? "";
+  if (node === "") throw internalError("target.name: Required value");
+  const pod = requireLive(call, world);
+  checkFree(pod, call);
+  if (!options.isDryRun) world.store.put(placeOf(call), bound(pod, { node, now: world.now() }));
+  return { code: 201, body: CREATED, warnings };
+}
+
+function checkFree(pod: JsonObject, { name }: ObjectCall): void {
+  const resource = { group: "", plural: "pods/binding" };
+  if (isTerminating(pod)) {
+    const why = `pod ${name} is being deleted, cannot be assigned to a host`;
+    throw conflict(resource, { name, why });
+  }
+  const node = textAt(pod, "spec", "nodeName") ?? "";
+  if (node === "") return;
+  throw conflict(resource, { name, why: `pod ${name} is already assigned to node "${node}"` });
+}
+
+function bound(pod: JsonObject, { node, now }: { node: string; now: number }): JsonObject {
+  const others = conditionsOf(pod).filter((condition) => condition["type"] !== "PodScheduled");
+  const scheduled: JsonObject = {
+    type: "PodScheduled",
+    status: "True",
+    lastProbeTime: null,
+    lastTransitionTime: timeText(now),
+  };
+  return {
+    ...pod,
+    spec: { ...objectAt(pod, "spec"), nodeName: node },
+    status: { ...objectAt(pod, "status"), conditions: [...others, scheduled] },
+  };
+}
+
+const EVICTION = { group: "policy", version: "v1", kind: "Eviction" };
+
+/**
+ * Handles a `POST` to `eviction`, which deletes the pod unless a disruption budget forbids it.
+ * @throws {StatusError}
+ */
+export function evictPod(call: ObjectCall, world: World): ObjectAnswer {
+  const { object: eviction, warnings, options } = readWrite(call, bodyTypeOf(EVICTION), world);
+  if (textAt(eviction, "metadata", "name") !== call.name) {
+    throw badRequest("name in URL does not match name in Eviction object");
+  }
+  const live = requireLive(call, world);
+  const asked = readDeleteOptions({
+    ...call,
+    contentType: "application/json",
+    body: JSON.stringify(valueAt(eviction, "deleteOptions") ?? {}),
+  });
+  checkBudget(live, world);
+  const isDryRun = options.isDryRun || asked.isDryRun;
+  removeObject({ call, world, options: { ...asked, isDryRun }, live });
+  return { code: 201, body: CREATED, warnings };
+}
+
+/**
+ * Rejects an eviction that would violate a PodDisruptionBudget. It counts the current pods as well
+ * as reading the budget's status, which may be stale after another eviction.
+ *
+ * @throws {StatusError} 429, or 500 if several budgets select the pod.
+ * @see https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/
+ */
+export function checkBudget(pod: JsonObject, world: World): void {
+  if (isSpare(pod)) return;
+  const { namespace } = idOf(pod);
+  const budgets = world.store
+    .list(DISRUPTION_BUDGETS, namespace)
+    .items.filter((each) => isGuarded(pod, each));
+  if (budgets.length > 1) {
+    throw internalError(
+      "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
+    );
+  }
+  for (const budget of budgets) checkOne(pod, budget, world);
+}
+
+/** Pending, finished and terminating pods can always be evicted. */
+function isSpare(pod: JsonObject): boolean {
+  const phase = textAt(pod, "status", "phase") ?? "";
+  return isTerminating(pod) || ["Succeeded", "Failed", "Pending"].includes(phase);
+}
+
+function checkOne(pod: JsonObject, budget: JsonObject, world: World): void {
+  const { name } = idOf(budget);
+  if (!isReady(pod) && takesUnready(budget)) return;
+  if (countAt(budget, "observedGeneration") < (generationOf(budget) ?? 0)) {
+    throw tooMany(`The disruption budget ${name} is still being processed by the server.`);
+  }
+  const wanted = countAt(budget, "desiredHealthy");
+  const healthy = Math.min(countAt(budget, "currentHealthy"), healthyNow(budget, world));
+  if (countAt(budget, "disruptionsAllowed") > 0 && healthy > wanted) return;
+  throw tooMany(
+    `The disruption budget ${name} needs ${String(wanted)} healthy pods and has ${String(healthy)} currently`,
+  );
+}
+
+/** An unready pod may be evicted with `AlwaysAllow`, or while enough others are healthy. */
+function takesUnready(budget: JsonObject): boolean {
+  if (textAt(budget, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow") return true;
+  const wanted = countAt(budget, "desiredHealthy");
+  return wanted > 0 && countAt(budget, "currentHealthy") >= wanted;
+}
+
+function countAt(budget: JsonObject, field: string): number {
+  return numberAt(budget, "status", field) ?? 0;
+}
+
+function healthyNow(budget: JsonObject, { store }: World): number {
+  const pods = store.list(PODS, idOf(budget).namespace).items;
+  return pods.filter((pod) => isGuarded(pod, budget) && isReady(pod) && !isTerminating(pod)).length;
+}
+
+function isGuarded(pod: JsonObject, budget: JsonObject): boolean {
+  return isSelected(pod, objectAt(budget, "spec", "selector"));
+}
+
+function isReady(pod: JsonObject): boolean {
+  return conditionsOf(pod).some(
+    (each) => textAt(each, "type") === "Ready" && textAt(each, "status") === "True",
+  );
+}
+
+function tooMany(message: string): StatusError {
+  return new StatusError(429, {
+    reason: "TooManyRequests",
+    message: "Cannot evict pod as it would violate the pod's disruption budget.",
+    details: { causes: [{ reason: "DisruptionBudget", message }] },
+  });
+}

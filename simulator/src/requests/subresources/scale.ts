@@ -1,0 +1,192 @@
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import { invalid, invalidObject } from "../../base/fault.ts";
+import { onlyFields, withMetadata } from "../../base/fields.ts";
+import { internalError, methodNotAllowed, serverFault } from "../../base/status-error.ts";
+import type { Resource, World } from "../../kinds/model/resource.ts";
+import { withReplicas } from "../../ownership/scale-tracking.ts";
+import { trackApply, trackUpdate } from "../../ownership/tracking.ts";
+import { labelsText, selectorText } from "../../tables/cells/labels-text.ts";
+import { bodyTypeOf, decodeFields, readApplied, readWrite } from "../body/object-body.ts";
+import { checkUid, matchIdentity, requireLive } from "../call/identity.ts";
+import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
+import { readOptions, type Writing } from "../call/options.ts";
+import { APPLY_PATCH } from "../call/patch-types.ts";
+import { runPatch } from "../patch/patch-formats.ts";
+import type { Written } from "../write/creation.ts";
+import { checkVersion, storeReplacement } from "../write/replacement.ts";
+import { writerOf } from "../write/write-rules.ts";
+
+/** Handles the `scale` subresource. @throws {StatusError} */
+export function answerScale(call: ObjectCall, world: World): ObjectAnswer {
+  switch (call.verb) {
+    case "get":
+      return readScale(call, world);
+    case "update":
+      return updateScale(call, world);
+    case "patch":
+      return call.contentType === APPLY_PATCH ? applyScale(call, world) : patchScale(call, world);
+    case "list":
+    case "create":
+    case "delete":
+    case "deletecollection":
+      throw methodNotAllowed();
+  }
+}
+
+function readScale(call: ObjectCall, world: World): ObjectAnswer {
+  const live = requireLive(call, world);
+  const path = call.resource.scale?.specReplicas ?? [];
+  if (call.resource.isCustom && valueAt(live, ...path) === undefined) {
+    throw serverFault(`the spec replicas field ".${path.join(".")}" does not exist`);
+  }
+  return { code: 200, body: scaleOf(live, call.resource), warnings: [] };
+}
+
+function updateScale(call: ObjectCall, world: World): ObjectAnswer {
+  const { object, warnings, options } = readWrite(call, bodyTypeOf(SCALE), world);
+  const scale = matchIdentity(object, call);
+  const live = requireLive(call, world);
+  checkUid(call, { uid: textAt(scale, "metadata", "uid") ?? "", live });
+  return carryWarnings(warnings, () =>
+    answerWith(writeScale(scale, { call, world, options, live }), call),
+  );
+}
+
+function patchScale(call: ObjectCall, world: World): ObjectAnswer {
+  const options = readOptions(call, "PatchOptions");
+  const live = requireLive(call, world);
+  const { next, warnings } = runPatch(scaleOf(live, call.resource), {
+    call,
+    world,
+    type: bodyTypeOf(SCALE),
+    validation: options.fieldValidation,
+  });
+  const scale = matchIdentity(next, call);
+  return carryWarnings(warnings, () =>
+    answerWith(writeScale(scale, { call, world, options, live }), call),
+  );
+}
+
+function applyScale(call: ObjectCall, world: World): ObjectAnswer {
+  const options = readOptions(call, "PatchOptions");
+  const { config, warnings } = readApplied(call, {
+    apiVersion: apiVersionOf(SCALE),
+    kind: SCALE.kind,
+    validation: options.fieldValidation,
+  });
+  const live = requireLive(call, world);
+  checkApplied(config, call);
+  return carryWarnings(warnings, () =>
+    answerWith(applyToScale(config, { call, world, options, live }), call),
+  );
+}
+
+function checkApplied(config: JsonObject, { name }: ObjectCall): void {
+  const { unknownFields } = decodeFields(config, bodyTypeOf(SCALE).schema);
+  if (unknownFields.length === 0) return;
+  const namespace = textAt(config, "metadata", "namespace") ?? "";
+  const faults = unknownFields.map((field) => `.${field}: field not declared in schema`);
+  throw internalError(
+    `failed to create typed patch object (${namespace}/${name}; autoscaling/v1, Kind=Scale): ${faults.join("\n")}`,
+  );
+}
+
+function answerWith({ object, warnings }: Written, { resource }: ObjectCall): ObjectAnswer {
+  return { code: 200, body: scaleOf(object, resource), warnings };
+}
+
+/** An object's `Scale`. `spec.replicas` is omitted when it is 0. */
+function scaleOf(object: JsonObject, resource: Resource): JsonObject {
+  const paths = resource.scale;
+  const wanted = valueAt(object, ...(paths?.specReplicas ?? [])) ?? 0;
+  const actual = valueAt(object, ...(paths?.statusReplicas ?? [])) ?? 0;
+  const selector = selectorOf(object, resource);
+  const metadata = objectAt(object, "metadata") ?? {};
+  const fields = ["name", "namespace", "uid", "resourceVersion", "creationTimestamp"];
+  return {
+    kind: "Scale",
+    apiVersion: "autoscaling/v1",
+    metadata: onlyFields(metadata, fields),
+    spec: wanted === 0 ? {} : { replicas: wanted },
+    status: { replicas: actual, ...(selector === "" ? {} : { selector }) },
+  };
+}
+
+/** The label selector as text: `app=web,tier in (a,b)`; empty when there is none. */
+function selectorOf(object: JsonObject, { scale, kind }: Resource): string {
+  const path = scale?.selector ?? [];
+  const selector = path.length === 0 ? undefined : valueAt(object, ...path);
+  if (typeof selector === "string") return selector;
+  return kind === "ReplicationController" ? labelsText(selector, "") : selectorText(selector, "");
+}
+
+interface Scaling extends Writing {
+  /** The object that is scaled. */
+  readonly live: JsonObject;
+}
+
+const SCALE = { group: "autoscaling", version: "v1", kind: "Scale" };
+
+/** Sets an object's replicas from an updated or patched `Scale`, and returns the object. */
+function writeScale(scale: JsonObject, scaling: Scaling): Written {
+  const { call, live } = scaling;
+  const { resource } = call;
+  const replicas = numberAt(scale, "spec", "replicas") ?? 0;
+  checkReplicas(replicas, call);
+  const based = basedOn(live, textAt(scale, "metadata", "resourceVersion") ?? "");
+  checkVersion({ ...scaling, next: based });
+  const next = trackUpdate({
+    ...writerOf(scaling),
+    live,
+    next: withReplicas(live, resource, replicas),
+  });
+  return storeReplacement({ ...scaling, next });
+}
+
+/** Turns an applied `Scale` into an apply of only the replicas field. */
+function applyToScale(config: JsonObject, scaling: Scaling): Written {
+  const { call, live } = scaling;
+  const { resource } = call;
+  const replicas = numberAt(config, "spec", "replicas");
+  checkReplicas(replicas ?? 0, call);
+  matchIdentity(config, call);
+  checkVersion({
+    ...scaling,
+    next: basedOn(live, textAt(config, "metadata", "resourceVersion") ?? ""),
+  });
+  const bare = {
+    apiVersion: apiVersionOf(resource),
+    kind: resource.kind,
+    metadata: config["metadata"] ?? {},
+  };
+  const applied = replicas === undefined ? bare : withReplicas(bare, resource, replicas);
+  const next = trackApply({ ...writerOf(scaling), live, config: applied });
+  return storeReplacement({ ...scaling, next });
+}
+
+/** @throws {StatusError} 422 for a negative number. */
+function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
+  if (replicas >= 0) return;
+  const value = replicas;
+  if (resource.isCustom) {
+    const field = `.${(resource.scale?.specReplicas ?? []).join(".")}`;
+    throw invalidObject({ group: resource.group, kind: resource.kind, name }, [
+      invalid(field, value, "should be a non-negative integer"),
+    ]);
+  }
+  const detail = "must be greater than or equal to 0";
+  throw invalidObject({ ...SCALE, name }, [invalid("spec.replicas", value, detail)]);
+}
+
+/** Uses the `Scale`'s resourceVersion as the precondition, if it has one. */
+function basedOn(live: JsonObject, resourceVersion: string): JsonObject {
+  if (resourceVersion === "") return live;
+  return withMetadata(live, { resourceVersion });
+}

@@ -1,0 +1,59 @@
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { invalid, invalidObject } from "../../base/fault.ts";
+import { timeText } from "../../base/time-text.ts";
+import type { World } from "../../kinds/model/resource.ts";
+import { bodyTypeOf, readWrite } from "../body/object-body.ts";
+import { requireLive } from "../call/identity.ts";
+import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
+
+const TOKEN_REQUEST = { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest" };
+const AUDIENCE = "https://kubernetes.default.svc";
+const SECONDS_MIN = 600;
+const SECONDS_MAX = 2 ** 32;
+const SECONDS = 3_600;
+
+/**
+ * Handles a `POST` to a service account's `token`. The token is a dummy that authenticates nothing.
+ * @throws {StatusError}
+ */
+export function requestToken(call: ObjectCall, world: World): ObjectAnswer {
+  const { object, warnings } = readWrite(call, bodyTypeOf(TOKEN_REQUEST), world);
+  const account = requireLive(call, world);
+  const seconds = numberAt(object, "spec", "expirationSeconds") ?? SECONDS;
+  checkSeconds(seconds);
+  const audiences = listAt(object, "spec", "audiences");
+  const body: JsonObject = {
+    ...object,
+    metadata: {
+      name: call.name,
+      namespace: call.namespace,
+      uid: textAt(account, "metadata", "uid") ?? "",
+      creationTimestamp: timeText(world.now()),
+    },
+    spec: {
+      ...objectAt(object, "spec"),
+      audiences: audiences.length === 0 ? [AUDIENCE] : audiences,
+      expirationSeconds: seconds,
+      boundObjectRef: objectAt(object, "spec", "boundObjectRef") ?? null,
+    },
+    status: {
+      token: `embedded-${world.randomText(32)}`,
+      expirationTimestamp: timeText(world.now() + seconds * 1_000),
+    },
+  };
+  return { code: 201, body, warnings };
+}
+
+function checkSeconds(seconds: number): void {
+  if (seconds >= SECONDS_MIN && seconds <= SECONDS_MAX) return;
+  const limit = seconds < SECONDS_MIN ? "less than 10 minutes" : "larger than 2^32 seconds";
+  throw invalidObject({ ...TOKEN_REQUEST, name: "" }, [
+    invalid("spec.expirationSeconds", seconds, `may not specify a duration ${limit}`),
+  ]);
+}

@@ -1,0 +1,150 @@
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { isTerminating } from "../../../../src/core/object/live-object.ts";
+import { invalidObject } from "../../base/fault.ts";
+import { withMetadata } from "../../base/fields.ts";
+import { alreadyExists, forbidden, internalError, notFound } from "../../base/status-error.ts";
+import { timeText } from "../../base/time-text.ts";
+import { NAMESPACES } from "../../kinds/model/collections.ts";
+import type { Resource, World } from "../../kinds/model/resource.ts";
+import { trackUpdate } from "../../ownership/tracking.ts";
+import { readWrite } from "../body/object-body.ts";
+import { matchNamespace, placeOf } from "../call/identity.ts";
+import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
+import type { Writing } from "../call/options.ts";
+import { checkMetadata } from "../metadata/metadata-checks.ts";
+import { dedupeOwners, trackWithinLimits, writerOf, writeWarnings } from "./write-rules.ts";
+
+/** Handles a `POST` to a collection. @throws {StatusError} */
+export function createObject(call: ObjectCall, world: World): ObjectAnswer {
+  const { resource } = call;
+  const { object, warnings, options } = readWrite(call, resource, world);
+  return carryWarnings(warnings, () => createRead(object, { call, world, options }));
+}
+
+function createRead(object: JsonObject, writing: Writing): ObjectAnswer {
+  const { call, world } = writing;
+  const { resource } = call;
+  const matched = matchNamespace(object, call);
+  const next = resource.strategy.setDefaults(asNew(matched));
+  const tracked = trackWithinLimits(next, () =>
+    trackUpdate({ ...writerOf(writing), live: undefined, next }),
+  );
+  if (resource.answer !== undefined) {
+    return { code: 201, body: resource.answer(tracked, world), warnings: [] };
+  }
+  const created = insertObject(tracked, writing);
+  return { code: 201, body: created.object, warnings: created.warnings };
+}
+
+/** An object that was stored or, in a dry run, would have been. */
+export interface Written {
+  readonly object: JsonObject;
+  readonly warnings: readonly string[];
+}
+
+/** The length of a generated name's random suffix. */
+const SUFFIX_LENGTH = 5;
+/** The prefix is truncated, so that the name stays a valid DNS label. */
+const PREFIX_MAX = 63 - SUFFIX_LENGTH;
+/** The number of attempts to generate an unused name. */
+const NAMES_MAX = 8;
+
+/**
+ * Sets the system fields of a new object, then admits, validates and stores it.
+ *
+ * @param tracked Already has defaults and managedFields.
+ * @throws {StatusError} 404 if its namespace is missing, 422 if it is invalid, 409 if it exists.
+ */
+export function insertObject(tracked: JsonObject, { call, world, options }: Writing): Written {
+  const { resource } = call;
+  const { strategy } = resource;
+  checkNamespace(call, { name: textAt(tracked, "metadata", "name") ?? "", world });
+  const { object, warnings: ownerWarnings } = dedupeOwners(tracked);
+  const named = withSystemFields(object, call, world);
+  const prepared = withGeneration(strategy.prepareCreate(named, world), resource);
+  const next = strategy.setDefaults(prepared);
+  const name = textAt(next, "metadata", "name") ?? "";
+  const faults = [
+    ...checkMetadata(next, resource),
+    ...(strategy.validateCreate?.(next) ?? []),
+    ...strategy.validate(next, world),
+  ];
+  if (faults.length > 0) {
+    throw invalidObject({ group: resource.group, kind: resource.kind, name }, faults);
+  }
+  const warnings = [...ownerWarnings, ...writeWarnings(next, undefined, call)];
+  const place = { ...placeOf(call), name };
+  const other = world.store.get(place);
+  if (other !== undefined) throw alreadyExists(resource, other).withWarnings(warnings);
+  if (options.isDryRun) return { object: next, warnings };
+  if ((textAt(next, "metadata", "resourceVersion") ?? "") !== "") {
+    throw internalError("resourceVersion should not be set on objects to be created");
+  }
+  return { object: world.store.put(place, next), warnings };
+}
+
+/** Sets the generated name, uid and creation time. */
+function withSystemFields(object: JsonObject, call: ObjectCall, world: World): JsonObject {
+  const metadata = objectAt(object, "metadata") ?? {};
+  return withMetadata(object, {
+    ...generatedName(metadata, call, world),
+    uid: world.newUid(),
+    creationTimestamp: timeText(world.now()),
+  });
+}
+
+/** Drops `selfLink` and the deletion fields, which a client cannot set on a new object. */
+export function asNew(object: JsonObject): JsonObject {
+  const {
+    selfLink: _link,
+    deletionTimestamp: _time,
+    deletionGracePeriodSeconds: _seconds,
+    ...metadata
+  } = objectAt(object, "metadata") ?? {};
+  return { ...object, metadata };
+}
+
+/** Drops the resourceVersion, which is ignored when the object does not exist. */
+export function withoutVersion(object: JsonObject): JsonObject {
+  const { resourceVersion: _, ...metadata } = objectAt(object, "metadata") ?? {};
+  return { ...object, metadata };
+}
+
+function generatedName(metadata: JsonObject, call: ObjectCall, world: World): JsonObject {
+  const prefix = textAt(metadata, "generateName") ?? "";
+  if (prefix === "" || (textAt(metadata, "name") ?? "") !== "") return {};
+  const place = placeOf(call);
+  let name = "";
+  for (let attempt = 0; attempt < NAMES_MAX; attempt += 1) {
+    name = prefix.slice(0, PREFIX_MAX) + world.randomText(SUFFIX_LENGTH);
+    if (world.store.get({ ...place, name }) === undefined) break;
+  }
+  return { name };
+}
+
+function withGeneration(object: JsonObject, { strategy }: Resource): JsonObject {
+  if (strategy.generation === "none") return object;
+  return withMetadata(object, { generation: 1 });
+}
+
+/** @throws {StatusError} 404 if the namespace is missing, 403 if it is terminating. */
+function checkNamespace(
+  { resource, namespace }: ObjectCall,
+  { name, world }: { name: string; world: World },
+): void {
+  if (!resource.isNamespaced) return;
+  const found = world.store.get({ ...NAMESPACES, namespace: "", name: namespace });
+  if (found === undefined) throw notFound(NAMESPACES, namespace);
+  if (!isTerminating(found)) return;
+  throw forbidden(resource, {
+    name,
+    why: `unable to create new content in namespace ${namespace} because it is being terminated`,
+    causes: [
+      {
+        reason: "NamespaceTerminating",
+        message: `namespace ${namespace} is being terminated`,
+        field: "metadata.namespace",
+      },
+    ],
+  });
+}

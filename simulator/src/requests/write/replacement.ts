@@ -1,0 +1,248 @@
+import {
+  isJsonEqual,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/object/json.ts";
+import { isTerminating } from "../../../../src/core/object/live-object.ts";
+import { type Fault, invalid, invalidObject } from "../../base/fault.ts";
+import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
+import { groupKind, internalError, outdated } from "../../base/status-error.ts";
+import type { Resource, Strategy } from "../../kinds/model/resource.ts";
+import { trackUpdate } from "../../ownership/tracking.ts";
+import { placeOf } from "../call/identity.ts";
+import type { ObjectCall } from "../call/object-call.ts";
+import type { Writing } from "../call/options.ts";
+import { versionFault } from "../call/resource-version.ts";
+import { mayGo } from "../delete/deletion-rules.ts";
+import { checkMetadataUpdate } from "../metadata/metadata-update-checks.ts";
+import type { Written } from "./creation.ts";
+import {
+  dedupeOwners,
+  isUnconditional,
+  trackWithinLimits,
+  writerOf,
+  writeWarnings,
+} from "./write-rules.ts";
+
+/** An update of the live object. */
+interface Replacement extends Writing {
+  readonly live: JsonObject;
+  readonly next: JsonObject;
+  /**
+   * Replaces the kind's `prepareUpdate`, for a subresource that writes otherwise protected fields.
+   */
+  readonly prepare?: Strategy["prepareUpdate"];
+}
+
+/**
+ * Replaces the live object, for an update or any patch except apply.
+ *
+ * @throws {StatusError} 409 for a stale resourceVersion, 422 if `next` is invalid.
+ */
+export function replaceObject(replacement: Replacement): Written {
+  const { call, live } = replacement;
+  const { resource } = call;
+  checkVersion(replacement);
+  const { object, warnings } = dedupeOwners(replacement.next);
+  const filled = withManagers(resource.strategy.setDefaults(object), object);
+  const next = resetFields(filled, live, call);
+  const tracked = trackWithinLimits(next, () =>
+    trackUpdate({ ...writerOf(replacement), live, next }),
+  );
+  const written = storeReplacement({ ...replacement, next: tracked });
+  return { object: written.object, warnings: [...warnings, ...written.warnings] };
+}
+
+/**
+ * Like `replaceObject`, for an object whose managedFields are already computed. Returns the stored
+ * object, or in a dry run what would be stored.
+ */
+export function storeReplacement(replacement: Replacement): Written {
+  const { call, world, options, live } = replacement;
+  const { resource } = call;
+  const { strategy } = resource;
+  const isCustomStatus = resource.isCustom && call.subresource === "status";
+  const own = resetFields(replacement.next, live, call);
+  const reset = isCustomStatus ? resetStatusMetadata(own, live) : own;
+  const prepare = replacement.prepare ?? strategy.prepareUpdate;
+  const whole = withSystemFields(reset, live);
+  const prepared = prepare(whole, live, world);
+  const settled = prepared === whole ? whole : strategy.setDefaults(prepared);
+  const next = nextGeneration(settled, { live, call });
+  const faults = updateFaults(next, replacement);
+  if (faults.length > 0) throw invalidObject({ ...resource, name: call.name }, faults);
+  const warnings = writeWarnings(next, live, call);
+  if (isSameButTimes(next, live)) return { object: live, warnings };
+  if (options.isDryRun) return { object: next, warnings };
+  if (isTerminating(next) && mayGo(next)) {
+    world.store.remove(placeOf(call));
+    return { object: next, warnings };
+  }
+  return { object: world.store.put(placeOf(call), next), warnings };
+}
+
+function updateFaults(next: JsonObject, { call, world, live }: Replacement): readonly Fault[] {
+  const { resource, subresource } = call;
+  const { strategy } = resource;
+  const faults = strategy.validate(next, world);
+  const isCustomStatus = resource.isCustom && subresource === "status";
+  return [
+    ...checkMetadataUpdate(next, live, call),
+    ...(isCustomStatus ? faults.map(asOfStatus) : faults),
+    ...strategy.validateUpdate(next, live),
+  ];
+}
+
+/** A custom object's status is validated on its own, so the messages use paths relative to it. */
+function asOfStatus(fault: Fault): Fault {
+  return { ...fault, detail: fault.detail.replace(/^status\.?(?=\S* in body )/, "") };
+}
+
+/**
+ * An empty managedFields list requests a reset, so it must survive defaulting, which drops empty
+ * lists.
+ */
+function withManagers(filled: JsonObject, { metadata }: JsonObject): JsonObject {
+  const managedFields = valueAt(metadata, "managedFields");
+  if (!isJsonEqual(managedFields, [])) return filled;
+  return withMetadata(filled, { managedFields: [] });
+}
+
+/** @throws {StatusError} 409 for a stale resourceVersion. */
+export function checkVersion({ call, live, next }: Replacement): void {
+  const { resource, name } = call;
+  const based = textAt(next, "metadata", "resourceVersion") ?? "";
+  const wrong = versionFault(based);
+  if (wrong !== undefined) throw internalError(wrong);
+  if (based === "" || based === "0") {
+    if (isUnconditional(resource)) return;
+    throw invalidObject({ group: resource.group, kind: resource.plural, name }, [
+      invalid("metadata.resourceVersion", 0, "must be specified for an update"),
+    ]);
+  }
+  if (based !== textAt(live, "metadata", "resourceVersion")) throw outdated(resource, name);
+}
+
+/**
+ * Keeps the metadata that the server manages. Validation later rejects changes to immutable fields.
+ */
+function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
+  const was = objectAt(live, "metadata") ?? {};
+  const metadata = objectAt(next, "metadata") ?? {};
+  const kept = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
+    (field) => Object.hasOwn(was, field) && isAbsent(metadata[field]),
+  );
+  const forced = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
+  const { generation: _generation, ...rest } = metadata;
+  const own = onlyFields(was, [...kept, ...forced]);
+  return { ...next, metadata: { ...rest, ...own } };
+}
+
+function isAbsent(value: JsonObject[string] | undefined): boolean {
+  return value === undefined || value === null || value === "";
+}
+
+/** The metadata fields that a status update cannot change, by kind. */
+const KEPT_BY_STATUS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["Deployment.apps", ["labels"]],
+  ["Pod", ["ownerReferences"]],
+]);
+
+/** The metadata fields that a user can update. */
+const ALL_METADATA = ["labels", "annotations", "finalizers", "ownerReferences"];
+
+/**
+ * Resets what this endpoint cannot write to its live value: `status` for the main resource, and
+ * everything else for `status`.
+ */
+function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): JsonObject {
+  const { resource, subresource } = call;
+  if (subresource === "status") {
+    const metadata = statusMetadata(next, live, call);
+    return withField({ ...live, metadata }, "status", next["status"]);
+  }
+  const hasStatus = resource.subresources.some(({ name }) => name === "status");
+  return hasStatus ? withField(next, "status", live["status"]) : next;
+}
+
+function statusMetadata(next: JsonObject, live: JsonObject, { resource }: ObjectCall): JsonObject {
+  const was = objectAt(live, "metadata") ?? {};
+  const kept = resource.isCustom ? [] : (KEPT_BY_STATUS.get(groupKind(resource)) ?? []);
+  return kept.reduce<JsonObject>(
+    (metadata, field) => withField(metadata, field, was[field]),
+    objectAt(next, "metadata") ?? {},
+  );
+}
+
+/**
+ * In a custom resource's status update, metadata changes count for managedFields but are not
+ * stored.
+ */
+function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
+  const was = objectAt(live, "metadata") ?? {};
+  const metadata = ALL_METADATA.reduce<JsonObject>(
+    (done, field) => withField(done, field, was[field]),
+    objectAt(next, "metadata") ?? {},
+  );
+  return { ...next, metadata };
+}
+
+/** Returns a copy with the field set, or removed for `undefined`. */
+function withField(object: JsonObject, field: string, value: Json | undefined): JsonObject {
+  if (value !== undefined) return { ...object, [field]: value };
+  const { [field]: _, ...rest } = object;
+  return rest;
+}
+
+/** Increments the generation if the desired state has changed. A status update never does. */
+function nextGeneration(
+  next: JsonObject,
+  { live, call }: { live: JsonObject; call: ObjectCall },
+): JsonObject {
+  if (call.subresource === "status" || !isNewState(next, live, call.resource)) return next;
+  const generation = (numberAt(live, "metadata", "generation") ?? 0) + 1;
+  return withMetadata(next, { generation });
+}
+
+function isNewState(next: JsonObject, live: JsonObject, resource: Resource): boolean {
+  const { generation } = resource.strategy;
+  if (generation === "none") return false;
+  const hasStatus = resource.subresources.some(({ name }) => name === "status");
+  if (!isJsonEqual(wantedState(next, hasStatus), wantedState(live, hasStatus))) return true;
+  return (
+    generation === "spec-and-annotations" && !isJsonEqual(annotationsOf(next), annotationsOf(live))
+  );
+}
+
+function wantedState(object: JsonObject, hasStatus: boolean): JsonObject {
+  const { apiVersion: _version, kind: _kind, metadata: _metadata, ...state } = object;
+  return hasStatus ? withoutStatus(state) : state;
+}
+
+function annotationsOf(object: JsonObject): JsonObject {
+  return objectAt(object, "metadata", "annotations") ?? {};
+}
+
+/** A change of only the timestamps in managedFields is not stored. */
+function isSameButTimes(a: JsonObject, b: JsonObject): boolean {
+  const { metadata: aMetadata, ...aRest } = a;
+  const { metadata: bMetadata, ...bRest } = b;
+  if (!isJsonEqual(aRest, bRest)) return false;
+  const { managedFields: _a, ...aOwn } = objectAt(a, "metadata") ?? {};
+  const { managedFields: _b, ...bOwn } = objectAt(b, "metadata") ?? {};
+  return isJsonEqual(aOwn, bOwn) && isJsonEqual(entriesOf(aMetadata), entriesOf(bMetadata));
+}
+
+function entriesOf(metadata: Json | undefined): readonly Json[] {
+  return listAt(metadata, "managedFields").map((entry) => {
+    if (!isJsonObject(entry)) return entry;
+    const { time: _, ...rest } = entry;
+    return rest;
+  });
+}

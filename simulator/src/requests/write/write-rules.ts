@@ -1,0 +1,123 @@
+import {
+  canonicalText,
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+  textsAt,
+} from "../../../../src/core/object/json.ts";
+import { withMetadata } from "../../base/fields.ts";
+import { groupKind } from "../../base/status-error.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+import { withinTime } from "../../kinds/model/time-limit.ts";
+import type { Writer } from "../../ownership/tracked-resource.ts";
+import { checkSize } from "../body/parsed-body.ts";
+import type { ObjectCall } from "../call/object-call.ts";
+import type { Writing } from "../call/options.ts";
+import type { Written } from "./creation.ts";
+
+/** The kinds that a `PUT` creates if the object does not exist. */
+const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
+  "Endpoints",
+  "Event",
+  "Event.events.k8s.io",
+  "Service",
+  "Lease.coordination.k8s.io",
+  "LimitRange",
+  "RuntimeClass.node.k8s.io",
+  "Role.rbac.authorization.k8s.io",
+  "RoleBinding.rbac.authorization.k8s.io",
+  "ClusterRole.rbac.authorization.k8s.io",
+  "ClusterRoleBinding.rbac.authorization.k8s.io",
+]);
+
+/** The built-in kinds whose updates require a resourceVersion, as all custom resources do. */
+const GUARDED: ReadonlySet<string> = new Set([
+  "APIService.apiregistration.k8s.io",
+  "CustomResourceDefinition.apiextensions.k8s.io",
+  "Lease.coordination.k8s.io",
+  "PodDisruptionBudget.policy",
+  "RuntimeClass.node.k8s.io",
+]);
+
+/** Whether a `PUT` of an object that does not exist creates it. */
+export function isCreatedByUpdate(resource: Resource): boolean {
+  return CREATED_BY_UPDATE.has(groupKind(resource));
+}
+
+/** Whether an update may omit the resourceVersion. */
+export function isUnconditional(resource: Resource): boolean {
+  return !resource.isCustom && !GUARDED.has(groupKind(resource));
+}
+
+/** Drops owner references that are written twice, with the warning that the server gives. */
+export function dedupeOwners(object: JsonObject): Written {
+  const owners = listAt(object, "metadata", "ownerReferences").filter(isJsonObject);
+  if (owners.length < 2) return { object, warnings: [] };
+  const seen = new Set<string>();
+  const repeated: string[] = [];
+  const kept = owners.filter((owner) => {
+    const text = canonicalText(owner);
+    if (!seen.has(text)) {
+      seen.add(text);
+      return true;
+    }
+    repeated.push(textAt(owner, "uid") ?? "");
+    return false;
+  });
+  if (repeated.length === 0) return { object, warnings: [] };
+  const uids = [...new Set(repeated)].join(", ");
+  return {
+    object: withMetadata(object, { ownerReferences: kept }),
+    warnings: [
+      `.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${uids}`,
+    ],
+  };
+}
+
+/** The warnings for an accepted write. `live` is `undefined` for a create. */
+export function writeWarnings(
+  next: JsonObject,
+  live: JsonObject | undefined,
+  { resource, subresource }: ObjectCall,
+): readonly string[] {
+  const { strategy } = resource;
+  const ofKind = subresource === "status" ? [] : (strategy.warn?.(next, live) ?? []);
+  return [...finalizerWarnings(next, live, resource), ...ofKind];
+}
+
+/**
+ * Warns about a custom resource's new finalizers without a domain. Most built-in kinds reject them.
+ */
+function finalizerWarnings(
+  next: JsonObject,
+  live: JsonObject | undefined,
+  resource: Resource,
+): readonly string[] {
+  if (!resource.isCustom) return [];
+  const held = textsAt(live, "metadata", "finalizers");
+  return textsAt(next, "metadata", "finalizers")
+    .filter((name) => !held.includes(name))
+    .filter((name) => !name.includes("/") && name !== "orphan" && name !== "foregroundDeletion")
+    .map(
+      (name) =>
+        `metadata.finalizers: ${JSON.stringify(name)}: prefer a domain-qualified finalizer name to avoid accidental conflicts with other finalizer writers`,
+    );
+}
+
+/**
+ * Runs `track`, which computes managedFields, within size and time limits.
+ *
+ * @throws {StatusError} 500 for a huge object, 504 on timeout. Errors of `track` pass through.
+ */
+export function trackWithinLimits(object: JsonObject, track: () => JsonObject): JsonObject {
+  checkSize(object);
+  return withinTime(track);
+}
+
+/** Who writes, when and through which endpoint, as `managedFields` records it. */
+export function writerOf({ call, world, options }: Writing): Writer & { readonly force: boolean } {
+  const { resource, subresource } = call;
+  const { manager, force } = options;
+  return { manager, force, subresource, resource, now: world.now() };
+}

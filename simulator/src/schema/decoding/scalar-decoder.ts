@@ -1,0 +1,174 @@
+import { isJsonList, type Json } from "../../../../src/core/object/json.ts";
+import { parseQuantity } from "../scalars/quantity.ts";
+import { parseTime } from "../scalars/time.ts";
+import type { Schema } from "../schema.ts";
+import {
+  cannotUnmarshal,
+  type Fault,
+  finalFault,
+  kindOf,
+  type Place,
+  typeFault,
+} from "./decoding-fault.ts";
+
+type Scalar =
+  | { readonly kind: "read"; readonly value: Json | undefined }
+  | { readonly kind: "wrong"; readonly fault: Fault };
+
+const INT32_MAX = 2 ** 31 - 1;
+const INT64_MAX = 2 ** 63;
+const ZERO_TIME = "0001-01-01T00:00:00";
+
+/** A Go type with its own `UnmarshalJSON` reports no position. */
+const NOWHERE: Place = { struct: "", goPath: "", path: "" };
+
+type Decode = (value: Json, schema: Schema, place: Place) => Scalar;
+
+const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
+  boolean: (value, schema, place) => decodeAs("boolean", value, { schema, place }),
+  number: (value, schema, place) => decodeAs("number", value, { schema, place }),
+  integer: decodeInteger,
+  "int-or-string": decodeIntOrText,
+  string: decodeText,
+};
+
+const BYTE = { type: "integer", format: "uint8", go: { type: "uint8", zero: "kept" } } as const;
+const BYTE_MAX = 255;
+const INT32 = { type: "integer", format: "int32", go: { type: "int32", zero: "kept" } } as const;
+
+/** Decodes and normalizes a scalar of a built-in kind. `value` must not be null. */
+export function decodeScalar(value: Json, schema: Schema, place: Place): Scalar {
+  const decode = DECODERS[schema.type];
+  return decode === undefined
+    ? wrong(typeFault(value, schema, place))
+    : decode(value, schema, place);
+}
+
+function decodeAs(
+  type: "boolean" | "number" | "string",
+  value: Json,
+  { schema, place }: { readonly schema: Schema; readonly place: Place },
+): Scalar {
+  return typeof value === type ? read(value) : wrong(typeFault(value, schema, place));
+}
+
+/** `IntOrString` has its own `UnmarshalJSON`, so an error aborts decoding. */
+function decodeIntOrText(value: Json, schema: Schema, place: Place): Scalar {
+  if (typeof value === "string") return read(value);
+  const scalar = decodeInteger(value, { ...schema, ...INT32 }, place);
+  if (scalar.kind === "read") return scalar;
+  const inPatch = typeFault(value, { ...schema, ...INT32 }, NOWHERE).message;
+  return wrong(finalFault(scalar.fault.message, inPatch));
+}
+
+function decodeInteger(value: Json, schema: Schema, place: Place): Scalar {
+  const max = schema.format === "int32" ? INT32_MAX : INT64_MAX;
+  const isFit =
+    typeof value === "number" && Number.isInteger(value) && value <= max && value >= -max - 1;
+  return isFit ? read(value) : wrong(typeFault(value, schema, place));
+}
+
+function decodeText(value: Json, schema: Schema, place: Place): Scalar {
+  switch (schema.format) {
+    case "quantity":
+      return decodeQuantity(value);
+    case "date-time":
+    case "date-time-micro":
+      return decodeTime(value, schema.format, place);
+    case "byte":
+      return decodeBytes(value, schema, place);
+    default:
+      return decodeAs("string", value, { schema, place });
+  }
+}
+
+/** Numbers are quantities too. */
+function decodeQuantity(value: Json): Scalar {
+  const parsed = parseQuantity(typeof value === "object" ? "{}" : String(value));
+  if (parsed.kind === "parsed") return read(parsed.text);
+  return wrong(finalFault(parsed.message));
+}
+
+function decodeTime(value: Json, format: string, place: Place): Scalar {
+  if (typeof value !== "string") {
+    const found = kindOf(value);
+    return wrong(
+      finalFault(
+        cannotUnmarshal(found, "string", place),
+        cannotUnmarshal(found, "string", NOWHERE),
+      ),
+    );
+  }
+  const parsed = parseTime(value, format === "date-time" ? "seconds" : "micros");
+  if (parsed.kind === "wrong") return wrong(finalFault(parsed.message));
+  return read(parsed.text.startsWith(ZERO_TIME) ? undefined : parsed.text);
+}
+
+function decodeBytes(value: Json, schema: Schema, place: Place): Scalar {
+  if (isJsonList(value)) return decodeByteList(value, schema, place);
+  if (typeof value !== "string") return wrong(typeFault(value, schema, place));
+  const fault = findBase64Fault(value);
+  if (fault === undefined) return read(Buffer.from(value, "base64").toString("base64"));
+  const message = `illegal base64 data at input byte ${fault}`;
+  return wrong({ message, inPatch: `error decoding from json: ${message}`, isFinal: false });
+}
+
+/** Go reads a list of numbers as bytes, too. */
+function decodeByteList(list: readonly Json[], schema: Schema, place: Place): Scalar {
+  const odd = list.find((each) => typeof each !== "number" || !isByte(each));
+  if (odd !== undefined) return wrong(typeFault(odd, { ...schema, ...BYTE }, place));
+  const bytes = list.filter((each) => typeof each === "number");
+  return read(Buffer.from(bytes).toString("base64"));
+}
+
+function isByte(value: number): boolean {
+  return Number.isInteger(value) && value >= 0 && value <= BYTE_MAX;
+}
+
+function read(value: Json | undefined): Scalar {
+  return { kind: "read", value };
+}
+
+function wrong(fault: Fault): Scalar {
+  return { kind: "wrong", fault };
+}
+
+/** Four base64 characters encode three bytes. */
+const GROUP = 4;
+const SKIPPED = new Set(["\n", "\r"]);
+const DIGIT = /[A-Za-z0-9+/]/;
+
+/**
+ * The byte offset of the first error that Go's base64 decoder reports, or `undefined`. It skips
+ * line breaks and requires padding.
+ *
+ * @see https://www.rfc-editor.org/rfc/rfc4648#section-4
+ */
+export function findBase64Fault(text: string): number | undefined {
+  const bytes = Buffer.from(text, "utf8").toString("latin1");
+  const places = Array.from({ length: bytes.length }, (_, index) => index).filter(
+    (index) => !SKIPPED.has(bytes[index] ?? ""),
+  );
+  const stop = places.findIndex((index) => !DIGIT.test(bytes[index] ?? ""));
+  if (stop === -1) {
+    const open = places.length % GROUP;
+    return open === 0 ? undefined : places.at(-open);
+  }
+  return findPaddingFault(bytes, { places, stop });
+}
+
+/** `stop` is the first character outside the alphabet, which must start valid padding. */
+function findPaddingFault(
+  bytes: string,
+  { places, stop }: { readonly places: readonly number[]; readonly stop: number },
+): number | undefined {
+  const inGroup = stop % GROUP;
+  if (bytes[places[stop] ?? -1] !== "=" || inGroup < 2) return places[stop];
+  const end = stop - inGroup + GROUP;
+  if (inGroup === 2) {
+    const second = places[stop + 1];
+    if (second === undefined) return bytes.length;
+    if (bytes[second] !== "=") return second;
+  }
+  return places[end];
+}

@@ -1,0 +1,176 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/object/json.ts";
+import { mapFields } from "../../base/fields.ts";
+import { loadKubernetesTypes } from "../kubernetes-types.ts";
+import { childPath, type Schema } from "../schema.ts";
+import { keepField, zeroOf } from "../zero-value.ts";
+import { type Fault, finalFault, type Place, typeFault } from "./decoding-fault.ts";
+import type { DecodedObject } from "./object-decoder.ts";
+import { decodeScalar } from "./scalar-decoder.ts";
+
+/** The real server reports no more than this. */
+const UNKNOWN_FIELDS_MAX = 100;
+
+/** Collects unknown fields and errors during the walk. */
+interface Findings {
+  readonly unknownFields: string[];
+  readonly faults: Fault[];
+}
+
+/**
+ * Imitates the round trip through a Go struct that every built-in object makes.
+ *
+ * @param path The prefix for the paths of unknown fields. Empty at the root.
+ */
+export function decodeTyped(object: JsonObject, schema: Schema, path = ""): DecodedObject {
+  const findings: Findings = { unknownFields: [], faults: [] };
+  const place: Place = { struct: structNameOf(schema), goPath: "", path };
+  const decoded = decodeStruct(object, { schema, place, findings });
+  const { faults } = findings;
+  return {
+    object: decoded,
+    unknownFields: findings.unknownFields.slice(0, UNKNOWN_FIELDS_MAX),
+    wrong: (faults.find((each) => each.isFinal) ?? faults[0])?.message,
+    wrongInPatch: faults[0]?.inPatch,
+  };
+}
+
+interface Walk {
+  readonly schema: Schema;
+  readonly place: Place;
+  readonly findings: Findings;
+}
+
+function decodeStruct(object: JsonObject, { schema, place, findings }: Walk): JsonObject {
+  const decoded = new Map<string, Json>();
+  for (const [name, value] of Object.entries(object)) {
+    const field = schema.properties.get(name);
+    const path = childPath(place.path, name);
+    if (field === undefined) {
+      findings.unknownFields.push(path);
+    } else {
+      const goPath = childPath(place.goPath, name);
+      const inner: Place = { struct: structNameOf(schema), goPath, path };
+      const read = decodeValue(value, { schema: field, place: inner, findings });
+      if (read !== undefined) decoded.set(name, read);
+    }
+  }
+  const shown = [...schema.properties].flatMap(([name, field]) => {
+    const kept = keepField(decoded.get(name), field);
+    return kept === undefined ? [] : [[name, kept] as const];
+  });
+  return Object.fromEntries(shown);
+}
+
+/** @returns `undefined` for null, and after an error. */
+function decodeValue(value: Json, walk: Walk): Json | undefined {
+  const { schema, place, findings } = walk;
+  if (value === null) return undefined;
+  if (schema.type === "any") return decodeAny(value, walk);
+  if (schema.type === "object") return decodeMapping(value, walk);
+  if (schema.type === "array") return decodeList(value, walk);
+  const read = decodeScalar(value, schema, place);
+  if (read.kind === "read") return read.value;
+  findings.faults.push(read.fault);
+  return undefined;
+}
+
+function decodeAny(value: Json, { schema, place, findings }: Walk): Json | undefined {
+  const read = decodeSchemaProps(value, schema, (props, propsSchema) =>
+    decodeTyped(props, propsSchema),
+  );
+  if (read.wrong === undefined) return read.value;
+  findings.faults.push(finalFault(read.wrong(place), read.wrong(undefined)));
+  return undefined;
+}
+
+function decodeMapping(value: Json, walk: Walk): Json | undefined {
+  const { schema, place, findings } = walk;
+  if (!isJsonObject(value)) {
+    findings.faults.push(typeFault(value, schema, place));
+    return undefined;
+  }
+  const { values } = schema;
+  if (values === undefined) return decodeStruct(value, walk);
+  return mapFields(value, (each, key) => {
+    const inner = { ...place, path: `${place.path}.${key}` };
+    return decodeValue(each, { schema: values, place: inner, findings }) ?? zeroOf(values);
+  });
+}
+
+function decodeList(value: Json, { schema, place, findings }: Walk): Json | undefined {
+  const { items } = schema;
+  if (!isJsonList(value)) {
+    findings.faults.push(typeFault(value, schema, place));
+    return undefined;
+  }
+  if (items === undefined) return value;
+  return value.map((each, index) => {
+    const inner = { ...place, path: `${place.path}[${index}]` };
+    return decodeValue(each, { schema: items, place: inner, findings }) ?? zeroOf(items);
+  });
+}
+
+/** `PodSpec` of `io.k8s.api.core.v1.PodSpec`. */
+function structNameOf(schema: Schema): string {
+  return schema.typeName.split(".").at(-1) ?? "";
+}
+
+interface Read {
+  readonly value: Json | undefined;
+  readonly wrong: ((place: Place | undefined) => string) | undefined;
+}
+
+type Decode = (object: JsonObject, schema: Schema) => DecodedObject;
+
+const PROPS = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps";
+
+/**
+ * Decodes the union fields of a CRD's schema: `items`, `additionalProperties` and `dependencies`.
+ * As on the real server, unknown fields inside them are dropped silently. Other values are returned
+ * unchanged.
+ */
+function decodeSchemaProps(value: Json, schema: Schema, decode: Decode): Read {
+  switch (schema.typeName) {
+    case `${PROPS}OrBool`:
+      if (typeof value === "boolean") return { value, wrong: undefined };
+      return isJsonObject(value)
+        ? readProps(value, decode)
+        : refuse("boolean or JSON schema expected");
+    case `${PROPS}OrArray`:
+      if (isJsonList(value)) return { value, wrong: undefined };
+      return isJsonObject(value)
+        ? readProps(value, decode)
+        : { value: undefined, wrong: undefined };
+    case `${PROPS}OrStringArray`:
+      return isJsonObject(value) ? readProps(value, decode) : { value, wrong: undefined };
+    default:
+      return { value, wrong: undefined };
+  }
+}
+
+function readProps(value: JsonObject, decode: Decode): Read {
+  const type = loadKubernetesTypes().named(PROPS);
+  if (type === undefined) return { value, wrong: undefined };
+  const { object, wrong } = decode(value, type);
+  if (wrong === undefined) return { value: object, wrong: undefined };
+  // Go replaces the inner position with the outer one.
+  return {
+    value: undefined,
+    wrong: (place) =>
+      place === undefined
+        ? wrong
+        : wrong.replace(
+            /struct field [^ ]+ of type/,
+            `struct field ${place.struct}.${place.goPath} of type`,
+          ),
+  };
+}
+
+function refuse(message: string): Read {
+  return { value: undefined, wrong: () => message };
+}

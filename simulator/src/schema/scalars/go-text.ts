@@ -1,0 +1,95 @@
+import { compareText } from "../../../../src/core/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/object/json.ts";
+
+/** From this power of ten, Go prints a float with an exponent. */
+const EXPONENT_MIN = 6;
+const FRACTION_EXPONENT_MIN = -4;
+
+/** Formats a value like Go's `%v`, which the real server's errors use: `map[a:1 b:[x y]]`. */
+export function goText(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(goText).join(" ")}]`;
+  if (!isJsonObject(value)) return scalarText(value, String);
+  const members = sortedEntries(value).map(([name, member]) => `${name}:${goText(member)}`);
+  return `map[${members.join(" ")}]`;
+}
+
+/** A value as Go's `%#v` prints it: `map[string]interface {}{"a":1}`. */
+export function goSyntax(value: Json): string {
+  const type = goTypeName(value);
+  if (isJsonList(value)) return `${type}{${value.map(syntaxInside).join(", ")}}`;
+  if (!isJsonObject(value)) return scalarText(value, JSON.stringify);
+  const members = sortedEntries(value).map(
+    ([name, member]) => `${JSON.stringify(name)}:${syntaxInside(member)}`,
+  );
+  return `${type}{${members.join(", ")}}`;
+}
+
+/** Name of the Go type that a JSON value is decoded to, as error texts name it. */
+export function goTypeName(value: Json): string {
+  if (isJsonList(value)) return "[]interface {}";
+  if (isJsonObject(value)) return "map[string]interface {}";
+  if (typeof value === "string") return "string";
+  if (typeof value === "boolean") return "bool";
+  if (value === null) return "<nil>";
+  return isInteger(value) ? "int64" : "float64";
+}
+
+function scalarText(
+  value: null | boolean | number | string,
+  write: (value: boolean | string) => string,
+): string {
+  if (value === null) return "<nil>";
+  return typeof value === "number" ? numberText(value) : write(value);
+}
+
+function syntaxInside(value: Json): string {
+  return value === null ? "interface {}(nil)" : goSyntax(value);
+}
+
+function sortedEntries(value: JsonObject): readonly [string, Json][] {
+  return Object.entries(value).toSorted(([a], [b]) => compareText(a, b));
+}
+
+function numberText(number: number): string {
+  if (isInteger(number)) return String(number);
+  const exponent = Math.floor(Math.log10(Math.abs(number)));
+  const isPlain = exponent >= FRACTION_EXPONENT_MIN && exponent < EXPONENT_MIN;
+  return isPlain ? String(number) : number.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
+}
+
+const HTML = /[<>&\u2028\u2029]/g;
+
+/** Serializes like Go: sorted keys, no spaces, and escaped HTML characters. */
+export function goJsonText(value: Json): string {
+  return withoutHtml(sortedText(value));
+}
+
+/** Escapes HTML characters in JSON, as Go's encoder does. */
+export function withoutHtml(jsonText: string): string {
+  return jsonText.replaceAll(
+    HTML,
+    (found) => String.raw`\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+function sortedText(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(sortedText).join(",")}]`;
+  if (!isJsonObject(value)) return JSON.stringify(value);
+  const members = sortedEntries(value).map(
+    ([name, member]) => `${JSON.stringify(name)}:${sortedText(member)}`,
+  );
+  return `{${members.join(",")}}`;
+}
+
+/** The real server decodes larger integers as floats. */
+const INTEGER_MAX = 2 ** 63;
+
+/** Whether the server reads a number as an integer. */
+export function isInteger(value: number): boolean {
+  return Number.isInteger(value) && Math.abs(value) < INTEGER_MAX;
+}

@@ -1,0 +1,106 @@
+import type { Json, JsonObject } from "../../../src/core/object/json.ts";
+
+/**
+ * The type of a value as the API server knows it: from the OpenAPI document of the built-in kinds, or from a CRD. It says how
+ * values are checked, defaulted, merged and owned. The graph may be cyclic (a CRD's schema describes schemas), so a walk
+ * follows a value, never the schema alone.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
+ */
+export interface Schema {
+  readonly type:
+    | "object"
+    | "array"
+    | "string"
+    | "integer"
+    | "number"
+    | "boolean"
+    /** An integer or a string, such as a port. */
+    | "int-or-string"
+    /** Anything: `RawExtension`, `x-kubernetes-preserve-unknown-fields` without a type. */
+    | "any";
+  /** OpenAPI's `format` (`int32`, `date-time`, `byte`, `quantity` …), empty for none. */
+  readonly format: string;
+  /**
+   * The name in the OpenAPI document, such as `io.k8s.api.apps.v1.DeploymentSpec`. Empty for an
+   * inline type.
+   */
+  readonly typeName: string;
+  /** Declared fields of an object. */
+  readonly properties: ReadonlyMap<string, Schema>;
+  readonly required: readonly string[];
+  /** The type of a map's values, or `undefined` if only `properties` are allowed. */
+  readonly values: Schema | undefined;
+  /** Type of the items of a list. */
+  readonly items: Schema | undefined;
+  readonly listType: "atomic" | "set" | "map";
+  /** Keys of the items of a list of type `map`. */
+  readonly mapKeys: readonly string[];
+  /** A map or struct that is owned as a whole (`x-kubernetes-map-type: atomic`). */
+  readonly isAtomic: boolean;
+  /** For strategic merge patches: `merge`, `replace`, `retainKeys`; empty for none. */
+  readonly patchStrategies: readonly string[];
+  readonly patchMergeKey: string | undefined;
+  readonly defaultValue: Json | undefined;
+  /** Unknown fields are kept (`x-kubernetes-preserve-unknown-fields`). */
+  readonly isOpen: boolean;
+  /** A whole object with apiVersion, kind and metadata (`x-kubernetes-embedded-resource`). */
+  readonly isEmbeddedObject: boolean;
+  readonly isNullable: boolean;
+  /** Keywords of a CRD's schema that check values (`enum`, `minimum`, `pattern`, `oneOf` …) as they are written; empty for built-in kinds. */
+  readonly rules: JsonObject;
+  /** Set only for fields of built-in kinds, which pass through a Go struct. */
+  readonly go?: GoField;
+}
+
+/** How the real server's Go struct treats a field. */
+export interface GoField {
+  /** Go's name of the type without the pointer, for error texts: `int32`, `[]v1.Container`. */
+  readonly type: string;
+  /**
+   * How a zero value is serialized. `dropped`: omitted. `kept`: present if it was sent. `shown`:
+   * always present. `null`: like `kept`, but null if it was not sent.
+   */
+  readonly zero: "dropped" | "kept" | "shown" | "null";
+}
+
+const PLAIN_TYPES = ["object", "array", "string", "integer", "number", "boolean"] as const;
+
+const PLAIN: Schema = {
+  type: "any",
+  format: "",
+  typeName: "",
+  properties: new Map(),
+  required: [],
+  values: undefined,
+  items: undefined,
+  listType: "atomic",
+  mapKeys: [],
+  isAtomic: false,
+  patchStrategies: [],
+  patchMergeKey: undefined,
+  defaultValue: undefined,
+  isOpen: false,
+  isEmbeddedObject: false,
+  isNullable: false,
+  rules: {},
+};
+
+/** Fills in neutral values for the fields that are not given. */
+export function makeSchema(said: Partial<Schema> & Pick<Schema, "type">): Schema {
+  return { ...PLAIN, ...said };
+}
+
+/** The declared type, or `any`. */
+export function plainTypeOf(type: string | undefined): Schema["type"] {
+  return PLAIN_TYPES.find((each) => each === type) ?? "any";
+}
+
+/** The declared list type, or `atomic`. */
+export function listTypeOf(type: string | undefined): Schema["listType"] {
+  return type === "map" || type === "set" ? type : "atomic";
+}
+
+/** Appends a field name to a dotted path, which may be empty. */
+export function childPath(path: string, name: string): string {
+  return path === "" ? name : `${path}.${name}`;
+}

@@ -1,0 +1,50 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/object/json.ts";
+import { mapFields } from "../../base/fields.ts";
+import { badRequest, internalError, type StatusError } from "../../base/status-error.ts";
+import { goText, goTypeName } from "../scalars/go-text.ts";
+
+export const PATCH_DIRECTIVE = "$patch";
+
+/**
+ * Prepares a patch value for a missing field, by dropping nulls and objects with a directive.
+ *
+ * @returns `undefined` if the value itself has a directive.
+ */
+export function stripDirectives(value: Json): Json | undefined {
+  if (isJsonList(value)) return stripItems(value);
+  if (!isJsonObject(value)) return value;
+  if (Object.hasOwn(value, PATCH_DIRECTIVE)) return undefined;
+  return mapFields(value, (each) => (each === null ? undefined : stripDirectives(each)));
+}
+
+export function stripItems(items: readonly Json[]): readonly Json[] {
+  return items.map((item) => stripDirectives(item)).filter((item) => item !== undefined);
+}
+
+/**
+ * A patch that cannot be applied. The real server reports most of these as a 500 without a reason.
+ */
+export function brokenPatch(message: string): StatusError {
+  return internalError(message);
+}
+
+/** The 400 error for a malformed directive. */
+export function badDirective(of: string): StatusError {
+  return badRequest(`invalid patch format of ${of}`);
+}
+
+export function noMergeKey(item: JsonObject, mergeKey: string): StatusError {
+  return brokenPatch(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
+}
+
+/** `expected` is such as `[]interface {}`. */
+export function badType(expected: string, actual: Json): StatusError {
+  return brokenPatch(
+    `expected a ${expected}, but received a ${actual === null ? "%!s(<nil>)" : goTypeName(actual)}`,
+  );
+}

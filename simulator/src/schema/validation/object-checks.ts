@@ -1,0 +1,144 @@
+import {
+  canonicalText,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+} from "../../../../src/core/object/json.ts";
+import { type Fault, invalid, required } from "../../base/fault.ts";
+import { onlyFields } from "../../base/fields.ts";
+import { childPath, type Schema } from "../schema.ts";
+import { checkValue } from "./value-checks.ts";
+
+/** After one of these errors, the real server skips the CEL rules. */
+const BLOCKING: ReadonlySet<Fault["kind"]> = new Set<Fault["kind"]>([
+  "not-supported",
+  "required",
+  "too-long",
+  "too-many",
+  "type-invalid",
+]);
+
+const NOT_CHECKED: Fault = {
+  kind: "invalid",
+  field: "<nil>",
+  value: null,
+  detail:
+    "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation",
+};
+
+/**
+ * Validates a custom object against its schema, with the real server's messages and order. An
+ * object's fields, whose order is random there, follow the schema. CEL rules
+ * (`x-kubernetes-validations`) are not evaluated.
+ *
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
+ */
+export function checkValues(object: JsonObject, schema: Schema): readonly Fault[] {
+  const faults = [
+    ...checkValue(object, schema, "").faults,
+    ...checkEmbedded(object, schema, ""),
+    ...checkListKeys(object, schema, ""),
+  ];
+  const isBlocked = faults.some((fault) => BLOCKING.has(fault.kind)) && hasExpressions(schema);
+  return isBlocked ? [...faults, NOT_CHECKED] : faults;
+}
+
+/** Stops at built-in types such as metadata, so the walk cannot cycle. */
+function hasExpressions(schema: Schema): boolean {
+  if (schema.go !== undefined) return false;
+  if (listAt(schema.rules, "x-kubernetes-validations").some(isJsonObject)) return true;
+  const inner = [...schema.properties.values(), schema.values, schema.items];
+  return inner.some((each) => each !== undefined && hasExpressions(each));
+}
+
+const KIND = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
+const KIND_LENGTH_MAX = 63;
+const KIND_DETAIL =
+  "may have mixed case, but should otherwise match: a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
+  "start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')";
+
+/** Embedded resources need an apiVersion and a kind. Their metadata is not validated. */
+function checkEmbedded(value: Json, schema: Schema, path: string): readonly Fault[] {
+  if (schema.go !== undefined) return [];
+  const own = isJsonObject(value) && schema.isEmbeddedObject ? checkTypeFields(value, path) : [];
+  return [...own, ...checkBelow(value, schema, path, checkEmbedded)];
+}
+
+function checkTypeFields(object: JsonObject, path: string): readonly Fault[] {
+  const fields = ["apiVersion", "kind"] as const;
+  const missing = fields.filter((name) => !Object.hasOwn(object, name));
+  return [
+    ...missing.map((name): Fault => required(`${path}.${name}`)),
+    ...fields.flatMap((name) => {
+      const value = object[name];
+      const detail = typeof value === "string" ? detailOf(name, value) : undefined;
+      const field = `${path}.${name}`;
+      return value === undefined || detail === undefined ? [] : [invalid(field, value, detail)];
+    }),
+  ];
+}
+
+function detailOf(name: "apiVersion" | "kind", value: string): string | undefined {
+  if (value === "") return "must not be empty";
+  if (name === "kind") {
+    const isGood = KIND.test(value.toLowerCase()) && value.length <= KIND_LENGTH_MAX;
+    return isGood ? undefined : KIND_DETAIL;
+  }
+  return value.split("/").length > 2 ? `unexpected GroupVersion string: ${value}` : undefined;
+}
+
+/** Set items and map-list keys must be unique. Each duplicate value is reported once. */
+function checkListKeys(value: Json, schema: Schema, path: string): readonly Fault[] {
+  if (schema.go !== undefined) return [];
+  const own = isJsonList(value) ? ownFaults(value, schema, path) : [];
+  return [...own, ...checkBelow(value, schema, path, checkListKeys)];
+}
+
+function ownFaults(list: readonly Json[], schema: Schema, path: string): readonly Fault[] {
+  if (schema.listType === "set") return repeatedIn(list, path);
+  if (schema.listType !== "map") return [];
+  const wrong = list.findIndex((item) => item !== null && !isJsonObject(item));
+  const item = list[wrong];
+  if (item !== undefined) {
+    const detail = "must be an object for an array of list-type map";
+    return [invalid(`${path}[${wrong}]`, item, detail)];
+  }
+  return repeatedIn(
+    list.map((each) => keysOf(each, schema.mapKeys)),
+    path,
+  );
+}
+
+function keysOf(item: Json, mapKeys: readonly string[]): JsonObject {
+  return isJsonObject(item) ? onlyFields(item, mapKeys) : {};
+}
+
+function repeatedIn(values: readonly Json[], path: string): readonly Fault[] {
+  const times = new Map<string, number>();
+  return values.flatMap((value, index) => {
+    const text = canonicalText(value);
+    const seen = times.get(text) ?? 0;
+    times.set(text, seen + 1);
+    const field = `${path}[${index}]`;
+    return seen === 1 ? [{ kind: "duplicate", field, value, detail: "" } as const] : [];
+  });
+}
+
+type Check = (value: Json, schema: Schema, path: string) => readonly Fault[];
+
+/** Runs `check` on each item or field of a value that the schema describes. */
+function checkBelow(value: Json, schema: Schema, path: string, check: Check): readonly Fault[] {
+  const { items, values, properties } = schema;
+  if (isJsonList(value) && items !== undefined) {
+    return value.flatMap((item, index) => check(item, items, `${path}[${index}]`));
+  }
+  return Object.entries(objectAt(value) ?? {}).flatMap(([name, each]) => {
+    const field = properties.get(name);
+    if (field !== undefined) return check(each, field, childPath(path, name));
+    return values === undefined ? [] : check(each, values, `${path}[${name}]`);
+  });
+}

@@ -1,0 +1,137 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  numberAt,
+  textAt,
+} from "../../../../src/core/object/json.ts";
+import { type Fault, invalid, tooManyBytes } from "../../base/fault.ts";
+import { goText, isInteger } from "../scalars/go-text.ts";
+import { compilePattern, isCheckedFormat, isOfFormat } from "../scalars/text-format.ts";
+import type { Schema } from "../schema.ts";
+
+/** Checks a value's type, and returns at most one error. */
+export function checkType(value: Json, schema: Schema, path: string): readonly Fault[] {
+  const types = schema.type === "int-or-string" ? ["integer", "string"] : [schema.type];
+  const found = typeOf(value);
+  if (schema.type === "any" || (value === null && schema.isNullable)) return [];
+  if (value !== null && isCheckedFormat(schema.format)) {
+    // As on the real server, a list passes for a formatted string, and other values are named by
+    // their format.
+    if (typeof value === "string" || isJsonList(value)) return [];
+    return [wrongType(path, { expected: schema.format, found: formatOf(value) })];
+  }
+  const isFit = types.some((type) => type === found || (type === "number" && found === "integer"));
+  return isFit ? [] : [wrongType(path, { expected: types.join(","), found })];
+}
+
+function wrongType(field: string, type: { expected: string; found: string }): Fault {
+  const detail = `${field} in body must be of type ${type.expected}: "${type.found}"`;
+  return { kind: "type-invalid", field, value: type.found, detail };
+}
+
+function typeOf(value: Json): string {
+  if (value === null) return "null";
+  if (isJsonList(value)) return "array";
+  if (isJsonObject(value)) return "object";
+  if (typeof value !== "number") return typeof value;
+  return isInteger(value) ? "integer" : "number";
+}
+
+function formatOf(value: Json): string {
+  if (typeof value !== "number") return "";
+  return isInteger(value) ? "int64" : "float64";
+}
+
+/**
+ * Checks a number's bounds and `multipleOf`. Like the real server, it truncates fractional bounds
+ * for an integer.
+ */
+export function checkNumber(value: number, { rules }: Schema, path: string): readonly Fault[] {
+  const isWhole = isInteger(value);
+  const step = boundOf("multipleOf");
+  return [
+    ...(step === undefined ? [] : checkStep(value, step, { path, isWhole })),
+    ...checkBounds(value, { least: boundOf("minimum"), most: boundOf("maximum"), rules, path }),
+  ];
+
+  function boundOf(keyword: string): number | undefined {
+    const written = numberAt(rules, keyword);
+    return written === undefined || !isWhole ? written : Math.trunc(written);
+  }
+}
+
+interface Bounds {
+  readonly least: number | undefined;
+  readonly most: number | undefined;
+  readonly rules: JsonObject;
+  readonly path: string;
+}
+
+function checkBounds(value: number, bounds: Bounds): readonly Fault[] {
+  return [...lowFault(value, bounds), ...highFault(value, bounds)].map((words) =>
+    inBody(bounds.path, value, `should be ${words}`),
+  );
+}
+
+function lowFault(value: number, { least, rules }: Bounds): readonly string[] {
+  if (least === undefined || value > least) return [];
+  if (rules["exclusiveMinimum"] === true) return [`greater than ${goText(least)}`];
+  return value === least ? [] : [`greater than or equal to ${goText(least)}`];
+}
+
+function highFault(value: number, { most, rules }: Bounds): readonly string[] {
+  if (most === undefined || value < most) return [];
+  if (rules["exclusiveMaximum"] === true) return [`less than ${goText(most)}`];
+  return value === most ? [] : [`less than or equal to ${goText(most)}`];
+}
+
+function checkStep(
+  value: number,
+  step: number,
+  { path, isWhole }: { readonly path: string; readonly isWhole: boolean },
+): readonly Fault[] {
+  if (step <= 0) {
+    const detail = `factor MultipleOf declared for ${path} must be positive: ${goText(step)}`;
+    return [invalid(path, step, detail)];
+  }
+  const times = step < 1 && !isWhole ? (1 / step) * value : value / step;
+  if (Number.isInteger(times) && Math.abs(times) <= Number.MAX_SAFE_INTEGER) return [];
+  return [inBody(path, value, `should be a multiple of ${goText(step)}`)];
+}
+
+/** Checks a string. Returns the first length or pattern error, and any format error. */
+export function checkText(text: string, schema: Schema, path: string): readonly Fault[] {
+  const isNumber = schema.type === "integer" || schema.type === "number";
+  const format = isNumber || isOfFormat(text, schema.format) ? [] : [wrongFormat()];
+  return [...checkShape(text, schema, path), ...format];
+
+  function wrongFormat(): Fault {
+    const detail = `${path} in body must be of type ${schema.format}: ${JSON.stringify(text)}`;
+    return { kind: "type-invalid", field: path, value: text, detail };
+  }
+}
+
+function checkShape(text: string, { rules }: Schema, path: string): readonly Fault[] {
+  const length = Array.from(text).length;
+  const most = numberAt(rules, "maxLength") ?? Number.POSITIVE_INFINITY;
+  const least = numberAt(rules, "minLength") ?? 0;
+  const pattern = textAt(rules, "pattern") ?? "";
+  if (length > most) {
+    // Like the real server, this counts characters although the message says bytes.
+    return [tooManyBytes(path, most)];
+  }
+  if (length < least) return [inBody(path, text, `should be at least ${least} chars long`)];
+  return pattern === "" || matches(text, pattern)
+    ? []
+    : [inBody(path, text, `should match '${pattern}'`)];
+}
+
+function matches(text: string, pattern: string): boolean {
+  return compilePattern(pattern)?.test(text) ?? true;
+}
+
+function inBody(path: string, value: Json, words: string): Fault {
+  return invalid(path, value, `${path} in body ${words}`);
+}

@@ -1,0 +1,211 @@
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+} from "../../../../src/core/object/json.ts";
+import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
+import { schemaOfValue } from "../crd-schema.ts";
+import { childPath, type Schema } from "../schema.ts";
+import { checkNumber, checkText, checkType } from "./scalar-checks.ts";
+
+/** Validates a value recursively. `path` looks like `spec.ports[0]`, and is empty at the root. */
+export function checkValue(value: Json, schema: Schema, path: string): Checked {
+  const type = checkType(value, schema, path);
+  const choice = checkEnum(value, schema, path);
+  if (value === null) return { faults: [...type, ...choice], matches: 1 };
+  const branches = checkBranches(schema.rules, path, (branch) =>
+    checkValue(value, schemaOfValue(branch), path),
+  );
+  const inner = checkInner(value, schema, path);
+  const hasType = schema.type === "any" ? 0 : 1;
+  return {
+    faults: [
+      ...type,
+      ...branches.faults,
+      ...(isJsonObject(value) ? [] : inner.faults),
+      ...choice,
+      ...(isJsonObject(value) ? inner.faults : []),
+    ],
+    matches: hasType + (type.length === 0 ? 1 : 0) + branches.matches + inner.matches,
+  };
+}
+
+function checkEnum(value: Json, { rules }: Schema, path: string): readonly Fault[] {
+  const allowed = listAt(rules, "enum");
+  if (allowed.length === 0 || allowed.some((each) => isJsonEqual(each, value))) return [];
+  const supported = allowed.map((each) => (typeof each === "string" ? each : JSON.stringify(each)));
+  return [notSupported(path, value, supported)];
+}
+
+function checkInner(value: Json, schema: Schema, path: string): Checked {
+  if (typeof value === "string") return { faults: checkText(value, schema, path), matches: 0 };
+  if (typeof value === "number") return { faults: checkNumber(value, schema, path), matches: 0 };
+  if (isJsonList(value)) return checkList(value, schema, path);
+  return isJsonObject(value) ? checkObject(value, schema, path) : { faults: [], matches: 0 };
+}
+
+function checkList(list: readonly Json[], { items, rules }: Schema, path: string): Checked {
+  const checked = list.map((item, index) =>
+    items === undefined ? NOTHING_CHECKED : checkValue(item, items, `${path}[${index}]`),
+  );
+  const least = numberAt(rules, "minItems") ?? 0;
+  const most = numberAt(rules, "maxItems") ?? Number.POSITIVE_INFINITY;
+  return joined([
+    ...checked,
+    tooFew(list.length < least, { path, size: list.length, least, of: "items" }),
+    tooMany(list.length > most, { path, size: list.length, most }),
+  ]);
+}
+
+function checkObject(object: JsonObject, schema: Schema, path: string): Checked {
+  const { rules, properties } = schema;
+  const size = Object.keys(object).length;
+  const least = numberAt(rules, "minProperties") ?? 0;
+  const most = numberAt(rules, "maxProperties") ?? Number.POSITIVE_INFINITY;
+  const missing = schema.required.filter((name) => !Object.hasOwn(object, name));
+  return joined([
+    tooFew(size < least, { path, size, least, of: "properties" }),
+    tooMany(size > most, { path, size, most }),
+    ...Object.entries(object).map(([name, value]) =>
+      properties.has(name) || schema.values === undefined
+        ? NOTHING_CHECKED
+        : checkValue(value, schema.values, childPath(path, name)),
+    ),
+    ...[...properties].map(([name, field]) => {
+      const value = Object.hasOwn(object, name) ? object[name] : undefined;
+      return value === undefined
+        ? NOTHING_CHECKED
+        : checkProperty(value, field, childPath(path, name));
+    }),
+    { faults: missing.map((name) => required(childPath(path, name))), matches: 0 },
+  ]);
+}
+
+/** Metadata was decoded as a built-in type, so only the CRD's extra constraints on names apply. */
+function checkProperty(value: Json, field: Schema, path: string): Checked {
+  if (field.go === undefined) return checkValue(value, field, path);
+  if (!isJsonObject(value)) return NOTHING_CHECKED;
+  return joined(
+    [...field.properties].map(([name, inner]) => {
+      const own = value[name];
+      const hasRules = Object.keys(inner.rules).length > 0;
+      if (own === undefined || !hasRules) return NOTHING_CHECKED;
+      return checkValue(own, { ...inner, properties: new Map() }, childPath(path, name));
+    }),
+  );
+}
+
+function joined(parts: readonly Checked[]): Checked {
+  return {
+    faults: parts.flatMap((part) => part.faults),
+    matches: parts.reduce((sum, part) => sum + part.matches, 0),
+  };
+}
+
+function tooFew(
+  isSo: boolean,
+  { path, size, least, of }: { path: string; size: number; least: number; of: string },
+): Checked {
+  const detail = `${path} in body should have at least ${least} ${of}`;
+  return isSo ? { faults: [invalid(path, size, detail)], matches: 0 } : NOTHING_CHECKED;
+}
+
+function tooMany(
+  isSo: boolean,
+  { path, size, most }: { path: string; size: number; most: number },
+): Checked {
+  const detail = `must have at most ${most} items`;
+  return isSo
+    ? { faults: [{ kind: "too-many", field: path, value: size, detail }], matches: 0 }
+    : NOTHING_CHECKED;
+}
+
+interface Checked {
+  readonly faults: readonly Fault[];
+  /**
+   * The number of checks made. If all branches fail, the real server reports the one with the most.
+   */
+  readonly matches: number;
+}
+
+const NOTHING_CHECKED: Checked = { faults: [], matches: 0 };
+
+/**
+ * Checks `anyOf`, `oneOf`, `allOf` and `not`, in this order. `check` validates the value against
+ * one branch.
+ */
+function checkBranches(
+  rules: JsonObject,
+  path: string,
+  check: (branch: JsonObject) => Checked,
+): Checked {
+  const parts = [
+    checkAnyOf(branchesOf(rules, "anyOf").map(check), path),
+    checkOneOf(branchesOf(rules, "oneOf").map(check), path),
+    checkAllOf(branchesOf(rules, "allOf").map(check), path),
+  ];
+  const not = objectAt(rules, "not");
+  const isRefused = not !== undefined && check(not).faults.length === 0;
+  return {
+    faults: [
+      ...parts.flatMap((part) => part.faults),
+      ...(isRefused ? [fault(path, "must not validate the schema (not)")] : []),
+    ],
+    matches: parts.reduce((sum, part) => sum + part.matches, 0),
+  };
+}
+
+function branchesOf(rules: JsonObject, keyword: string): readonly JsonObject[] {
+  return listAt(rules, keyword).filter(isJsonObject);
+}
+
+function checkAnyOf(branches: readonly Checked[], path: string): Checked {
+  const passed = branches.find(isPassed);
+  if (branches.length === 0 || passed !== undefined) return passed ?? NOTHING_CHECKED;
+  return withBest(branches, fault(path, "must validate at least one schema (anyOf)"));
+}
+
+function checkOneOf(branches: readonly Checked[], path: string): Checked {
+  const passed = branches.filter(isPassed);
+  if (branches.length === 0 || passed.length === 1) return passed[0] ?? NOTHING_CHECKED;
+  const words = "must validate one and only one schema (oneOf).";
+  if (passed.length === 0) return withBest(branches, fault(path, `${words} Found none valid`));
+  const detail = `${words} Found ${passed.length} valid alternatives`;
+  return { faults: [fault(path, detail)], matches: 0 };
+}
+
+function checkAllOf(branches: readonly Checked[], path: string): Checked {
+  const passed = branches.filter(isPassed);
+  const none = passed.length === 0 ? ". None validated" : "";
+  const detail = `must validate all the schemas (allOf)${none}`;
+  const isWhole = passed.length === branches.length;
+  return {
+    faults: [
+      ...branches.flatMap((branch) => branch.faults),
+      ...(isWhole ? [] : [fault(path, detail)]),
+    ],
+    matches: branches.reduce((sum, branch) => sum + branch.matches, 0),
+  };
+}
+
+/** Adds the errors of the branch with the most checks. The first wins a tie. */
+function withBest(branches: readonly Checked[], own: Fault): Checked {
+  const best = branches.reduce((found, branch) =>
+    branch.matches > found.matches ? branch : found,
+  );
+  return { faults: [own, ...best.faults], matches: best.matches };
+}
+
+function isPassed(branch: Checked): boolean {
+  return branch.faults.length === 0;
+}
+
+/** These errors have their path only in the message. */
+function fault(path: string, words: string): Fault {
+  return invalid("<nil>", "", `"${path}" ${words}`);
+}

@@ -1,0 +1,116 @@
+import { type Json, numberAt, textAt } from "../../../src/core/object/json.ts";
+import { badRequest, StatusError } from "../base/status-error.ts";
+
+/** The version of the token format. */
+const TOKEN_VERSION = "meta.k8s.io/v1";
+
+/**
+ * The revision in a token that continues from the latest state, which gives up consistency between
+ * pages.
+ */
+const LATEST = -1;
+
+/** Where the next page of a list begins. */
+export interface ListPosition {
+  /**
+   * The revision of the first page, which later pages share. `undefined` continues from the latest
+   * state.
+   */
+  readonly revision: number | undefined;
+  /** The lowest key of the page. It is relative to the list's namespace, and starts with `/`. */
+  readonly start: string;
+}
+
+/** Identifies an object within a list. */
+interface Listed {
+  /** The namespace of the list. It is empty for all namespaces, and for cluster-scoped kinds. */
+  readonly within: string;
+  /** The namespace of the object. It is empty for a cluster-scoped one. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The position just after an object. */
+export function positionAfter(revision: number | undefined, last: Listed): ListPosition {
+  return { revision, start: `${listedKey(last)}\0` };
+}
+
+/** Whether an object sorts at or after `start`, in the store's key order. */
+export function isFrom({ start }: ListPosition, item: Listed): boolean {
+  return Buffer.compare(Buffer.from(listedKey(item)), Buffer.from(start)) >= 0;
+}
+
+/** The query parameter `continue` for a position: unpadded base64url, as the API server writes it. */
+export function encodeContinueToken({ revision = LATEST, start }: ListPosition): string {
+  const text = JSON.stringify({ v: TOKEN_VERSION, rv: revision, start });
+  return Buffer.from(text, "utf8").toString("base64url");
+}
+
+/** @throws {StatusError} 400 with the API server's message. */
+export function decodeContinueToken(token: string): ListPosition {
+  const value = parseToken(token);
+  const version = textAt(value, "v") ?? "";
+  if (version !== TOKEN_VERSION) {
+    throw notValid(`server does not recognize this encoded version ${version}`);
+  }
+  const revision = numberAt(value, "rv") ?? 0;
+  const start = textAt(value, "start") ?? "";
+  if (revision === 0) {
+    throw notValid(`incorrect encoded start resourceVersion (version ${version})`);
+  }
+  if (start === "") throw notValid(`encoded start key empty (version ${version})`);
+  if (!isClean(start)) throw notValid(start);
+  return {
+    revision: revision < 0 ? undefined : revision,
+    start: start.startsWith("/") ? start : `/${start}`,
+  };
+}
+
+/**
+ * The 410 for a token whose revision was compacted. It includes a token for continuing
+ * inconsistently.
+ */
+export function expiredToken({ start }: ListPosition): StatusError {
+  return new StatusError(410, {
+    reason: "Expired",
+    message:
+      "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.",
+    metadata: { continue: encodeContinueToken({ revision: undefined, start }) },
+  });
+}
+
+function listedKey({ within, namespace, name }: Listed): string {
+  return within !== "" || namespace === "" ? `/${name}` : `/${namespace}/${name}`;
+}
+
+function parseToken(token: string): Json {
+  const wrongAt = token.search(/[^A-Za-z0-9_-]/);
+  if (wrongAt !== -1) throw notValid(`illegal base64 data at input byte ${String(wrongAt)}`);
+  const bytes = Buffer.from(token, "base64url");
+  try {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
+    return JSON.parse(bytes.toString("utf8")) as Json;
+  } catch {
+    // Imitate Go's JSON decoder for the common case of text that is not JSON at all.
+    const first = bytes.toString("latin1").trimStart().slice(0, 1);
+    if (first === "" || first === "{") throw notValid("unexpected end of JSON input");
+    throw notValid(`invalid character '${goEscape(first)}' looking for beginning of value`);
+  }
+}
+
+/** A character as Go quotes it. */
+function goEscape(character: string): string {
+  const code = character.charCodeAt(0);
+  const isShown = (code >= 0x20 && code < 0x7f) || code > 0xa0;
+  return isShown ? character : `\\u${code.toString(16).padStart(4, "0")}`;
+}
+
+/** Rejects segments such as `..`, which would escape the list's key range. */
+function isClean(start: string): boolean {
+  const parts = start.replace(/^\//, "").split("/");
+  return parts.every((part) => part !== "" && part !== "." && part !== "..");
+}
+
+function notValid(why: string): StatusError {
+  return badRequest(`invalid continue token: continue key is not valid: ${why}`);
+}

@@ -1,0 +1,170 @@
+import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { closeSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { isJsonObject, numberAt, parseJson, textAt } from "../../../src/core/object/json.ts";
+import { EmbeddedError } from "../base/embedded-error.ts";
+import { noFile, readRegularFile, systemCode } from "./file-access.ts";
+
+/** The number of attempts to take a lock that keeps changing. */
+const TRIES_MAX = 5;
+
+/**
+ * How long an empty lock counts as being written. After that, its writer is assumed to have been
+ * killed. The age is absolute, because the clock may be set back.
+ */
+const WRITING_MS_MAX = 5000;
+
+const LOCK_BYTES_MAX = 64 * 1024;
+
+/** The process that holds a lock. `birth` is its start time. */
+interface Holder {
+  readonly pid: number;
+  readonly birth: string;
+}
+
+/**
+ * Locks a folder for this process, and returns the function that unlocks it. The lock of a dead
+ * process is taken over. Processes on other machines or in other containers are not detected.
+ * @throws {EmbeddedError} `in-use`. File system errors are thrown unchanged.
+ */
+export function lockFolder(folder: string): () => void {
+  const path = join(folder, "lock");
+  const token = randomUUID();
+  const text = JSON.stringify({ pid: process.pid, birth: processBirth(process.pid) ?? "", token });
+  for (let tries = 0; tries < TRIES_MAX; tries += 1) {
+    if (createLock(path, text)) return () => removeLock(path, text);
+    clearDeadLock(path, token);
+  }
+  throw inUse(path, undefined);
+}
+
+/** @returns `false` if a lock already exists. */
+function createLock(path: string, text: string): boolean {
+  try {
+    const file = openSync(path, "wx", 0o600);
+    writeFileSync(file, text);
+    closeSync(file);
+    return true;
+  } catch (error) {
+    if (systemCode(error) === "EEXIST") return false;
+    throw error;
+  }
+}
+
+/** @throws {EmbeddedError} If the holder is still running. */
+function clearDeadLock(path: string, token: string): void {
+  const found = readLock(path);
+  if (found === undefined) return;
+  const holder = parseHolder(found.text);
+  const isHeld =
+    holder === undefined
+      ? Math.abs(Date.now() - found.changedMs) < WRITING_MS_MAX
+      : processBirth(holder.pid) === holder.birth;
+  if (isHeld) throw inUse(path, holder);
+  moveAway(path, { aside: `${path}.${token}`, text: found.text });
+}
+
+/**
+ * Removes a stale lock by renaming it first. If another process has just replaced it, that live
+ * lock is put back.
+ */
+function moveAway(path: string, dead: { aside: string; text: string }): void {
+  try {
+    renameSync(path, dead.aside);
+  } catch (error) {
+    if (systemCode(error) === "ENOENT") return;
+    throw error;
+  }
+  if (readLock(dead.aside)?.text === dead.text) rmSync(dead.aside, { force: true });
+  else renameSync(dead.aside, path);
+}
+
+/** @throws {EmbeddedError} If the path is not a small regular file. */
+function readLock(path: string): { text: string; changedMs: number } | undefined {
+  const found = readRegularFile(path, LOCK_BYTES_MAX);
+  if (found.kind === "odd") throw noFile(path);
+  if (found.kind === "absent") return undefined;
+  return { text: found.bytes.toString("utf8"), changedMs: found.changedMs };
+}
+
+function parseHolder(text: string): Holder | undefined {
+  const value = parseJson(text);
+  if (!isJsonObject(value)) return undefined;
+  const pid = numberAt(value, "pid");
+  const birth = textAt(value, "birth");
+  return pid === undefined || birth === undefined ? undefined : { pid, birth };
+}
+
+function removeLock(path: string, text: string): void {
+  if (readLock(path)?.text === text) rmSync(path, { force: true });
+}
+
+function inUse(path: string, holder: Holder | undefined): EmbeddedError {
+  const who = holder === undefined ? "another process" : `process ${String(holder.pid)}`;
+  return new EmbeddedError(
+    "in-use",
+    `The embedded cluster's folder is in use by ${who} (${path}): stop it, or change agent.workDir.`,
+  );
+}
+
+/** How long `ps` may take, in milliseconds. */
+const PS_MS_MAX = 2000;
+
+/**
+ * The start time of a process, in a system-specific format, which distinguishes it from an earlier
+ * one with the same pid. It is empty if the system does not provide one.
+ * @returns `undefined` if no process with this pid is running.
+ */
+export function processBirth(pid: number): string | undefined {
+  if (!isAlive(pid)) return undefined;
+  if (process.platform === "linux") return linuxBirth(pid);
+  return process.platform === "win32" ? "" : unixBirth(pid);
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    // EPERM means that the process exists and belongs to another user.
+    return error instanceof Error && "code" in error && error.code === "EPERM";
+  }
+}
+
+/**
+ * The boot id, and the process's start time in clock ticks since boot.
+ * @see https://man7.org/linux/man-pages/man5/proc_pid_stat.5.html
+ */
+function linuxBirth(pid: number): string | undefined {
+  const stat = textOf(`/proc/${String(pid)}/stat`);
+  if (stat === undefined) return undefined;
+  // The program name is in parentheses, and may itself contain spaces and parentheses.
+  const [state, ...fields] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  if (state === "Z" || state === "X") return undefined;
+  const boot = textOf("/proc/sys/kernel/random/boot_id") ?? "";
+  return `${boot.trim()} ${fields[18] ?? ""}`;
+}
+
+function textOf(path: string): string | undefined {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    // The process has exited, or the system hides it.
+    return undefined;
+  }
+}
+
+function unixBirth(pid: number): string | undefined {
+  try {
+    const said = execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "ignore"],
+      timeout: PS_MS_MAX,
+    });
+    return said.trim();
+  } catch {
+    // The process has exited, or `ps` is missing or timed out.
+    return isAlive(pid) ? "" : undefined;
+  }
+}

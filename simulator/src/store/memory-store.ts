@@ -1,0 +1,263 @@
+import type { JsonObject } from "../../../src/core/object/json.ts";
+import { StatusError, tooLargeToStore } from "../base/status-error.ts";
+import {
+  type Change,
+  type Collection,
+  type Listing,
+  type ObjectStore,
+  type Place,
+  withRevision,
+} from "./object-store.ts";
+import { StateFile } from "./state-file.ts";
+import { stateChange, stateHeader, stateObject } from "./state-format.ts";
+import { type HistoryLimits, StoredCollection } from "./stored-collection.ts";
+
+/**
+ * The revision of an empty store. It is not 0, because resourceVersion 0 means "any" in requests.
+ */
+const FIRST_REVISION = 1;
+
+const LIMITS: StoreLimits = {
+  objectsMax: 20_000,
+  objectBytesMax: 1.5 * 1024 * 1024,
+  bytesMax: 128 * 1024 * 1024,
+  historyBytesMax: 16 * 1024 * 1024,
+};
+
+export interface StoreOptions {
+  /** The folder is created if missing. `undefined` keeps everything in memory. */
+  readonly folder: string | undefined;
+  /** The number of changes kept per collection, for watches and paginated lists. */
+  readonly historyMax: number;
+  readonly limits?: Partial<StoreLimits>;
+  /** The size that the change log may reach before it is compacted. The default is 8 MiB. */
+  readonly logBytesMin?: number;
+  /** Receives one sentence for each repair made at startup. */
+  readonly report?: (message: string) => void;
+}
+
+/**
+ * Opens a cluster's store with its saved state. Change history does not survive a restart, so
+ * `changesSince` returns `undefined` for earlier revisions.
+ * @throws {EmbeddedError} If the folder is unwritable or in use, or its state is corrupt or of
+ * another version.
+ */
+export function openStore(options: StoreOptions): ObjectStore {
+  return new Store(options);
+}
+
+class Store implements ObjectStore {
+  readonly #file: StateFile | undefined;
+  readonly #limits: StoreLimits & { readonly historyMax: number };
+  readonly #collections = new Map<string, StoredCollection>();
+  readonly #feed = new ChangeFeed();
+  /** The revision at which the store was opened. Earlier changes are unknown. */
+  readonly #openedAt: number;
+  #revision = FIRST_REVISION;
+  #objects = 0;
+  #bytes = 0;
+
+  constructor(options: StoreOptions) {
+    const { folder, historyMax, limits, report = ignore } = options;
+    this.#limits = { ...LIMITS, ...limits, historyMax };
+    if (folder !== undefined) {
+      const { logBytesMin } = options;
+      this.#file = new StateFile({
+        folder,
+        firstRevision: FIRST_REVISION,
+        report,
+        ...(logBytesMin === undefined ? {} : { logBytesMin }),
+      });
+      this.#revision = this.#file.found.revision;
+    }
+    this.#openedAt = this.#revision;
+    for (const { place, object, sizeBytes } of this.#file?.found.changes ?? []) {
+      this.#set(place, object, sizeBytes);
+    }
+  }
+
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get(place: Place): JsonObject | undefined {
+    return this.#find(place)?.table.get(place)?.object;
+  }
+
+  list(collection: Collection, namespace = ""): Listing {
+    const entries = this.#find(collection)?.table.entries(namespace) ?? [];
+    return { items: entries.map(({ object }) => object), revision: this.#revision };
+  }
+
+  listAt(collection: Collection, at: { namespace: string; revision: number }): Listing | undefined {
+    if (at.revision > this.#revision) return undefined;
+    const found = this.#find(collection);
+    if (found === undefined) {
+      return at.revision < this.#openedAt ? undefined : { items: [], revision: at.revision };
+    }
+    const items = found.itemsAt(at);
+    return items === undefined ? undefined : { items, revision: at.revision };
+  }
+
+  put(place: Place, object: JsonObject): JsonObject {
+    const revision = this.#revision + 1;
+    const stored = withRevision(object, revision);
+    const line = stateChange(revision, place, stored);
+    const before = this.#find(place)?.table.get(place);
+    checkLimits(this.#limits, {
+      objects: this.#objects + (before === undefined ? 1 : 0),
+      objectBytes: line.length,
+      bytes: this.#bytes + line.length - (before?.sizeBytes ?? 0),
+    });
+    this.#write(line);
+    this.#set(place, stored, line.length);
+    const kind = before === undefined ? "added" : "modified";
+    this.#tell({ kind, place, object: stored, before: before?.object, revision }, line.length);
+    return stored;
+  }
+
+  remove(place: Place): JsonObject | undefined {
+    const before = this.get(place);
+    if (before === undefined) return undefined;
+    const revision = this.#revision + 1;
+    const removed = withRevision(before, revision);
+    const line = stateChange(revision, place, undefined);
+    const sizeBytes = this.#find(place)?.table.get(place)?.sizeBytes ?? 0;
+    this.#write(line);
+    this.#set(place, undefined, 0);
+    this.#tell({ kind: "deleted", place, object: removed, before, revision }, sizeBytes);
+    return removed;
+  }
+
+  changesSince(collection: Collection, revision: number): readonly Change[] | undefined {
+    const found = this.#find(collection);
+    if (found !== undefined) return found.history.since(revision);
+    return revision < this.#openedAt ? undefined : [];
+  }
+
+  follow(listener: (change: Change) => void, collection?: Collection): () => void {
+    return this.#feed.follow(listener, collection);
+  }
+
+  close(): void {
+    this.#file?.close();
+  }
+
+  #write(line: Buffer): void {
+    if (this.#file?.isLong === true) this.#file.replace(this.#snapshot());
+    this.#file?.append(line);
+  }
+
+  *#snapshot(): Generator<Buffer> {
+    yield stateHeader({ revision: this.#revision, objects: this.#objects });
+    for (const { table } of this.#collections.values()) {
+      for (const { place, object } of table.entries("")) yield stateObject(place, object);
+    }
+  }
+
+  #set(place: Place, object: JsonObject | undefined, sizeBytes: number): void {
+    const { table } = this.#collection(place);
+    const before = table.get(place);
+    if (object === undefined) table.delete(place);
+    else table.set({ place, object, sizeBytes });
+    this.#objects += (object === undefined ? 0 : 1) - (before === undefined ? 0 : 1);
+    this.#bytes += (object === undefined ? 0 : sizeBytes) - (before?.sizeBytes ?? 0);
+  }
+
+  #tell(change: Change, sizeBytes: number): void {
+    this.#revision = change.revision;
+    this.#collection(change.place).history.add(change, sizeBytes);
+    this.#feed.tell(change);
+  }
+
+  #find({ group, plural }: Collection): StoredCollection | undefined {
+    return this.#collections.get(`${group}/${plural}`);
+  }
+
+  #collection(at: Collection): StoredCollection {
+    const found = this.#find(at) ?? new StoredCollection(this.#openedAt, this.#limits);
+    this.#collections.set(`${at.group}/${at.plural}`, found);
+    return found;
+  }
+}
+
+function ignore(): void {}
+
+interface StoreLimits extends Omit<HistoryLimits, "historyMax"> {
+  readonly objectsMax: number;
+  /** The size of one object in the state file. */
+  readonly objectBytesMax: number;
+  /** The size of all objects in the state file. */
+  readonly bytesMax: number;
+}
+
+/** @throws {StatusError} 500 for an object that is too large, with etcd's text; 507 when the store would be too full. */
+function checkLimits(
+  limits: StoreLimits,
+  next: { objects: number; objectBytes: number; bytes: number },
+): void {
+  if (next.objectBytes > limits.objectBytesMax) throw tooLargeToStore();
+  if (next.objects > limits.objectsMax) {
+    throw full(`more than ${String(limits.objectsMax)} objects`);
+  }
+  if (next.bytes > limits.bytesMax) throw full(`more than ${String(limits.bytesMax)} bytes`);
+}
+
+function full(what: string): StatusError {
+  const message = `the embedded cluster does not store ${what}: delete some objects first`;
+  return new StatusError(507, { reason: "InsufficientStorage", message });
+}
+
+interface Follower {
+  readonly listener: (change: Change) => void;
+  readonly collection: Collection | undefined;
+}
+
+/**
+ * Delivers changes to watchers in revision order. A change made by a listener is queued until all
+ * watchers have received the current one.
+ */
+class ChangeFeed {
+  readonly #followers = new Set<Follower>();
+  #waiting: { readonly change: Change; readonly followers: readonly Follower[] }[] = [];
+  #isTelling = false;
+
+  follow(listener: (change: Change) => void, collection: Collection | undefined): () => void {
+    const follower: Follower = { listener, collection };
+    this.#followers.add(follower);
+    return () => {
+      this.#followers.delete(follower);
+    };
+  }
+
+  /**
+   * An exception from a listener is thrown to the caller. The changes still queued are delivered by
+   * the next call.
+   */
+  tell(change: Change): void {
+    // Copy the watchers, because one that subscribes later already sees this change in the store.
+    this.#waiting.push({ change, followers: [...this.#followers] });
+    if (this.#isTelling) return;
+    this.#isTelling = true;
+    try {
+      this.#tellWaiting();
+    } finally {
+      this.#isTelling = false;
+    }
+  }
+
+  #tellWaiting(): void {
+    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
+      for (const follower of next.followers) {
+        if (this.#hears(follower, next.change)) follower.listener(next.change);
+      }
+    }
+  }
+
+  #hears(follower: Follower, change: Change): boolean {
+    if (!this.#followers.has(follower)) return false;
+    const { collection } = follower;
+    if (collection === undefined) return true;
+    return collection.group === change.place.group && collection.plural === change.place.plural;
+  }
+}

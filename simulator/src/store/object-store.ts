@@ -1,0 +1,74 @@
+import type { JsonObject } from "../../../src/core/object/json.ts";
+import { withMetadata } from "../base/fields.ts";
+
+/** All objects of one kind, across API versions. */
+export interface Collection {
+  readonly group: string;
+  /** Plural name, such as `deployments`. */
+  readonly plural: string;
+}
+
+/** Identifies one object in the store. */
+export interface Place extends Collection {
+  /** Empty for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** A change to one object. `object` has the resourceVersion of the change, even for a deletion. */
+export interface Change {
+  readonly kind: "added" | "modified" | "deleted";
+  readonly place: Place;
+  readonly object: JsonObject;
+  /** The previous state, or `undefined` for a new object. */
+  readonly before: JsonObject | undefined;
+  /** The store's revision after the change. */
+  readonly revision: number;
+}
+
+/** The objects of a collection at one revision. */
+export interface Listing {
+  readonly items: readonly JsonObject[];
+  readonly revision: number;
+}
+
+/**
+ * Holds all objects of the cluster in memory, and writes each change to disk before it becomes
+ * visible. All methods are synchronous, so consecutive calls cannot interleave with other writers.
+ *
+ * Objects are stored in the version that they were written in. The store sets only
+ * `metadata.resourceVersion`.
+ */
+export interface ObjectStore {
+  /** The revision of the last change. */
+  readonly revision: number;
+  get(place: Place): JsonObject | undefined;
+  /** Ordered by namespace and name. An empty namespace means all. */
+  list(collection: Collection, namespace?: string): Listing;
+  /**
+   * The objects at an earlier revision, for the next page of a list. Returns `undefined` if that
+   * revision was compacted.
+   */
+  listAt(collection: Collection, at: { namespace: string; revision: number }): Listing | undefined;
+  /** Creates or replaces. @returns the object with its new resourceVersion. @throws {StatusError} 507 when a limit is reached. */
+  put(place: Place, object: JsonObject): JsonObject;
+  /** @returns the object that was removed, with the resourceVersion of its deletion. */
+  remove(place: Place): JsonObject | undefined;
+  /**
+   * The changes to a collection after `revision`, oldest first. Returns `undefined` if they were
+   * compacted (410).
+   */
+  changesSince(collection: Collection, revision: number): readonly Change[] | undefined;
+  /**
+   * Calls `listener` synchronously for each change to the collection, or to any collection by
+   * default.
+   * @returns A function that stops the watch.
+   */
+  follow(listener: (change: Change) => void, collection?: Collection): () => void;
+  /** Flushes and closes the state file. */
+  close(): void;
+}
+
+export function withRevision(object: JsonObject, revision: number): JsonObject {
+  return withMetadata(object, { resourceVersion: String(revision) });
+}

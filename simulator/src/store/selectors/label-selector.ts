@@ -1,0 +1,255 @@
+import { compareText } from "../../../../src/core/base/text.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
+import { badRequest, type StatusError } from "../../base/status-error.ts";
+
+/** One term of a label selector. */
+interface LabelRequirement {
+  readonly key: string;
+  readonly operator: "in" | "notin" | "exists" | "absent" | ">" | "<";
+  /** Sorted. It is empty for `exists` and `absent`. */
+  readonly values: readonly string[];
+}
+
+/** All of them must be met. */
+type LabelSelector = readonly LabelRequirement[];
+
+const INT64_MAX = 2n ** 63n - 1n;
+
+export function matchesLabels(selector: LabelSelector, object: JsonObject): boolean {
+  const labels = objectAt(object, "metadata", "labels") ?? {};
+  return selector.every((requirement) => {
+    const { key } = requirement;
+    const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
+    return isMet(requirement, typeof value === "string" ? value : undefined);
+  });
+}
+
+function isMet({ operator, values }: LabelRequirement, value: string | undefined): boolean {
+  const isListed = value !== undefined && values.includes(value);
+  switch (operator) {
+    case "in":
+      return isListed;
+    case "notin":
+      return !isListed;
+    case "exists":
+      return value !== undefined;
+    case "absent":
+      return value === undefined;
+    case ">":
+    case "<":
+      return isBeyond(value ?? "", { operator, bound: values[0] ?? "" });
+  }
+}
+
+/** A whole number that fits into 64 bits. */
+function isInt64(text: string): boolean {
+  if (!/^[-+]?\d+$/.test(text)) return false;
+  const value = BigInt(text);
+  return value <= INT64_MAX && value >= -INT64_MAX - 1n;
+}
+
+/** A label that is not a 64-bit integer does not match. */
+function isBeyond(
+  value: string,
+  { operator, bound }: { operator: ">" | "<"; bound: string },
+): boolean {
+  if (!isInt64(value)) return false;
+  const difference = BigInt(value) - BigInt(bound);
+  return operator === ">" ? difference > 0n : difference < 0n;
+}
+
+/** Maps operator tokens to operators. */
+const OPERATORS: ReadonlyMap<LabelToken["kind"], LabelRequirement["operator"]> = new Map([
+  ["in", "in"],
+  ["=", "in"],
+  ["==", "in"],
+  ["notin", "notin"],
+  ["!=", "notin"],
+  [">", ">"],
+  ["<", "<"],
+] as const);
+
+/**
+ * Parses the `labelSelector` query parameter. An empty one selects everything.
+ * @throws {StatusError} 400 with the API server's message.
+ * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
+ */
+export function parseLabelSelector(text: string): LabelSelector {
+  const reader = new TokenReader(readLabelTokens(text));
+  if (reader.skip("end")) return [];
+  if (!startsRequirement(reader.next)) {
+    throw wrong(reader.next, ", expected: !, identifier, or 'end of string'");
+  }
+  const requirements = [readRequirement(reader)];
+  while (reader.skip(",")) {
+    if (!startsRequirement(reader.next)) {
+      throw wrong(reader.next, ", expected: identifier after ','");
+    }
+    requirements.push(readRequirement(reader));
+  }
+  if (reader.skip("end")) return requirements;
+  throw wrong(reader.next, ", expected: ',' or 'end of string'");
+}
+
+class TokenReader {
+  readonly #tokens: readonly LabelToken[];
+  #at = 0;
+
+  constructor(tokens: readonly LabelToken[]) {
+    this.#tokens = tokens;
+  }
+
+  get next(): LabelToken {
+    return this.#tokens[this.#at] ?? { kind: "end", text: "" };
+  }
+
+  take(): LabelToken {
+    const token = this.next;
+    this.#at += 1;
+    return token;
+  }
+
+  /** Takes the next token if it is of this kind. */
+  skip(kind: LabelToken["kind"]): boolean {
+    const isThere = this.next.kind === kind;
+    if (isThere) this.#at += 1;
+    return isThere;
+  }
+}
+
+function startsRequirement(token: LabelToken): boolean {
+  return isWord(token) || token.kind === "!";
+}
+
+/** `in` and `notin` are ordinary identifiers where no operator is expected. */
+function isWord({ kind }: LabelToken): boolean {
+  return kind === "word" || kind === "in" || kind === "notin";
+}
+
+function readRequirement(reader: TokenReader): LabelRequirement {
+  const isAbsent = reader.skip("!");
+  const word = reader.take();
+  if (!isWord(word)) throw unparsable(wrong(word, ", expected: identifier"));
+  const key = word.text;
+  const faults = labelKeyFaults(key);
+  if (faults.length > 0) throw unparsable(invalid("<nil>", key, faults));
+  if (isAbsent) return { key, operator: "absent", values: [] };
+  if (["end", ","].includes(reader.next.kind)) return { key, operator: "exists", values: [] };
+  return readComparison(reader, key);
+}
+
+function readComparison(reader: TokenReader, key: string): LabelRequirement {
+  const sign = reader.take();
+  const operator = OPERATORS.get(sign.kind);
+  if (operator === undefined) {
+    throw unparsable(wrong(sign, ", expected: in, notin, =, ==, !=, gt, lt"));
+  }
+  const takesList = sign.kind === "in" || sign.kind === "notin";
+  return checked({ key, operator, values: takesList ? readValues(reader) : [readValue(reader)] });
+}
+
+function readValue(reader: TokenReader): string {
+  if (["end", ","].includes(reader.next.kind)) return "";
+  const word = reader.take();
+  if (!isWord(word)) throw unparsable(wrong(word, ", expected: identifier"));
+  return word.text;
+}
+
+/** Reads a parenthesized list. An omitted value is the empty string. */
+function readValues(reader: TokenReader): readonly string[] {
+  const open = reader.take();
+  if (open.kind !== "(") throw unparsable(wrong(open, " expected: '('"));
+  const first = reader.next;
+  if (!isWord(first) && first.kind !== "," && first.kind !== ")") {
+    throw unparsable(wrong(first, ", expected: ',', ')' or identifier"));
+  }
+  const values = new Set<string>();
+  do {
+    values.add(isWord(reader.next) ? reader.take().text : "");
+  } while (reader.skip(","));
+  const close = reader.take();
+  if (close.kind !== ")") throw unparsable(wrong(close, ", expected: ',' or ')'"));
+  return [...values].toSorted(compareText);
+}
+
+function checked(requirement: LabelRequirement): LabelRequirement {
+  const { key, operator, values } = requirement;
+  const faults = values.flatMap((value, index) => {
+    const place = `values[${String(index)}]`;
+    const notWhole = (operator === ">" || operator === "<") && !isInt64(value);
+    const malformed = labelValueFaults(value);
+    return [
+      ...(notWhole
+        ? [invalid(place, value, ["for 'Gt', 'Lt' operators, the value must be an integer"])]
+        : []),
+      ...(malformed.length > 0 ? [invalid(`${place}[${key}]`, value, malformed)] : []),
+    ];
+  });
+  const [only = ""] = faults;
+  if (faults.length > 0) throw unparsable(faults.length === 1 ? only : `[${faults.join(", ")}]`);
+  return requirement;
+}
+
+function wrong({ text }: LabelToken, expected: string): StatusError {
+  return badRequest(`found '${text}'${expected}`);
+}
+
+function invalid(place: string, value: string, faults: readonly string[]): string {
+  return `${place}: Invalid value: ${JSON.stringify(value)}: ${faults.join("; ")}`;
+}
+
+function unparsable(why: string | StatusError): StatusError {
+  return badRequest(`unable to parse requirement: ${typeof why === "string" ? why : why.message}`);
+}
+
+interface LabelToken {
+  readonly kind:
+    | "word"
+    | "in"
+    | "notin"
+    | "!"
+    | "("
+    | ")"
+    | ","
+    | "="
+    | "=="
+    | "!="
+    | ">"
+    | "<"
+    | "end";
+  /** The source text. It is empty for `end`. */
+  readonly text: string;
+}
+
+/** Longest first, so that `==` is not read as `=`. */
+const SIGNS = ["==", "!=", "=", "!", "(", ")", ",", ">", "<"] as const;
+
+const WORD = /[^=!(),<> \t\r\n]+/;
+const BLANKS = /[ \t\r\n]*/;
+
+/** Tokenizes a label selector. The last token is always `end`. */
+function readLabelTokens(text: string): readonly LabelToken[] {
+  const tokens: LabelToken[] = [];
+  let at = lengthAt(BLANKS, text, 0);
+  while (at < text.length) {
+    const token = readToken(text, at);
+    tokens.push(token);
+    at += token.text.length;
+    at += lengthAt(BLANKS, text, at);
+  }
+  return [...tokens, { kind: "end", text: "" }];
+}
+
+function readToken(text: string, at: number): LabelToken {
+  const sign = SIGNS.find((each) => text.startsWith(each, at));
+  if (sign !== undefined) return { kind: sign, text: sign };
+  const word = text.slice(at, at + lengthAt(WORD, text, at));
+  return { kind: word === "in" || word === "notin" ? word : "word", text: word };
+}
+
+function lengthAt(pattern: RegExp, text: string, at: number): number {
+  const sticky = new RegExp(pattern, "y");
+  sticky.lastIndex = at;
+  return sticky.exec(text)?.[0].length ?? 0;
+}

@@ -1,0 +1,203 @@
+import { crc32 } from "node:zlib";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../src/core/object/json.ts";
+import { EmbeddedError } from "../base/embedded-error.ts";
+import type { Place } from "./object-store.ts";
+
+/** Identifies a state file in its first line. */
+const STATE_FORMAT = "lockstep-embedded-state";
+
+/** The version of the file format. Raise it for any change that older releases cannot read. */
+const STATE_VERSION = 1;
+
+/**
+ * The first line of a state file. It is followed by one line for each object at `revision`, and
+ * then by the change log.
+ */
+export function stateHeader(state: { revision: number; objects: number }): Buffer {
+  return encodeStateLine({ format: STATE_FORMAT, version: STATE_VERSION, ...state });
+}
+
+/** One object of the snapshot. */
+export function stateObject(place: Place, object: JsonObject): Buffer {
+  return encodeStateLine({ place: placeRecord(place), object });
+}
+
+/** One entry of the change log. An `undefined` object is a deletion. */
+export function stateChange(
+  revision: number,
+  place: Place,
+  object: JsonObject | undefined,
+): Buffer {
+  const written = { revision, place: placeRecord(place) };
+  return encodeStateLine(object === undefined ? written : { ...written, object });
+}
+
+function placeRecord({ group, plural, namespace, name }: Place): Json {
+  return [group, plural, namespace, name];
+}
+
+/** The length of the checksum and the space after it. */
+const PREFIX_LENGTH = 9;
+
+/**
+ * Encodes one line of the state file: the CRC-32 of the JSON in eight hex digits, a space, and the
+ * JSON.
+ */
+export function encodeStateLine(value: Json): Buffer {
+  const text = JSON.stringify(value);
+  return Buffer.from(`${checksumOf(text)} ${text}\n`, "utf8");
+}
+
+/** Decodes a line without its line break. Returns `undefined` if the checksum does not match. */
+function decodeStateLine(line: Buffer): Json | undefined {
+  const checksum = line.toString("latin1", 0, PREFIX_LENGTH);
+  const text = line.subarray(PREFIX_LENGTH);
+  if (checksum !== `${checksumOf(text)} `) return undefined;
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
+  return JSON.parse(text.toString("utf8")) as Json;
+}
+
+function checksumOf(text: string | Buffer): string {
+  return crc32(text).toString(16).padStart(8, "0");
+}
+
+/** A put, or a removal when `object` is `undefined`. */
+interface StoredChange {
+  readonly place: Place;
+  readonly object: JsonObject | undefined;
+  /** The size of its line. */
+  readonly sizeBytes: number;
+}
+
+/** A parsed state file. */
+export interface ReadState {
+  readonly revision: number;
+  /** The objects of the snapshot, then the changes, in order. */
+  readonly changes: readonly StoredChange[];
+  /** The size of the header and snapshot. */
+  readonly snapshotBytes: number;
+  /** The size of the intact lines. Anything after them is from an interrupted write. */
+  readonly intactBytes: number;
+}
+
+interface Header {
+  readonly revision: number;
+  readonly objects: number;
+}
+
+/** One line, without its line break. */
+interface Line {
+  readonly bytes: Buffer;
+  readonly start: number;
+}
+
+/**
+ * Parses a state file. Corrupt lines at the end are dropped, because they come from an interrupted
+ * write that was never acknowledged.
+ * @throws {EmbeddedError} `state-damaged` if an intact line follows a corrupt one, or the snapshot
+ * is incomplete. `state-older` or `state-newer` for another format version.
+ */
+export function readState(bytes: Buffer, path: string): ReadState {
+  const written = linesOf(bytes);
+  const header = readHeader(written[0], path);
+  const snapshotEnd = 1 + header.objects;
+  const lines = withoutBrokenEnd(written, snapshotEnd);
+  if (lines.length < snapshotEnd) throw damaged(path, bytes.length);
+  const changes: StoredChange[] = [];
+  let { revision } = header;
+  for (const [index, line] of lines.entries()) {
+    if (index === 0) continue;
+    const read = readRecord(line);
+    if (read === undefined) throw damaged(path, line.start);
+    if (index >= snapshotEnd) revision += 1;
+    if (index >= snapshotEnd && read.revision !== revision) throw damaged(path, line.start);
+    changes.push(read.change);
+  }
+  const snapshotBytes = endOf(lines.slice(0, snapshotEnd));
+  return { revision, changes, snapshotBytes, intactBytes: endOf(lines) };
+}
+
+/**
+ * Snapshot lines are never dropped, because a snapshot is synced to disk before it is renamed into
+ * place.
+ */
+function withoutBrokenEnd(lines: readonly Line[], snapshotEnd: number): readonly Line[] {
+  let { length } = lines;
+  while (length > snapshotEnd && isBroken(lines[length - 1])) length -= 1;
+  return lines.slice(0, length);
+}
+
+function isBroken(line: Line | undefined): boolean {
+  return line !== undefined && decodeStateLine(line.bytes) === undefined;
+}
+
+function endOf(lines: readonly Line[]): number {
+  const last = lines.at(-1);
+  return last === undefined ? 0 : last.start + last.bytes.length + 1;
+}
+
+/** Splits into lines. Bytes after the last line break are ignored. */
+function linesOf(bytes: Buffer): Line[] {
+  const lines: Line[] = [];
+  let start = 0;
+  for (let end = bytes.indexOf(10); end !== -1; end = bytes.indexOf(10, start)) {
+    lines.push({ bytes: bytes.subarray(start, end), start });
+    start = end + 1;
+  }
+  return lines;
+}
+
+function readHeader(line: Line | undefined, path: string): Header {
+  const value = line === undefined ? undefined : decodeStateLine(line.bytes);
+  const version = numberAt(value, "version");
+  if (textAt(value, "format") !== STATE_FORMAT || version === undefined) throw damaged(path, 0);
+  if (version !== STATE_VERSION) throw otherVersion(path, version);
+  const revision = numberAt(value, "revision");
+  const objects = numberAt(value, "objects");
+  if (revision === undefined || objects === undefined) throw damaged(path, 0);
+  return { revision, objects };
+}
+
+/** Returns `undefined` for a corrupt line. Only log entries have a `revision`. */
+function readRecord(
+  line: Line,
+): { change: StoredChange; revision: number | undefined } | undefined {
+  const value = decodeStateLine(line.bytes);
+  if (!isJsonObject(value)) return undefined;
+  const place = placeOf(value["place"]);
+  if (place === undefined) return undefined;
+  const sizeBytes = line.bytes.length + 1;
+  const change: StoredChange = { place, object: objectAt(value, "object"), sizeBytes };
+  return { change, revision: numberAt(value, "revision") };
+}
+
+function placeOf(value: Json | undefined): Place | undefined {
+  if (!isJsonList(value)) return undefined;
+  const [group, plural, namespace, name] = value;
+  if (typeof group !== "string" || typeof plural !== "string") return undefined;
+  if (typeof namespace !== "string" || typeof name !== "string") return undefined;
+  return { group, plural, namespace, name };
+}
+
+function damaged(path: string, at: number): EmbeddedError {
+  return new EmbeddedError(
+    "state-damaged",
+    `The embedded cluster's state file ${path} is corrupt at byte ${String(at)}: remove it to start with an empty cluster, or restore a backup.`,
+  );
+}
+
+function otherVersion(path: string, version: number): EmbeddedError {
+  const isOlder = version < STATE_VERSION;
+  return new EmbeddedError(
+    isOlder ? "state-older" : "state-newer",
+    `The embedded cluster's state file ${path} has format ${String(version)} from ${isOlder ? "an older" : "a newer"} version of Lockstep, but this version reads format ${String(STATE_VERSION)}: remove it to start with an empty cluster, or use that version.`,
+  );
+}

@@ -1,0 +1,163 @@
+import { compareText } from "../../../src/core/base/text.ts";
+import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { Change, Place } from "./object-store.ts";
+
+/** The objects of one collection, and their recent changes. */
+export class StoredCollection {
+  readonly table = new ObjectTable();
+  readonly history: ChangeHistory;
+
+  /** @param openedAt The revision from which `history` receives every change. */
+  constructor(openedAt: number, limits: HistoryLimits) {
+    this.history = new ChangeHistory(openedAt, limits);
+  }
+
+  /**
+   * Reconstructs an earlier revision by undoing later changes. Returns `undefined` if those were
+   * compacted.
+   */
+  itemsAt(at: { namespace: string; revision: number }): readonly JsonObject[] | undefined {
+    const changes = this.history.since(at.revision);
+    if (changes === undefined) return undefined;
+    const entries = this.table.entries(at.namespace);
+    if (changes.length === 0) return entries.map(({ object }) => object);
+    const items = new Map(entries.map(({ place, object }) => [keyOf(place), object]));
+    let isInOrder = true;
+    for (const { place, before } of changes.toReversed()) {
+      if (at.namespace !== "" && place.namespace !== at.namespace) continue;
+      const key = keyOf(place);
+      if (before === undefined) {
+        items.delete(key);
+        continue;
+      }
+      // Restoring a deleted object appends it to the map, which breaks the order.
+      isInOrder &&= items.has(key);
+      items.set(key, before);
+    }
+    if (isInOrder) return [...items.values()];
+    return [...items].toSorted(([a], [b]) => compareText(a, b)).map(([, object]) => object);
+  }
+}
+
+/** One object and the bytes of its record in the state file. */
+interface Entry {
+  readonly place: Place;
+  readonly object: JsonObject;
+  readonly sizeBytes: number;
+}
+
+/** The objects of one collection in the order of their keys. */
+class ObjectTable {
+  readonly #entries = new Map<string, Entry>();
+  /** Sorted keys of `#entries`. */
+  readonly #keys: string[] = [];
+
+  get(place: Place): Entry | undefined {
+    return this.#entries.get(keyOf(place));
+  }
+
+  set(entry: Entry): void {
+    const key = keyOf(entry.place);
+    if (!this.#entries.has(key)) this.#keys.splice(this.#firstAt(key), 0, key);
+    this.#entries.set(key, entry);
+  }
+
+  delete(place: Place): void {
+    const key = keyOf(place);
+    if (this.#entries.delete(key)) this.#keys.splice(this.#firstAt(key), 1);
+  }
+
+  /** In order of namespace and name; an empty namespace means all. */
+  entries(namespace: string): readonly Entry[] {
+    const keys = namespace === "" ? this.#keys : this.#keysOf(namespace);
+    return keys.flatMap((key) => this.#entries.get(key) ?? []);
+  }
+
+  #keysOf(namespace: string): readonly string[] {
+    // "0" follows "/" in ASCII, so this is the end of the namespace's key range.
+    return this.#keys.slice(this.#firstAt(`${namespace}/`), this.#firstAt(`${namespace}0`));
+  }
+
+  /** Index of the first key that is not before `key`. */
+  #firstAt(key: string): number {
+    let low = 0;
+    let high = this.#keys.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (compareText(this.#keys[middle] ?? "", key) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/**
+ * The sort key of an object, as in etcd: `shop-a/x` precedes `shop/x`, because `-` sorts before
+ * `/`. It is unique, because a name cannot contain `/`.
+ */
+function keyOf(place: { readonly namespace: string; readonly name: string }): string {
+  return place.namespace === "" ? place.name : `${place.namespace}/${place.name}`;
+}
+
+/** A change with its size. */
+interface Kept {
+  readonly change: Change;
+  readonly sizeBytes: number;
+}
+
+export interface HistoryLimits {
+  /** The most changes kept for one collection. */
+  readonly historyMax: number;
+  /** The most bytes of changes kept for one collection. */
+  readonly historyBytesMax: number;
+}
+
+/** The last changes of one collection, bounded in number and bytes. */
+class ChangeHistory {
+  readonly #limits: HistoryLimits;
+  readonly #kept: Kept[] = [];
+  #bytes = 0;
+  /** Changes up to this revision may be missing. */
+  #floor: number;
+
+  /** @param floor The revision from which `add` receives every change. */
+  constructor(floor: number, limits: HistoryLimits) {
+    this.#floor = floor;
+    this.#limits = limits;
+  }
+
+  add(change: Change, sizeBytes: number): void {
+    this.#kept.push({ change, sizeBytes });
+    this.#bytes += sizeBytes;
+    while (
+      this.#kept.length > this.#limits.historyMax ||
+      this.#bytes > this.#limits.historyBytesMax
+    ) {
+      this.#dropOldest();
+    }
+  }
+
+  /** Oldest first. Returns `undefined` if some of them were dropped. */
+  since(revision: number): readonly Change[] | undefined {
+    if (revision < this.#floor) return undefined;
+    return this.#kept.slice(this.#firstAfter(revision)).map(({ change }) => change);
+  }
+
+  #dropOldest(): void {
+    const oldest = this.#kept.shift();
+    if (oldest === undefined) return;
+    this.#bytes -= oldest.sizeBytes;
+    this.#floor = oldest.change.revision;
+  }
+
+  #firstAfter(revision: number): number {
+    let low = 0;
+    let high = this.#kept.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#kept[middle]?.change.revision ?? 0) <= revision) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

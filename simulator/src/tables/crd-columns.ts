@@ -1,0 +1,278 @@
+import { compareUtf16 } from "../../../src/core/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  textAt,
+  valueAt,
+} from "../../../src/core/object/json.ts";
+import { goJsonText } from "../schema/scalars/go-text.ts";
+import { ageCell, type Column, column, NAME_COLUMN } from "./cells/column.ts";
+import { ageSince, humanDuration } from "./cells/human-duration.ts";
+
+const RFC_3339 = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[-+]\d\d:\d\d)$/;
+
+/** For CRDs without their own columns. */
+const PLAIN_COLUMNS: readonly Column[] = [
+  NAME_COLUMN,
+  column("Age", ageCell("metadata", "creationTimestamp"), { type: "date" }),
+];
+
+/**
+ * All columns of `kubectl get` for one version of a CRD, from its `additionalPrinterColumns`.
+ * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#additional-printer-columns
+ */
+export function columnsOfCrd(versionEntry: JsonObject): readonly Column[] {
+  const written = listAt(versionEntry, "additionalPrinterColumns");
+  return written.length === 0 ? PLAIN_COLUMNS : [NAME_COLUMN, ...written.map(columnOf)];
+}
+
+function columnOf(written: Json): Column {
+  const path = textAt(written, "jsonPath") ?? "";
+  const type = textAt(written, "type") ?? "string";
+  const steps = parseJsonPath(path);
+  const description = textAt(written, "description") ?? "";
+  return {
+    name: textAt(written, "name") ?? "",
+    type,
+    format: textAt(written, "format") ?? "",
+    description:
+      description === ""
+        ? `Custom resource definition column (in JSONPath format): ${path}`
+        : description,
+    priority: numberAt(written, "priority") ?? 0,
+    cell: (object, now) => {
+      const [found] = steps === undefined ? [] : findByPath(object, steps);
+      return found === undefined ? null : cellOf(found, { type, now });
+    },
+  };
+}
+
+function cellOf(value: Json, { type, now }: { type: string; now: number }): Json {
+  switch (type) {
+    case "string":
+      return textOf(value);
+    case "integer":
+      return typeof value === "number" ? Math.trunc(value) : null;
+    case "number":
+      return typeof value === "number" ? value : null;
+    case "boolean":
+      return typeof value === "boolean" ? value : null;
+    case "date":
+      return typeof value === "string" ? dateText(value, now) : null;
+    default:
+      return null;
+  }
+}
+
+function textOf(value: Json): string {
+  return typeof value === "string" ? value : goJsonText(value);
+}
+
+function dateText(text: string, now: number): string {
+  if (text === "") return ageSince(undefined, now);
+  return RFC_3339.test(text) ? humanDuration(now - Date.parse(text)) : "<invalid>";
+}
+
+/** One step of a JSON path. */
+type PathStep =
+  | { readonly kind: "field"; readonly name: string }
+  | { readonly kind: "all" }
+  /** As in Python: negative from the end; `to` is not included. */
+  | { readonly kind: "slice"; readonly from: number | undefined; readonly to: number | undefined }
+  | { readonly kind: "index"; readonly index: number }
+  | { readonly kind: "filter"; readonly filter: PathFilter };
+
+interface PathFilter {
+  readonly left: Operand;
+  /** `exists` when the filter has no comparison. */
+  readonly operator: "==" | "!=" | "<" | "<=" | ">" | ">=" | "exists";
+  readonly right: Operand;
+}
+
+/** A path relative to the item, or a literal. */
+type Operand =
+  | { readonly kind: "path"; readonly steps: readonly PathStep[] }
+  | { readonly kind: "value"; readonly value: Json };
+
+const FIELD = /^\.((?:[^.[\]\\ ]|\\.)+)/;
+const ALL = /^(?:\.\*|\[\*\])/;
+const QUOTED = /^\[(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)")\]/;
+const INDEX = /^\[(-?\d+)\]/;
+const SLICE = /^\[(-?\d*):(-?\d*)\]/;
+const FILTER = /^\[\?\(((?:[^"'()]|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')*)\)\]/;
+const OPERATOR = /==|!=|<=|>=|<|>/;
+
+/**
+ * Parses the JSONPath subset of CRD columns: `.spec.a`, `['x']`, `[0]`, `[-1:]`, `[*]`,
+ * `[?(@.type=="Ready")].status`. Returns `undefined` for anything else, such as `..name`.
+ *
+ * @see https://kubernetes.io/docs/reference/kubectl/jsonpath/
+ */
+function parseJsonPath(text: string): readonly PathStep[] | undefined {
+  const steps: PathStep[] = [];
+  let rest = text.trim();
+  while (rest !== "") {
+    const found = readStep(rest);
+    if (found === undefined) return undefined;
+    steps.push(found.step);
+    rest = rest.slice(found.length);
+  }
+  return steps;
+}
+
+interface Found {
+  readonly step: PathStep;
+  readonly length: number;
+}
+
+function readStep(text: string): Found | undefined {
+  const all = ALL.exec(text);
+  if (all !== null) return { step: { kind: "all" }, length: all[0].length };
+  const field = FIELD.exec(text);
+  if (field !== null) return fieldStep(field[0], field[1] ?? "");
+  const quoted = QUOTED.exec(text);
+  if (quoted !== null) return fieldStep(quoted[0], quoted[1] ?? quoted[2] ?? "");
+  return readPick(text);
+}
+
+function fieldStep(written: string, name: string): Found {
+  return { step: { kind: "field", name: unescaped(name) }, length: written.length };
+}
+
+/** Parses an index, slice or filter. */
+function readPick(text: string): Found | undefined {
+  const index = INDEX.exec(text);
+  if (index !== null) {
+    return { step: { kind: "index", index: Number(index[1]) }, length: index[0].length };
+  }
+  const slice = SLICE.exec(text);
+  if (slice !== null) {
+    const [written, from = "", to = ""] = slice;
+    return { step: { kind: "slice", from: bound(from), to: bound(to) }, length: written.length };
+  }
+  const written = FILTER.exec(text);
+  const filter = readFilter(written?.[1] ?? "");
+  if (written === null || filter === undefined) return undefined;
+  return { step: { kind: "filter", filter }, length: written[0].length };
+}
+
+function bound(text: string): number | undefined {
+  return text === "" ? undefined : Number(text);
+}
+
+function readFilter(text: string): PathFilter | undefined {
+  const found = OPERATOR.exec(text);
+  const [operator = ""] = found ?? [];
+  const at = found?.index ?? text.length;
+  const left = readOperand(text.slice(0, at));
+  const right = readOperand(found === null ? "true" : text.slice(at + operator.length));
+  if (left === undefined || right === undefined) return undefined;
+  return { left, operator: operatorOf(operator), right };
+}
+
+function operatorOf(text: string): PathFilter["operator"] {
+  switch (text) {
+    case "==":
+    case "!=":
+    case "<":
+    case "<=":
+    case ">":
+    case ">=":
+      return text;
+    default:
+      return "exists";
+  }
+}
+
+function readOperand(written: string): Operand | undefined {
+  const text = written.trim();
+  if (text.startsWith("@")) {
+    const steps = parseJsonPath(text.slice(1));
+    return steps === undefined ? undefined : { kind: "path", steps };
+  }
+  const value = readValue(text);
+  return value === undefined ? undefined : { kind: "value", value };
+}
+
+function readValue(text: string): Json | undefined {
+  if (/^(?:"[^]*"|'[^]*')$/.test(text)) return unescaped(text.slice(1, -1));
+  if (/^-?\d+(?:\.\d+)?$/.test(text)) return Number(text);
+  if (text === "true" || text === "false") return text === "true";
+  return undefined;
+}
+
+function unescaped(text: string): string {
+  return text.replaceAll(/\\(.)/gs, "$1");
+}
+
+/** All values that a JSON path matches, in order. */
+function findByPath(value: Json, steps: readonly PathStep[]): readonly Json[] {
+  let found: readonly Json[] = [value];
+  for (const step of steps) found = found.flatMap((each) => follow(each, step));
+  return found;
+}
+
+function follow(value: Json, step: PathStep): readonly Json[] {
+  if (step.kind === "field") {
+    const child = valueAt(value, step.name);
+    return child === null || child === undefined ? [] : [child];
+  }
+  if (step.kind === "all" && isJsonObject(value)) return Object.values(value);
+  return isJsonList(value) ? pick(value, step) : [];
+}
+
+function pick(list: readonly Json[], step: Exclude<PathStep, { kind: "field" }>): readonly Json[] {
+  switch (step.kind) {
+    case "all":
+      return list;
+    case "index": {
+      const item = list.at(step.index);
+      return item === undefined ? [] : [item];
+    }
+    case "slice":
+      return list.slice(step.from, step.to);
+    case "filter":
+      return list.filter((item) => isTaken(item, step.filter));
+  }
+}
+
+function isTaken(item: Json, { left, operator, right }: PathFilter): boolean {
+  const [a] = left.kind === "path" ? findByPath(item, left.steps) : [left.value];
+  if (operator === "exists") return a !== undefined;
+  const [b] = right.kind === "path" ? findByPath(item, right.steps) : [right.value];
+  if (a === undefined || b === undefined) return false;
+  return isTrue(operator, compareValues(a, b));
+}
+
+/** Returns the sort order, or `undefined` if the types differ. */
+function compareValues(a: Json, b: Json): number | undefined {
+  if (typeof a === "number" && typeof b === "number") return a - b;
+  if (typeof a === "boolean" && typeof b === "boolean") return Number(a) - Number(b);
+  if (typeof a !== "string" || typeof b !== "string") return undefined;
+  return compareUtf16(a, b);
+}
+
+function isTrue(
+  operator: Exclude<PathFilter["operator"], "exists">,
+  order: number | undefined,
+): boolean {
+  if (order === undefined) return operator === "!=";
+  switch (operator) {
+    case "==":
+      return order === 0;
+    case "!=":
+      return order !== 0;
+    case "<":
+      return order < 0;
+    case "<=":
+      return order <= 0;
+    case ">":
+      return order > 0;
+    case ">=":
+      return order >= 0;
+  }
+}

@@ -1,0 +1,107 @@
+import { type Json, type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
+import type { Column } from "./cells/column.ts";
+
+interface ShownKind {
+  readonly group: string;
+  readonly kind: string;
+  readonly columns: readonly Column[];
+}
+
+interface TableInput {
+  readonly resource: ShownKind;
+  readonly items: readonly JsonObject[];
+  /**
+   * The list's `resourceVersion`, `continue` and `remainingItemCount`. Omit it for a single object,
+   * whose own version is used.
+   */
+  readonly listMetadata?: JsonObject;
+  /** What a row carries besides its cells. */
+  readonly includeObject: "None" | "Metadata" | "Object";
+  /** Epoch milliseconds. */
+  readonly now: number;
+  /** The requested `Table` version. Defaults to `v1`. */
+  readonly version?: "v1" | "v1beta1";
+}
+
+/** The row conditions of finished pods, by phase. */
+const ENDED_PODS: ReadonlyMap<string, JsonObject> = new Map([
+  [
+    "Succeeded",
+    {
+      type: "Completed",
+      status: "True",
+      reason: "Succeeded",
+      message: "The pod has completed successfully.",
+    },
+  ],
+  [
+    "Failed",
+    {
+      type: "Completed",
+      status: "True",
+      reason: "Failed",
+      message: "The pod failed.",
+    },
+  ],
+]);
+
+/**
+ * Renders the response to a get, list or watch that requests a `Table`.
+ *
+ * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables
+ */
+export function renderTable(input: TableInput): JsonObject {
+  const { resource, items, listMetadata, version = "v1" } = input;
+  return {
+    kind: "Table",
+    apiVersion: `meta.k8s.io/${version}`,
+    metadata: listMetadata ?? versionOf(items[0]),
+    columnDefinitions: resource.columns.map(definitionOf),
+    rows:
+      items.length === 0 && isPlain(resource.columns)
+        ? null
+        : items.map((item) => rowOf(item, input)),
+  };
+}
+
+/** The server's table of a kind without columns of its own has `null` instead of an empty list. */
+function isPlain(columns: readonly Column[]): boolean {
+  return columns[1]?.name === "Created At";
+}
+
+function versionOf(item: JsonObject | undefined): JsonObject {
+  const version = textAt(item, "metadata", "resourceVersion");
+  return version === undefined ? {} : { resourceVersion: version };
+}
+
+function definitionOf({ name, type, format, description, priority }: Column): JsonObject {
+  return { name, type, format, description, priority };
+}
+
+function rowOf(item: JsonObject, input: TableInput): JsonObject {
+  const { group, kind, columns } = input.resource;
+  const phase = textAt(item, "status", "phase") ?? "";
+  const ended = group === "" && kind === "Pod" ? ENDED_PODS.get(phase) : undefined;
+  return {
+    cells: columns.map(({ cell }) => cell(item, input.now)),
+    ...(ended === undefined ? {} : { conditions: [ended] }),
+    object: shownObject(item, input),
+  };
+}
+
+function shownObject(item: JsonObject, { includeObject, version = "v1" }: TableInput): Json {
+  switch (includeObject) {
+    case "None":
+      return null;
+    case "Object":
+      return item;
+    case "Metadata":
+      return partialMetadata(item, version);
+  }
+}
+
+/** An object reduced to its metadata. */
+export function partialMetadata(object: JsonObject, version: "v1" | "v1beta1"): JsonObject {
+  const metadata = objectAt(object, "metadata") ?? {};
+  return { kind: "PartialObjectMetadata", apiVersion: `meta.k8s.io/${version}`, metadata };
+}

@@ -1,0 +1,3 @@
+import { talkWithKubectl } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
+
+talkWithKubectl("reads");

@@ -1,0 +1,85 @@
+import * as fc from "fast-check";
+import { beforeAll, expect, test } from "vitest";
+import type { KubeAddress } from "../../../../test/support/cluster/kube-client.ts";
+import { suiteSize } from "../../../../test/support/runner/soak.ts";
+import { Actor, type Exchange } from "../harness/actor.ts";
+import { describeBoth, playOnBoth } from "../harness/compare-servers.ts";
+import { playHistory } from "../harness/history.ts";
+import { historyOf } from "../harness/random-history.ts";
+import { scenario } from "../harness/scenario.ts";
+import type { KindContent } from "../objects/kind-content.ts";
+import { widgetCrd } from "../objects/objects.ts";
+import { CONFIG_MAPS, SERVICES, WIDGETS } from "../objects/other-content.ts";
+import { objectOf, RICH_SPEC, TEXT } from "../objects/widget-schema.ts";
+import { DEPLOYMENTS, PODS, STATEFUL_SETS } from "../objects/workload-content.ts";
+
+/** A fixed one, so that a red run is about the change. */
+const SEED = 20;
+
+describeBoth("random histories of 20 writes by four managers", (servers) => {
+  // oxlint-disable-next-line vitest/no-hooks -- one kind for all histories
+  beforeAll(async () => {
+    const { real, embedded } = servers();
+    await Promise.all([defineWidgets(real), defineWidgets(embedded)]);
+  });
+
+  test.concurrent.each([
+    ...historiesOf(CONFIG_MAPS, 70),
+    ...historiesOf(DEPLOYMENTS, 140),
+    ...historiesOf(SERVICES, 80),
+    ...historiesOf(WIDGETS, 110),
+    ...historiesOf(STATEFUL_SETS, 60),
+    ...historiesOf(PODS, 40),
+  ])("$title", async ({ title, writes }) => {
+    const history = scenario(title, async (to) => playHistory(to, writes));
+    const { real, embedded } = await playOnBoth(history, servers());
+    const end = lengthOfInterest(real, embedded);
+    expect(embedded.slice(0, end).map(withoutWarnings)).toEqual(
+      real.slice(0, end).map(withoutWarnings),
+    );
+    expect(unheardWarnings(real.slice(0, end), embedded)).toEqual([]);
+  });
+});
+
+function historiesOf(
+  kind: KindContent,
+  count: number,
+): readonly { readonly title: string; readonly writes: Parameters<typeof playHistory>[1] }[] {
+  return fc
+    .sample(historyOf(kind), {
+      numRuns: suiteSize({ sample: Math.ceil(count / 10), soak: count }),
+      seed: SEED,
+    })
+    .map((writes, index) => ({ title: `history ${index + 1} of ${kind.title}`, writes }));
+}
+
+/** Up to the first answers that differ; what follows only follows from them. */
+function lengthOfInterest(real: readonly Exchange[], embedded: readonly Exchange[]): number {
+  const texts = embedded.map((each) => JSON.stringify(withoutWarnings(each)));
+  const first = real.findIndex(
+    (each, index) => JSON.stringify(withoutWarnings(each)) !== texts[index],
+  );
+  return first === -1 ? real.length : first + 1;
+}
+
+/** The real server also warns of what it found in an object that it read from its cache a moment too early. */
+function unheardWarnings(
+  real: readonly Exchange[],
+  embedded: readonly Exchange[],
+): readonly string[] {
+  return real.flatMap(({ warnings }, index) =>
+    (embedded[index]?.warnings ?? []).filter((text) => !warnings.includes(text)),
+  );
+}
+
+function withoutWarnings(exchange: Exchange): Exchange {
+  return { ...exchange, warnings: [] };
+}
+
+/** The kind of the custom objects in the histories. */
+async function defineWidgets(address: KubeAddress): Promise<void> {
+  const actor = new Actor(address, "histories");
+  const status = objectOf({ a: TEXT, b: TEXT });
+  await actor.create(widgetCrd(RICH_SPEC, { status, version: { subresources: { status: {} } } }));
+  await actor.until("/apis/histories.example.com/v1/widgets");
+}

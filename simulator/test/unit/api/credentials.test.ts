@@ -1,0 +1,117 @@
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { makeCertificate } from "../../../src/api/credentials/certificate.ts";
+import { keepCredentials } from "../../../src/api/credentials/credentials.ts";
+
+const NOW = Date.parse("2026-03-01T12:00:00Z");
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+const root = mkdtempSync(join(tmpdir(), "lockstep-credentials-"));
+afterAll(() => {
+  rmSync(root, { recursive: true });
+});
+
+function newFolder(): string {
+  return mkdtempSync(join(root, "c-"));
+}
+
+test("a second start reuses the certificate and the token", async () => {
+  const folder = newFolder();
+  const first = await keepCredentials(folder, NOW);
+  expect(await keepCredentials(folder, NOW + DAY_MS)).toEqual(first);
+  expect(first.token).toMatch(/^[0-9a-f]{64}$/);
+});
+
+test("the files have mode 0600, and temporary files are removed", async () => {
+  const folder = newFolder();
+  // Left by a killed process.
+  for (const draft of ["token.new", "tls.key.123.new"]) {
+    writeFileSync(join(folder, draft), "half", { mode: 0o644 });
+  }
+  await keepCredentials(folder, NOW);
+  // They are also removed when nothing needs to be written.
+  for (const draft of ["tls.crt.99.new", "tls.key.new"]) writeFileSync(join(folder, draft), "half");
+  await keepCredentials(folder, NOW);
+  const modes = readdirSync(folder).map(
+    (name) => `${name} ${(statSync(join(folder, name)).mode & 0o777).toString(8)}`,
+  );
+  expect(modes).toEqual(["tls.crt 600", "tls.key 600", "token 600"]);
+});
+
+test.each<[string, (folder: string) => unknown]>([
+  [
+    "cut off",
+    (folder) =>
+      writeFileSync(
+        join(folder, "tls.crt"),
+        readFileSync(join(folder, "tls.crt")).subarray(0, 100),
+      ),
+  ],
+  ["missing", (folder) => rmSync(join(folder, "tls.key"))],
+  [
+    "of another key",
+    async (folder) => writeFileSync(join(folder, "tls.key"), (await makeCertificate(NOW)).key),
+  ],
+  ["no key at all", (folder) => writeFileSync(join(folder, "tls.key"), "secret")],
+])("a certificate that is %s is replaced, and the token is kept", async (_, damage) => {
+  const folder = newFolder();
+  const first = await keepCredentials(folder, NOW);
+  await damage(folder);
+  const second = await keepCredentials(folder, NOW);
+  expect(second.certificate).not.toEqual(first.certificate);
+  expect(second.token).toBe(first.token);
+  expect(await keepCredentials(folder, NOW)).toEqual(second);
+});
+
+test.each([
+  ["good for months", 4 * 365, "kept"],
+  ["about to end", 5 * 365 - 29, "new"],
+  ["from the future", -2, "new"],
+])("a certificate that is %s", async (_, days, expected) => {
+  const folder = newFolder();
+  const first = await keepCredentials(folder, NOW);
+  const second = await keepCredentials(folder, NOW + days * DAY_MS);
+  expect(second.certificate.cert === first.certificate.cert ? "kept" : "new").toBe(expected);
+});
+
+test("a damaged token is replaced", async () => {
+  const folder = newFolder();
+  await keepCredentials(folder, NOW);
+  writeFileSync(join(folder, "token"), "short");
+  expect((await keepCredentials(folder, NOW)).token).toMatch(/^[0-9a-f]{64}$/);
+});
+
+test("other files with names like temporary files are kept", async () => {
+  const folder = newFolder();
+  const others = ["token.1x.new", "token.news", "xtoken.1.new"];
+  for (const name of others) writeFileSync(join(folder, name), "");
+  await keepCredentials(folder, NOW);
+  expect(readdirSync(folder)).toEqual([...others, "tls.crt", "tls.key", "token"].toSorted());
+});
+
+test("without a folder nothing is stored", async () => {
+  expect((await keepCredentials(undefined, NOW)).token).not.toBe(
+    (await keepCredentials(undefined, NOW)).token,
+  );
+});
+
+test.each(["token.new", "tls.key.12.new"])(
+  "a folder named like the temporary file %s is reported as not writable",
+  async (name) => {
+    const folder = newFolder();
+    mkdirSync(join(folder, name));
+    await expect(keepCredentials(folder, NOW)).rejects.toThrow(
+      expect.objectContaining({ code: "folder-not-writable" }),
+    );
+  },
+);

@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import { StatusError } from "../../../src/base/status-error.ts";
+import { customStrategy } from "../../../src/kinds/custom-resources.ts";
+import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
+import { openWorld } from "../requests/open-world.ts";
+
+/** A short time limit, for the cases that run into it. */
+const SHORT_MS = 100;
+
+const SLOW =
+  "504 the embedded cluster gave up: this object, or a schema with such patterns or defaults, takes it too long";
+
+/** The result of defaulting and validating an object whose `spec` has this schema. */
+function brief(spec: JsonObject, value: Json, timeMsMax: number | undefined): string {
+  const schema = schemaOfCrd({ type: "object", properties: { spec } });
+  const kind = { group: "x.io", version: "v1", kind: "X", isNamespaced: true, hasStatus: false };
+  const strategy = customStrategy({ ...kind, schema }, timeMsMax);
+  try {
+    const object = strategy.setDefaults({ spec: value });
+    return strategy.validate(object, openWorld()).length === 0 ? JSON.stringify(object) : "faults";
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    return `${String(error.code)} ${error.message}`;
+  }
+}
+
+const PATTERN = { type: "string", pattern: "^(a|a)*$" };
+
+test.each([
+  ["aaa", undefined, '{"spec":"aaa"}'],
+  ["ab", undefined, "faults"],
+  // JavaScript backtracks 2^60 times, where Go takes linear time.
+  [`${"a".repeat(60)}!`, SHORT_MS, SLOW],
+])("matching a pattern against %s does not block the server", (value, timeMsMax, expected) => {
+  expect(brief(PATTERN, value, timeMsMax)).toBe(expected);
+});

@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { StatusError } from "../../../src/base/status-error.ts";
+import { sharingTime, withinTime } from "../../../src/kinds/model/time-limit.ts";
+
+function endless(): never {
+  for (;;);
+}
+
+function outcomeOf(run: () => unknown): string {
+  try {
+    return String(run());
+  } catch (error) {
+    return error instanceof StatusError ? String(error.code) : String(error);
+  }
+}
+
+test("slow work times out, and results and errors of fast work pass through", () => {
+  expect(outcomeOf(() => withinTime(endless, 20))).toBe("504");
+  expect(outcomeOf(() => withinTime(() => "done"))).toBe("done");
+  expect(
+    outcomeOf(() =>
+      withinTime(() => {
+        throw new RangeError("own");
+      }),
+    ),
+  ).toBe("RangeError: own");
+});
+
+test("the steps of one request share one time limit", () => {
+  const parts = [endless, endless, () => "done"];
+  const outcomes = sharingTime(() => parts.map((part) => outcomeOf(() => withinTime(part))), 100);
+  expect(outcomes).toEqual(["504", "504", "504"]);
+  expect(withinTime(() => "the next request has its own")).toBe("the next request has its own");
+});
+
+test("a nested call uses the outer time limit", () => {
+  expect(outcomeOf(() => withinTime(() => withinTime(endless), 20))).toBe("504");
+  expect(outcomeOf(() => withinTime(() => withinTime(() => "inner"), 20))).toBe("inner");
+});

@@ -1,0 +1,87 @@
+import { describe, expect, test } from "vitest";
+import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
+import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
+import { makeSchema, type Schema } from "../../../src/schema/schema.ts";
+
+// Recorded from kube-apiserver 1.34.4. Random zero values in 30 kinds also gave the same results.
+
+function schemaOf(apiVersion: string, kind: string): Schema {
+  const [version = "", group = ""] = apiVersion.split("/").toReversed();
+  return loadKubernetesTypes().ofKind({ group, version, kind }) ?? makeSchema({ type: "any" });
+}
+
+describe("zero values of a Go struct", () => {
+  test.each([
+    {
+      of: "v1 ConfigMap",
+      sent: { metadata: { name: "a", labels: {}, finalizers: [] }, data: {}, immutable: false },
+      kept: { metadata: { name: "a" }, immutable: false },
+    },
+    {
+      of: "v1 ConfigMap",
+      sent: { data: { a: null, b: "" }, binaryData: { c: null } },
+      kept: { metadata: {}, data: { a: "", b: "" }, binaryData: { c: "" } },
+    },
+    {
+      of: "rbac.authorization.k8s.io/v1 Role",
+      sent: { rules: [] },
+      kept: { metadata: {}, rules: null },
+    },
+    {
+      of: "v1 Event",
+      sent: { involvedObject: { namespace: "x" } },
+      kept: {
+        metadata: {},
+        involvedObject: { namespace: "x" },
+        source: {},
+        firstTimestamp: null,
+        lastTimestamp: null,
+        eventTime: null,
+        reportingComponent: "",
+        reportingInstance: "",
+      },
+    },
+    {
+      of: "v1 Pod",
+      sent: { spec: { containers: [{ command: [null] }], volumes: [{ emptyDir: {} }] } },
+      kept: {
+        metadata: {},
+        spec: {
+          containers: [{ name: "", command: [""], resources: {} }],
+          volumes: [{ name: "", emptyDir: {} }],
+        },
+        status: {},
+      },
+    },
+    {
+      of: "v1 Service",
+      sent: { spec: { ports: [{ name: "" }] } },
+      kept: {
+        metadata: {},
+        spec: { ports: [{ port: 0, targetPort: 0 }] },
+        status: { loadBalancer: {} },
+      },
+    },
+  ])("$of $sent", ({ of, sent, kept }) => {
+    const [apiVersion = "", kind = ""] = of.split(" ");
+    expect(decodeObject(sent, schemaOf(apiVersion, kind)).object).toEqual(kept);
+  });
+});
+
+test("quantities, times and bytes are normalized", () => {
+  const secret = decodeObject(
+    { data: { a: "YR==", b: "YQ==\n", c: [97, 98] } },
+    schemaOf("v1", "Secret"),
+  );
+  expect(secret.object["data"]).toEqual({ a: "YQ==", b: "YQ==", c: "YWI=" });
+  const quota = decodeObject(
+    { spec: { hard: { a: "1000m", b: 0.5, c: "1024Mi", d: null } } },
+    schemaOf("v1", "ResourceQuota"),
+  );
+  expect(quota.object["spec"]).toEqual({ hard: { a: "1", b: "500m", c: "1Gi", d: "0" } });
+  const event = decodeObject(
+    { firstTimestamp: "2020-01-01T00:00:00.5+02:00" },
+    schemaOf("v1", "Event"),
+  );
+  expect(event.object["firstTimestamp"]).toBe("2019-12-31T22:00:00Z");
+});

@@ -1,0 +1,114 @@
+import { expect, test } from "vitest";
+import { textAt } from "../../../../src/core/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
+import { useGitea } from "../../../support/forge/use-gitea.ts";
+import { person } from "../../../support/kubectl/person.ts";
+import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { reader, secret } from "../../../support/plan/restart-scene.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+const NOTES = settings("notes", { motd: "frozen" });
+
+describeReal("what reports and pull requests withhold, at a real Gitea", () => {
+  const gitea = useGitea();
+
+  /** The pull request, every commit that Lockstep pushed, and the state ConfigMap. */
+  async function readPublished(opened: GiteaStack, title: RegExp): Promise<readonly string[]> {
+    const pull = await eventually("the pull request", async () => {
+      await opened.pass();
+      return (await opened.pulls()).find((each) => title.test(each.title));
+    });
+    const clone = await openGiteaClone(gitea(), opened.repository);
+    const namespace = opened.stack.agentNamespace;
+    return [
+      pull.body,
+      await clone.git(["log", "--patch", "--all", "--not", "main"]),
+      JSON.stringify(await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace })),
+    ];
+  }
+
+  test("a password in kubectl set env and values pasted from Secrets are neither shown nor proposed", async () => {
+    const values = {
+      typed: "typed-by-hand-4711",
+      inGit: "from-a-manifest",
+      live: "only-in-etcd",
+      unlabelled: "from-an-operator",
+    };
+    const opened = await openGiteaStack(gitea());
+    const { namespace } = opened.stack;
+    const blog = reader("blog", "db", "cache");
+    await person(["-n", namespace, "apply", "--filename=-"], {
+      input: [secret("db", { url: values.live }), secret("cache", { url: values.unlabelled }, {})]
+        .map((each) => JSON.stringify(each))
+        .join("\n"),
+    });
+    await opened.commit({
+      "blog.json": JSON.stringify(blog),
+      "notes.json": JSON.stringify(NOTES),
+      "mail.json": JSON.stringify(secret("mail", { login: values.inGit })),
+    });
+    await opened.pass();
+
+    await person(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${values.typed}`]);
+    await untilSeen(opened.stack, targetIn(namespace, blog));
+    await editNotes(opened, {
+      motd: "thawed",
+      a: values.inGit,
+      b: `use ${values.live}`,
+      c: values.unlabelled,
+    });
+
+    const published = await readPublished(opened, /^Adopt/);
+    for (const text of published) {
+      expect(Object.values(values).filter((each) => text.includes(each))).toEqual([]);
+      expect(text).toContain("DB_PASSWORD");
+      expect(text).toContain("thawed");
+    }
+    expect(await opened.pulls()).toMatchObject([{ title: expect.stringMatching(/^Adopt 1 /) }]);
+  });
+
+  test("with reports.values: false, Git gets paths only, and the status keeps the values", async () => {
+    const opened = await openGiteaStack(gitea(), { reports: { values: false } });
+    await opened.commit({ "notes.json": JSON.stringify(NOTES) });
+    await opened.pass();
+
+    await editNotes(opened, { motd: "thawed" });
+
+    const [body, commits] = await readPublished(opened, /^Report 1 change/);
+    for (const text of [body, commits]) {
+      expect(text).toContain("data.motd");
+      expect(text).not.toMatch(/frozen|thawed/);
+    }
+    expect(opened.stack.stack.status.drift).toMatchObject([{ live: "thawed" }]);
+  });
+
+  test("a Namespace that kubectl applied, as after lockstep install, is no drift and opens no pull request", async () => {
+    const opened = await openGiteaStack(gitea());
+    const target = { apiVersion: "v1", kind: "Namespace", name: `${opened.stack.namespace}-blog` };
+    const { name, ...type } = target;
+    const input = JSON.stringify({ ...type, metadata: { name } });
+    await person(["apply", "--filename=-"], { input });
+    await opened.commit({
+      "ns.json": input,
+      "cm.json": JSON.stringify(settings("settings", { motd: "frozen" }, { namespace: name })),
+    });
+
+    expect(await opened.pass()).toMatchObject({ inSync: true, drift: [], fights: [] });
+
+    expect(await opened.pulls()).toEqual([]);
+    expect(opened.stack.stack.reports.files.size).toBe(0);
+    const annotation = "kubectl.kubernetes.io/last-applied-configuration";
+    expect(
+      textAt(await admin().get(target), "metadata", "annotations", annotation),
+    ).toBeUndefined();
+  });
+});
+
+async function editNotes({ stack }: GiteaStack, data: object): Promise<void> {
+  const patch = JSON.stringify({ data });
+  await person(["-n", stack.namespace, "patch", "configmap/notes", "-p", patch]);
+  await untilSeen(stack, targetIn(stack.namespace, NOTES));
+}

@@ -1,0 +1,106 @@
+import { expect, test } from "vitest";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { deployment, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
+import { commitOnly, syncOnly } from "../../../support/stack/whole-commits.ts";
+
+/** Calls to a headless Service fail without any network traffic. */
+const SERVICE = service("policy", { clusterIP: "None", ports: [{ port: 443 }] });
+
+const EXEMPT = {
+  objectSelector: { matchExpressions: [{ key: "app", operator: "NotIn", values: ["policy"] }] },
+};
+
+function backend(version: string): JsonObject {
+  return deployment("policy", {
+    metadata: { labels: { app: "policy" } },
+    spec: { strategy: { type: "Recreate" } },
+    pod: { containers: [{ name: "main", image: `policy:${version}` }] },
+  });
+}
+
+function rulesFor(group: string, resource: string, operation: string): JsonObject {
+  return {
+    rules: [
+      { apiGroups: [group], apiVersions: ["v1"], operations: [operation], resources: [resource] },
+    ],
+  };
+}
+
+function webhook({ namespace }: TestStack, more: JsonObject, type = "Validating"): JsonObject {
+  return {
+    apiVersion: "admissionregistration.k8s.io/v1",
+    kind: `${type}WebhookConfiguration`,
+    metadata: { name: namespace },
+    webhooks: [
+      {
+        name: "policy.example.org",
+        admissionReviewVersions: ["v1"],
+        sideEffects: "None",
+        clientConfig: { service: { namespace, name: "policy" } },
+        namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } },
+        ...rulesFor("apps", "deployments", "UPDATE"),
+        ...more,
+      },
+    ],
+  };
+}
+
+async function openBroken(whenDone: WhenDone, more: JsonObject, type?: string): Promise<TestStack> {
+  const stack = await openTestStack({ whenDone });
+  await syncOnly(stack, SERVICE, backend("1.0.0"), webhook(stack, more, type));
+  return stack;
+}
+
+async function imageOf(stack: TestStack): Promise<string | undefined> {
+  const live = await admin().get(targetIn(stack.namespace, backend("")));
+  return textAt(live, "spec", "template", "spec", "containers", 0, "image");
+}
+
+function deadlocksOf({ objects }: StackStatus): readonly string[] {
+  return objects.flatMap(({ conditions }) =>
+    conditions.filter(({ type }) => type === "Deadlock").map(({ message }) => message),
+  );
+}
+
+describeReal("A webhook that is down and intercepts its own backend", () => {
+  test.concurrent.for([
+    { what: "an exemption", type: "Validating", repair: EXEMPT },
+    { what: "other rules", type: "Mutating", repair: rulesFor("", "secrets", "CREATE") },
+    { what: "failurePolicy: Ignore", type: "Validating", repair: { failurePolicy: "Ignore" } },
+  ])("one sync applies $what and the repair", async ({ type, repair }, { onTestFinished }) => {
+    const stack = await openBroken(onTestFinished, {}, type);
+    await syncOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, repair, type));
+    expect(await imageOf(stack)).toBe("policy:2.0.0");
+  });
+
+  test.concurrent("a repair of the backend alone is a Deadlock, which removing the webhook ends", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openBroken(onTestFinished, {});
+    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, {}));
+    const advice = [expect.stringContaining("in Git, exempt the backend in Validating")];
+    expect(deadlocksOf(await stack.preview())).toEqual(advice);
+    expect(deadlocksOf(await stack.sync())).toEqual(advice);
+    expect(await imageOf(stack)).toBe("policy:1.0.0");
+
+    await syncOnly(stack, SERVICE, backend("2.0.0"));
+    expect(await imageOf(stack)).toBe("policy:2.0.0");
+  });
+
+  test.concurrent("a webhook that rejects the pods of its backend can be exempted", async ({
+    onTestFinished,
+  }) => {
+    const pods = rulesFor("", "pods", "CREATE");
+    const stack = await openBroken(onTestFinished, pods);
+    stack.start();
+    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, pods));
+    await stack.until("the deadlock is reported", (status) => deadlocksOf(status).length > 0);
+
+    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, { ...pods, ...EXEMPT }));
+    await stack.until("the backend runs", ({ inSync }) => inSync);
+    expect(deadlocksOf(stack.stack.status)).toEqual([]);
+  });
+});

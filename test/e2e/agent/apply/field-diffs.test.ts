@@ -1,0 +1,157 @@
+import { type ExpectStatic, test } from "vitest";
+import { previewStack } from "../../../../src/agent/operations/preview.ts";
+import { type ObjectDiff } from "../../../../src/core/documents/status-document.ts";
+import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
+import { type Dice, takeDice } from "../../../property/simulation/dice.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  service,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { manifestText } from "../../../support/manifests/manifest-text.ts";
+import { suiteSize } from "../../../support/runner/soak.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 20 }) }, (_, seed) => seed);
+const ROUNDS = 5;
+
+function drawMap(dice: Dice): Record<string, string> {
+  return Object.fromEntries(
+    ["a", "b", "c"].filter(() => dice.chance(0.6)).map((key) => [key, dice.pick(["red", "blue"])]),
+  );
+}
+
+function drawApp(name: string, dice: Dice, annotations: JsonObject): JsonObject {
+  const container = {
+    name: "web",
+    image: dice.pick(["web:1", "web:2"]),
+    env: Object.entries(drawMap(dice)).map(([key, value]) => ({ name: key, value })),
+    resources: { requests: { cpu: dice.pick(["0.1", "100m", "0.2"]) } },
+  };
+  const containers = dice.chance(0.3)
+    ? [container, { name: "side", image: "side:1" }]
+    : [container];
+  return deployment(name, {
+    metadata: { labels: drawMap(dice), annotations },
+    spec: { replicas: 0, ...(dice.chance(0.5) && { revisionHistoryLimit: 3 }) },
+    pod: dice.chance(0.6) ? { containers } : {},
+  });
+}
+
+function drawObjects(dice: Dice): JsonObject[] {
+  return [
+    drawApp("db", dice, {}),
+    drawApp("web", dice, { "lockstep.dev/after": "Deployment.apps/db" }),
+    service("web", {
+      selector: { app: "web", ...drawMap(dice) },
+      sessionAffinity: dice.pick(["None", "ClientIP"]),
+    }),
+    settings("always", { keep: "1", ...drawMap(dice) }),
+    ...["one", "two"].filter(() => dice.chance(0.6)).map((name) => settings(name, drawMap(dice))),
+  ];
+}
+
+/** Every scalar by its path. It shares no code with the product's diff. */
+function leaves(value: Json | undefined, path: string): [string, Json][] {
+  if (Array.isArray(value)) {
+    return value.flatMap((item, index) =>
+      leaves(item, `${path}/${item.name ? `[name=${item.name}]` : index}`),
+    );
+  }
+  if (isJsonObject(value)) {
+    return Object.entries(value).flatMap(([key, each]) =>
+      leaves(each, `${path}/${key.replaceAll("/", "~1")}`),
+    );
+  }
+  const isBookkeeping = /^\/status|^\/metadata\/(?!labels|annotations)|~1revision$/.test(path);
+  return value === undefined || isBookkeeping ? [] : [[path, value]];
+}
+
+/** The leaves of an object after its diff, whose old values must be the live ones. */
+function applyDiff(
+  old: JsonObject | undefined,
+  diff: ObjectDiff | undefined,
+  expect: ExpectStatic,
+): Map<string, Json> {
+  const predicted = new Map(leaves(old, ""));
+  for (const field of diff?.fields ?? []) {
+    expect(field.before).not.toEqual(field.after);
+    for (const [path, value] of leaves(field.before, field.path)) {
+      expect(predicted.get(path), path).toBe(value);
+      predicted.delete(path);
+    }
+    for (const [path, value] of leaves(field.after, field.path)) predicted.set(path, value);
+  }
+  return predicted;
+}
+
+function templateOf(object: JsonObject): string {
+  return JSON.stringify(object.spec?.template);
+}
+
+describeReal("The diff of a plan equals what the following sync changes", () => {
+  test.concurrent.for(SEEDS)(
+    "seed %i",
+    { timeout: 120_000 },
+    async (seed, { expect, onTestFinished }) => {
+      const dice = takeDice(seed);
+      const stack = await openTestStack({ whenDone: onTestFinished });
+      const { namespace } = stack;
+      const all = [
+        deployment("db"),
+        deployment("web"),
+        service("web"),
+        ...["always", "one", "two"].map((name) => settings(name, {})),
+      ];
+      async function read() {
+        return Promise.all(all.map(async (each) => admin().find(targetIn(namespace, each))));
+      }
+      for (let round = 0; round <= ROUNDS; round += 1) {
+        if (round > 0 && dice.chance(0.6)) {
+          const edit = {
+            spec: { minReadySeconds: 1, template: { spec: { nodeSelector: { by: "hand" } } } },
+          };
+          await admin().patch(
+            targetIn(namespace, deployment(dice.pick(["db", "web"]))),
+            { merge: edit },
+            { as: "kubectl-edit" },
+          );
+        }
+        await stack.commit({ "all.yaml": manifestText(...drawObjects(dice)) });
+        const before = await read();
+        const planner = await openTestStack({ like: stack, whenDone: onTestFinished });
+        const plan = await previewStack(planner.stack, { hasDiffs: true });
+        expect(await stack.sync(60_000)).toMatchObject({
+          inSync: true,
+          refusals: [],
+          problems: [],
+        });
+        const after = await read();
+        for (const [index, object] of all.entries()) {
+          const id = idIn(namespace, object);
+          const [old, now] = [before[index], after[index]];
+          const { diff, restartsPods = false } = plan.objects.find((each) => each.id === id) ?? {};
+          const predicted = applyDiff(old, diff, expect);
+          const stays = old !== undefined && now !== undefined;
+          expect(
+            {
+              isNew: diff?.isNew === true,
+              isPruned: plan.orphans.some((each) => each.id === id && each.action !== "keep"),
+              restartsPods,
+              fields: stays && predicted,
+            },
+            `${id} in round ${round}`,
+          ).toEqual({
+            isNew: !stays && now !== undefined,
+            isPruned: !stays && old !== undefined,
+            restartsPods: stays && templateOf(old) !== templateOf(now),
+            fields: stays && new Map(leaves(now, "")),
+          });
+        }
+      }
+    },
+  );
+});

@@ -1,0 +1,58 @@
+import { expect, test } from "vitest";
+import type { ClusterPort, Following } from "../../../../src/ports/cluster-port.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { interpose } from "../../../support/stack/interpose.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+/** Once in a year: nothing but events wakes this agent. */
+const SELDOM = 'schedule: "0 0 1 1 *"';
+
+/** The first lists count as on their way until they are let in. */
+function holdLists(gate: {
+  isOpen: boolean;
+  handlers: (() => void)[];
+}): (to: ClusterPort) => ClusterPort {
+  return (cluster) => ({
+    ...interpose(cluster, {}),
+    follow(selection, onChange): Following {
+      gate.handlers.push(() => onChange(undefined));
+      const following = cluster.follow(selection, onChange);
+      return {
+        selection,
+        state: () =>
+          gate.isOpen ? following.state() : { ...following.state(), kind: "syncing", reason: "" },
+        relist: () => following.relist(),
+        stop: () => {
+          following.stop();
+        },
+      };
+    },
+  });
+}
+
+describeReal("The first look at the cluster", () => {
+  test("B13: a commit that comes while the first lists are on their way is taken without another event", async () => {
+    const gate = { isOpen: false, handlers: [] as (() => void)[] };
+    const before = await openTestStack();
+    await before.commit(manifestFiles(settings("colours", { sky: "blue" })));
+    expect((await before.sync()).inSync).toBe(true);
+    const stack = await openTestStack({
+      like: before,
+      wrapCluster: holdLists(gate),
+      config: [SELDOM],
+    });
+    stack.start();
+    await eventually("the agent lists", () => stack.stack.cache.watches.all.length > 0);
+
+    const commit = await stack.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    await eventually("the new commit is seen", () => stack.stack.source.tip === commit);
+    gate.isOpen = true;
+    for (const handler of gate.handlers) handler();
+
+    await stack.until("it is in force", ({ revision, inSync }) => revision === commit && inSync);
+    const live = await admin().get(targetIn(stack.namespace, settings("colours", {})));
+    expect(live["data"]).toEqual({ sky: "grey" });
+  });
+});

@@ -1,0 +1,37 @@
+import { beforeAll, expect, test } from "vitest";
+import { describeReal, type TestUser, takeUser } from "../../../support/cluster/real-cluster.ts";
+import { playStates, stateRanges } from "../../../support/random-states/play-states.ts";
+import { suiteSize } from "../../../support/runner/soak.ts";
+
+/** States at a time, each with an agent of its own. */
+const SLOTS = 6;
+
+describeReal("Preview", () => {
+  const users: TestUser[] = [];
+  const planned = new Map<string, number>();
+
+  beforeAll(async () => {
+    for (let slot = 0; slot < SLOTS; slot += 1) {
+      users.push(await takeUser());
+    }
+  });
+
+  // `PREVIEW_SEED=17 npx vitest run test/e2e/agent/apply/preview.test.ts` plays one state.
+  test.each(stateRanges().map((range) => [range.seeds, range] as const))(
+    "B3: the plan of a random repository and cluster lists exactly the writes of the pass that follows; seeds %s",
+    { timeout: 300_000 },
+    async (_seeds, range) => {
+      const played = await playStates(range, users);
+      for (const [requests, count] of played.planned) {
+        planned.set(requests, (planned.get(requests) ?? 0) + count);
+      }
+      expect(played.faults).toEqual([]);
+    },
+  );
+
+  test.skipIf(stateRanges().length === 1)("B3: the random states hold every kind of write", () => {
+    const least = suiteSize({ sample: 1, soak: 10 });
+    const often = [...planned].filter(([, count]) => count >= least).map(([requests]) => requests);
+    expect(often.toSorted()).toEqual(["apply", "create", "delete", "transfer, apply"]);
+  });
+});

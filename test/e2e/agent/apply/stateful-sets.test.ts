@@ -1,0 +1,140 @@
+import { expect, test } from "vitest";
+import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { uidOf } from "../../../../src/core/object/live-object.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { kubectl } from "../../../support/kubectl/kubectl.ts";
+import { marked } from "../../../support/manifests/kube-manifests.ts";
+import { ALLOWED, statefulSet } from "../../../support/manifests/unchangeable.ts";
+import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+
+function withClaims({ namespace }: TestStack, storage: string): JsonObject {
+  const spec = {
+    accessModes: ["ReadWriteOnce"],
+    storageClassName: namespace,
+    resources: { requests: { storage } },
+  };
+  const volumeClaimTemplates = [{ metadata: { name: "data" }, spec }];
+  return marked(statefulSet("db", { replicas: 2, volumeClaimTemplates }), ALLOWED);
+}
+
+function withImage(tag: string, spec: JsonObject = {}): JsonObject {
+  const template = {
+    metadata: { labels: { app: "db" } },
+    spec: { containers: [{ name: "db", image: `db:${tag}` }] },
+  };
+  return statefulSet("db", { replicas: 2, template, ...spec });
+}
+
+async function openWithVolumes(whenDone: WhenDone, canExpand: boolean): Promise<TestStack> {
+  const stack = await openTestStack({ whenDone });
+  const name = stack.namespace;
+  await admin().create({
+    apiVersion: "storage.k8s.io/v1",
+    kind: "StorageClass",
+    metadata: { name },
+    provisioner: "kubernetes.io/no-provisioner",
+    allowVolumeExpansion: canExpand,
+  });
+  for (const index of [0, 1]) {
+    await admin().create({
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: `${name}-${index}` },
+      spec: {
+        storageClassName: name,
+        accessModes: ["ReadWriteOnce"],
+        capacity: { storage: "1Gi" },
+        hostPath: { path: "/data" },
+      },
+    });
+  }
+  await syncOnly(stack, withClaims(stack, "1Gi"));
+  return stack;
+}
+
+async function podUids({ namespace }: TestStack): Promise<readonly string[]> {
+  return (await admin().list({ apiVersion: "v1", kind: "Pod", namespace })).map(uidOf);
+}
+
+/** What the status says about the StatefulSet. */
+function adviceOf(stack: TestStack): string {
+  const { cause, conditions = [] } = stack.object(`StatefulSet.apps/${stack.namespace}/db`) ?? {};
+  return [cause, ...conditions].map((each) => each?.message ?? "").join("; ");
+}
+
+/** Runs the first kubectl command of the status as it stands there. */
+async function followAdvice(stack: TestStack): Promise<void> {
+  const [, command = ""] = /kubectl ([^;]+)/.exec(adviceOf(stack)) ?? [];
+  const { code, stderr } = await kubectl(command.replaceAll("'", "").split(" "));
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+}
+
+describeReal("StatefulSets that need a manual step", () => {
+  test.concurrent("larger claims are named with a command that grows them, and no pod stops", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openWithVolumes(onTestFinished, true);
+    const pods = await podUids(stack);
+    const larger = withClaims(stack, "2Gi");
+    await commitOnly(stack, larger);
+    expect(await stack.sync()).toMatchObject({ inSync: false });
+    expect(adviceOf(stack)).toContain("kubectl patch pvc data-db-0 data-db-1 ");
+
+    await followAdvice(stack);
+    stack.start();
+    await stack.until("it is in sync", ({ inSync }) => inSync);
+    const template = ["spec", "volumeClaimTemplates", 0, "spec", "resources", "requests"];
+    expect(textAt(await findLive(stack, larger), ...template, "storage")).toBe("2Gi");
+    expect(await podUids(stack)).toEqual(pods);
+  });
+
+  test.concurrent("claims that cannot grow keep it out of sync, even once it is replaced", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openWithVolumes(onTestFinished, false);
+    const pods = await podUids(stack);
+    await commitOnly(stack, withClaims(stack, "2Gi"));
+    expect(await stack.sync()).toMatchObject({ inSync: false });
+    expect(adviceOf(stack)).toContain("does not allow expansion");
+
+    await followAdvice(stack);
+    stack.start();
+    const { inSync } = await stack.until("it is created again", ({ refusals, objects }) => {
+      return refusals.length === 0 && objects.some(({ phase }) => phase === "Stalled");
+    });
+    expect(inSync).toBe(false);
+    expect(adviceOf(stack)).toContain("data-db-0, data-db-1");
+    expect(await podUids(stack)).toEqual(pods);
+  });
+
+  test.concurrent("a broken pod that outlives the revert is named at once", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    await syncOnly(stack, withImage("1.0.0"));
+    await commitOnly(stack, withImage("broken-2"));
+    await stack.sync();
+    await commitOnly(stack, withImage("1.0.0"));
+    expect(await stack.sync()).toMatchObject({ inSync: false });
+    expect(adviceOf(stack)).toContain(`kubectl delete pod db-1 -n ${stack.namespace}`);
+
+    await followAdvice(stack);
+    stack.start();
+    await stack.until("it is in sync", ({ inSync }) => inSync);
+  });
+
+  test.concurrent("removing one that takes its claims along says that data is deleted", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } };
+    await syncOnly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
+    await commitOnly(stack);
+    const { orphans } = await stack.preview();
+    expect(orphans.map(({ dataLoss }) => dataLoss)).toEqual([
+      expect.stringContaining("PersistentVolumeClaims would be deleted"),
+      undefined,
+    ]);
+  });
+});

@@ -1,0 +1,135 @@
+import { expect, test } from "vitest";
+import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
+import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { annotationOf } from "../../../../src/core/object/live-object.ts";
+import { makeFamily, openFirst } from "../../../support/agent/stack-family.ts";
+import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  service,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+
+function versioned(name: string, tag: string, metadata: JsonObject = {}): JsonObject {
+  return deployment(name, {
+    metadata,
+    pod: { containers: [{ name: "web", image: `web:${tag}` }] },
+  });
+}
+
+async function sync(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
+  await stack.commit(manifestFiles(...objects));
+  const status = await stack.sync();
+  expect(status.objects.flatMap(({ blockers }) => blockers)).toEqual([]);
+  expect(status).toMatchObject({ inSync: true, refusals: [] });
+}
+
+async function remove(stack: TestStack, object: JsonObject): Promise<void> {
+  const [file = ""] = Object.keys(manifestFiles(object));
+  await stack.commit({ [file]: null });
+}
+
+function stateOf({ agentNamespace: namespace, name }: TestStack) {
+  return { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
+}
+
+describeReal("the generated roles", () => {
+  test.concurrent.for([
+    { what: "without a ConfigMap", hasSettings: false },
+    { what: "with a ConfigMap in another namespace", hasSettings: true },
+  ])("a stack $what rolls back", async ({ hasSettings }, { onTestFinished }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const others = hasSettings ? [settings("a", {}, { namespace: await freshNamespace() })] : [];
+    await sync(stack, versioned("web", "1.0.0"), ...others);
+    await sync(stack, versioned("web", "2.0.0"));
+    await sync(stack, versioned("web", "1.0.0"));
+    const live = await admin().get(targetIn(stack.namespace, deployment("web")));
+    expect(JSON.stringify(live["spec"])).toContain("web:1.0.0");
+    expect(stack.user.name).toMatch(/^system:serviceaccount:/);
+  });
+
+  test("a rollback waits for a dependent in a stack that another replica leads", async () => {
+    const family = await makeFamily();
+    const first = await openFirst(family);
+    const second = await openTestStack({
+      name: family.names[1],
+      agentNamespace: first.agentNamespace,
+      repository: family.repositories.get(family.names[1]),
+      family: { names: [], open: new StackRegistry() },
+    });
+    const annotations = { "lockstep.dev/after": `Deployment.apps/${first.namespace}/db@lockstep` };
+    await sync(first, versioned("db", "2.0.0"));
+    await sync(second, marked(versioned("api", "2.0.0"), { annotations }), service("api"));
+
+    await first.commit(manifestFiles(versioned("db", "1.0.0")));
+    await passes(first, 2);
+    expect(blockersOf(first, idIn(first.namespace, deployment("db")))).toEqual([
+      "Deployment/api VersionAhead wants 1.0.0 has 2.0.0",
+    ]);
+    await sync(second, marked(versioned("api", "1.0.0"), { annotations }));
+    await passUntil(first, "it rolls back", ({ inSync }) => inSync);
+  });
+
+  test("a kind that was in one of two namespaces leaves the inventory with its last object", async () => {
+    const stack = await openTestStack();
+    const namespace = await freshNamespace();
+    await sync(stack, service("web"), settings("a", {}, { namespace }));
+    await remove(stack, service("web"));
+    await passUntil(stack, "it is pruned", ({ inSync, orphans }) => inSync && orphans.length === 0);
+    await sync(stack, settings("b", {}, { namespace }));
+    const state = await admin().get(stateOf(stack));
+    expect(annotationOf(state, "applyset.kubernetes.io/contains-group-kinds")).toBe("ConfigMap");
+    expect(stack.stack.status.lints).toEqual([]);
+  });
+
+  test("an orphan that the stored status omits is pruned, in the mode of its kind", async () => {
+    const stack = await openTestStack({
+      config: [
+        "mode: observe",
+        "modes: [{ kind: Service, mode: enforce }, { kind: ConfigMap, mode: enforce }]",
+      ],
+    });
+    await sync(stack, service("web"), settings("a", {}));
+    await admin().patch(stateOf(stack), { merge: { data: { "status.json": null } } });
+    await remove(stack, service("web"));
+    expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
+    expect(await admin().find(targetIn(stack.namespace, service("web")))).toBeUndefined();
+  });
+
+  test("an admission policy with parameters is applied", async () => {
+    const stack = await openTestStack();
+    const { name, namespace } = stack;
+    const apiVersion = "admissionregistration.k8s.io/v1";
+    const rule = { apiGroups: [`${name}.test`], apiVersions: ["v1"], operations: ["CREATE"] };
+    const policy = {
+      apiVersion,
+      kind: "ValidatingAdmissionPolicy",
+      metadata: { name },
+      spec: {
+        paramKind: { apiVersion: "v1", kind: "LimitRange" },
+        matchConstraints: { resourceRules: [{ ...rule, resources: ["things"] }] },
+        validations: [{ expression: "true" }],
+      },
+    };
+    await sync(stack, policy, {
+      apiVersion,
+      kind: "ValidatingAdmissionPolicyBinding",
+      metadata: { name },
+      spec: {
+        policyName: name,
+        validationActions: ["Audit"],
+        paramRef: { name: "limits", namespace, parameterNotFoundAction: "Allow" },
+      },
+    });
+    expect(textAt(await admin().get(targetOf(policy)), "spec", "paramKind", "kind")).toBe(
+      "LimitRange",
+    );
+  });
+});

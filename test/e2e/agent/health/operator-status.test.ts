@@ -1,0 +1,250 @@
+import { expect, test } from "vitest";
+import { describeReal } from "../../../support/cluster/real-cluster.ts";
+import { deployment, idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
+import { parseState } from "../../../support/rollout/health-states.ts";
+import {
+  after,
+  findLive,
+  OPEN,
+  resource,
+  serve,
+  THING,
+  writeStatus,
+} from "../../../support/rollout/operator-kinds.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { blockersOf, passUntil } from "../../../support/stack/follow-stack.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+const ROUTE = `| | parents: [{conditions: [{type: Accepted, status: "True", observedGeneration: 1}, {type: ResolvedRefs, status: "True"}]}]`;
+
+/** A kind, an unhealthy state, what the blocker then quotes, and a healthy state. */
+const CASES = [
+  ["Kafka.kafka.strimzi.io", "waiting | NotReady=True", "NotReady is True", "| Ready=True"],
+  ["SealedSecret.bitnami.com", "failed | Synced=False", "Synced is False", "| Synced=True"],
+  [
+    "RabbitmqCluster.rabbitmq.com",
+    "waiting | AllReplicasReady=False ReconcileSuccess=True",
+    "AllReplicasReady is False",
+    "| AllReplicasReady=True ReconcileSuccess=True",
+  ],
+  [
+    "Gateway.gateway.networking.k8s.io",
+    "waiting | Accepted=True Programmed=False",
+    "Programmed is False",
+    "| Accepted=True Programmed=True",
+  ],
+  ["HTTPRoute.gateway.networking.k8s.io", "waiting | | parents: []", "no status yet", ROUTE],
+  [
+    "GRPCRoute.gateway.networking.k8s.io",
+    `failed | | parents: [{conditions: [{type: Accepted, status: "False", reason: UnsupportedValue}]}]`,
+    "UnsupportedValue",
+    ROUTE,
+  ],
+  [
+    "Rollout.argoproj.io",
+    "waiting | Available=True | phase: Paused",
+    "Paused",
+    "| | phase: Healthy",
+  ],
+  [
+    "Rollout.argoproj.io",
+    "failed | Available=True | phase: Degraded",
+    "Degraded",
+    "| | phase: Healthy",
+  ],
+  [
+    "Queue.sqs.aws.upbound.io",
+    "waiting | Ready=True Synced=False",
+    "Synced is False",
+    "| Ready=True Synced=True",
+  ],
+  [
+    "VolumeSnapshot.snapshot.storage.k8s.io",
+    "waiting | | readyToUse: false",
+    "is false",
+    "| | readyToUse: true",
+  ],
+  [
+    "Prometheus.monitoring.coreos.com",
+    "waiting | Available=Degraded | | spec: {version: v3.1.0}",
+    "Degraded",
+    "| Available=True Reconciled=True",
+  ],
+  [
+    "AutoOpsAgentPolicy.autoops.k8s.elastic.co",
+    "failed | | observedGeneration: 1, phase: Invalid | spec: {version: 9.2.4}",
+    "Invalid",
+    "| | phase: Ready",
+  ],
+  [
+    "Logstash.logstash.k8s.elastic.co",
+    "waiting | | observedGeneration: 1, health: yellow",
+    "yellow",
+    "| | health: green",
+  ],
+  [
+    "ElasticsearchAutoscaler.autoscaling.k8s.elastic.co",
+    "waiting | Active=True Healthy=False | observedGeneration: 1",
+    "Healthy is False",
+    "| Active=True Healthy=True",
+  ],
+  [
+    "StackConfigPolicy.stackconfigpolicy.k8s.elastic.co",
+    "failed | | observedGeneration: 1, phase: Conflict",
+    "Conflict",
+    "| | phase: Ready",
+  ],
+  [THING, "failed | | observedGeneration: 1, state: error", "error", "| | state: ready"],
+  [THING, "failed | | phase: Failed", "Failed", "| | phase: Ready"],
+  [
+    THING,
+    "waiting | Ready=True | observedGeneration: 0",
+    "observed 0",
+    "| | observedGeneration: 1",
+  ],
+  [THING, "waiting | | phase: Calm", `ready: 'status.phase == "Calm"'`, "| | phase: Ready"],
+  [THING, "waiting | | phase: Ready, conditions: 3", "unexpected type", "| Ready=True"],
+  [
+    THING,
+    "waiting | | phase: Ready, conditions: [{type: Degraded, status: true}]",
+    "unexpected type",
+    "| Ready=True",
+  ],
+  [
+    "Prometheus.monitoring.coreos.com",
+    "waiting | Available=True Reconciled=True | replicas: 2, updatedReplicas: [1]",
+    "unexpected type",
+    "| | updatedReplicas: 2",
+  ],
+  [
+    "Agent.agent.k8s.elastic.co",
+    "waiting | | observedGeneration: 1, health: yellow",
+    "yellow",
+    "| | health: green",
+  ],
+] as const;
+
+describeReal("the status that operators write", () => {
+  test("holds dependents while it is unhealthy, stalls at once on a failure, and opens the gate when healthy", async () => {
+    const kinds = new Set(
+      CASES.map(([kind]) => kind).filter((kind) => !kind.endsWith(".elastic.co")),
+    );
+    await Promise.all([...kinds].map(async (kind) => serve(kind, OPEN)));
+    const stack = await openTestStack();
+    const cases = CASES.map(([kind, unhealthy, quote, healthy], index) => {
+      const { label, object } = parseState(kind, unhealthy);
+      const target = resource(kind, `case-${index}`, object["spec"] ?? {});
+      return {
+        label,
+        unhealthy,
+        quote,
+        healthy,
+        target,
+        dependent: after(`case-${index}`, `${kind}/case-${index}`),
+      };
+    });
+    await stack.commit(
+      manifestFiles(...cases.flatMap(({ target, dependent }) => [target, dependent])),
+    );
+    await passUntil(stack, "the targets exist", ({ writes }) => writes >= cases.length);
+
+    await Promise.all(
+      cases.map(async ({ target, unhealthy }) => writeStatus(stack, target, unhealthy)),
+    );
+    await eventually("every status is judged", async () => {
+      await stack.pass();
+      for (const { label, quote, target, dependent } of cases) {
+        expect(blockersOf(stack, idIn(stack.namespace, dependent))).toEqual([
+          expect.stringContaining(quote),
+        ]);
+        expect(stack.object(idIn(stack.namespace, target))?.phase).toBe(
+          label === "failed" ? "Stalled" : "ApplyingChanges",
+        );
+      }
+      return true;
+    });
+    const dependents = cases.map(({ dependent }) => dependent);
+    expect(await findLive(stack, dependents)).toEqual([]);
+
+    await Promise.all(
+      cases.map(async ({ target, healthy }) => writeStatus(stack, target, healthy)),
+    );
+    await passUntil(stack, "in sync", ({ inSync }) => inSync);
+    expect(await findLive(stack, dependents)).toHaveLength(cases.length);
+  });
+
+  test("a version is awaited only where the CRD has status.version, and a range holds either way", async () => {
+    const [silent, reporting] = [
+      "Monitor.health.test.lockstep.dev",
+      "Reporter.health.test.lockstep.dev",
+    ];
+    const conditions = { type: "array", items: OPEN };
+    await serve(silent, { type: "object", properties: { conditions } });
+    await serve(reporting, {
+      type: "object",
+      properties: { conditions, version: { type: "string" } },
+    });
+    const stack = await openTestStack();
+    const targets = [silent, reporting].map((kind) => resource(kind, "main", { version: "3.1.0" }));
+    const free = after("free", `${silent}/main`);
+    const held = [after("range", `${silent}/main@>=3.0.0`), after("awaiting", `${reporting}/main`)];
+    await stack.commit(manifestFiles(...targets, free, ...held));
+    await passUntil(stack, "the targets exist", ({ writes }) => writes >= 2);
+    await Promise.all(
+      targets.map(async (target) => writeStatus(stack, target, "| Available=True")),
+    );
+    await passUntil(
+      stack,
+      "only the version gates hold",
+      ({ writes }) =>
+        writes === 3 &&
+        held.every((each) =>
+          blockersOf(stack, idIn(stack.namespace, each)).join().includes("VersionUnknown"),
+        ),
+    );
+    expect(targets.map((each) => stack.object(idIn(stack.namespace, each))?.phase)).toEqual([
+      "Ready",
+      "ApplyingChanges",
+    ]);
+    expect(await findLive(stack, [free, ...held])).toMatchObject([{ metadata: { name: "free" } }]);
+  });
+
+  test("an autoscaling/v1 autoscaler and a ServiceMonitor without a status become ready", async () => {
+    const monitor = "ServiceMonitor.monitoring.coreos.com";
+    await serve(monitor, OPEN);
+    const stack = await openTestStack();
+    const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
+    const autoscaler = {
+      apiVersion: "autoscaling/v1",
+      kind: "HorizontalPodAutoscaler",
+      metadata: { name: "web" },
+      spec: { scaleTargetRef, maxReplicas: 3 },
+    };
+    const dependent = after("monitored", `${monitor}/web`);
+    await stack.commit(
+      manifestFiles(deployment("web"), autoscaler, resource(monitor, "web", {}), dependent),
+    );
+    await passUntil(stack, "in sync", ({ inSync }) => inSync);
+    expect(stack.object(idIn(stack.namespace, autoscaler))?.phase).toBe("Ready");
+    expect(await findLive(stack, [dependent])).toHaveLength(1);
+  });
+
+  test("the spec.version of an APIService is not awaited", async () => {
+    const stack = await openTestStack();
+    // The API server serves the group of a CRD itself, so this APIService calls no other server.
+    const group = "local.health.test.lockstep.dev";
+    await serve(`Thing.${group}`, OPEN);
+    const name = `v1alpha1.${group}`;
+    const spec = { group, version: "v1alpha1", groupPriorityMinimum: 1000, versionPriority: 100 };
+    const api = {
+      apiVersion: "apiregistration.k8s.io/v1",
+      kind: "APIService",
+      metadata: { name },
+      spec,
+    };
+    const dependent = after("client", `APIService.apiregistration.k8s.io/${name}`);
+    await stack.commit(manifestFiles(api, dependent));
+    await passUntil(stack, "in sync", ({ inSync }) => inSync);
+    expect(await findLive(stack, [dependent])).toHaveLength(1);
+  });
+});

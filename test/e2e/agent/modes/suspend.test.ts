@@ -1,0 +1,86 @@
+import { expect, test } from "vitest";
+import { suspendStack } from "../../../../src/agent/operations/controls.ts";
+import { textAt } from "../../../../src/core/object/json.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { patchAsX } from "../../../support/ownership/protected-fields.ts";
+import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
+import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { movableClock } from "../../../support/time/movable-clock.ts";
+
+const SKY = settings("sky", { colour: "blue" });
+const GREY = settings("sky", { colour: "grey" });
+
+async function colourOf({ namespace }: TestStack): Promise<string | undefined> {
+  return textAt(await admin().get(targetIn(namespace, SKY)), "data", "colour");
+}
+
+describeReal("A suspended stack", () => {
+  test("the pass that reverts a hot-fix does not say in sync while its pods still run", async () => {
+    const stack = await openTestStack();
+    const web = targetIn(stack.namespace, deployment("web"));
+    await stack.commit(manifestFiles(deployment("web")));
+    await stack.sync();
+    await suspendStack(stack.stack, { reason: "hot-fix", until: "" });
+    await patchAsX(web, { spec: { template: { metadata: { labels: { fix: "yes" } } } } });
+    await passUntil(
+      stack,
+      "the hot-fix has rolled out",
+      ({ drift, objects }) => drift.length > 0 && objects[0]?.phase === "Ready",
+    );
+    await suspendStack(stack.stack, undefined);
+    const status = await passUntil(stack, "it is reverted", ({ drift }) =>
+      drift.some(({ action }) => action === "reverted"),
+    );
+    expect(status).toMatchObject({ inSync: false, objects: [{ phase: "ApplyingChanges" }] });
+    expect(await stack.sync()).toMatchObject({ inSync: true });
+  });
+
+  test("a running agent writes nothing of it until it is resumed, and says why", async () => {
+    const stack = await openTestStack();
+    await stack.commit(manifestFiles(SKY));
+    stack.start();
+    await stack.until("it is in sync", ({ inSync }) => inSync);
+    const person = await openTestStack({ like: stack });
+    await suspendStack(person.stack, { reason: "freeze", until: "" });
+    await stack.until("it is seen", ({ suspended }) => suspended?.reason === "freeze");
+
+    const mark = await auditMark();
+    const commit = await stack.commit(manifestFiles(GREY));
+    await patchAsX(targetIn(stack.namespace, SKY), { data: { cloud: "white" } });
+    const held = await stack.until(
+      "both are seen",
+      ({ revision, drift }) => revision === commit && drift.length > 0,
+    );
+    expect([held.inSync, await writesSince(stack, mark)]).toEqual([false, []]);
+    expect(await colourOf(stack)).toBe("blue");
+
+    await suspendStack(person.stack, undefined);
+    await stack.until("it goes on", ({ inSync, suspended }) => inSync && suspended === undefined);
+    expect(await colourOf(stack)).toBe("grey");
+  });
+
+  test("one that ends by itself goes on then, and a restart remembers it", async () => {
+    const stack = await openTestStack();
+    await stack.commit(manifestFiles(SKY));
+    await stack.sync();
+    const clock = movableClock();
+    const until = new Date(clock.now() + 600_000).toISOString();
+    await suspendStack(stack.stack, { reason: "", until });
+    await stack.commit(manifestFiles(GREY));
+    const later = await openTestStack({ like: stack, clock });
+    await passes(later, 2);
+    expect(later.stack.status.suspended).toBeDefined();
+    expect(await colourOf(later)).toBe("blue");
+    await resumeShortlyBefore(later, clock, until);
+    await later.until("it goes on", ({ inSync }) => inSync);
+    expect(await colourOf(later)).toBe("grey");
+  });
+});

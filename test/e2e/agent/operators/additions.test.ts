@@ -1,0 +1,242 @@
+import { beforeAll, expect, test } from "vitest";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  reportReady,
+  serveKind as serveConditions,
+} from "../../../support/cluster/custom-kinds.ts";
+import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
+import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
+import { marked, service, settings } from "../../../support/manifests/kube-manifests.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+const GROUP = "additions.example";
+const READY = { status: { conditions: [{ type: "Ready", status: "True" }] } };
+const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "webhook-cert" } };
+const RELABELLED = { labels: { tier: "b" } };
+
+function bucket(spec: JsonObject = { public: false }): JsonObject {
+  return { apiVersion: `${GROUP}/v1`, kind: "Bucket", metadata: { name: "photos" }, spec };
+}
+
+describeReal("What operators add", () => {
+  beforeAll(async () => serveKind("Bucket", GROUP));
+
+  test.concurrent("a controller's additions survive reverts, commits and restarts, but not strict ownership", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const object = await OperatedObject.open({ whenDone }, bucket());
+    const annotations = { "crossplane.io/external-name": "b-17", "operator-version": "1" };
+    const added = {
+      metadata: { annotations, labels: { "secret.example/17": "true" } },
+      spec: { region: "north" },
+    };
+    await object.patch("provider", READY, "status");
+    await object.patch("provider", added);
+    expect(await object.reconcile()).toMatchObject({ inSync: true, drift: [] });
+    expect(await object.why("/spec/region")).toBe(
+      "allowed: added by the object's controller, which writes its status",
+    );
+    expect(await object.why("/metadata/annotations/crossplane.io~1external-name")).toContain(
+      "rule for Crossplane",
+    );
+
+    await object.patch("kubectl-patch", { status: { note: "x" } }, "status");
+    await object.patch("kubectl-patch", { spec: { byPerson: 1 } });
+    await object.patch("script", { spec: { byScript: 1 } });
+    await object.patch("provider", { spec: { public: true } });
+    await object.reconcile();
+    expect(objectAt(await object.live(), "spec")).toEqual({ public: false, region: "north" });
+
+    await object.commit(bucket({ versioned: true }));
+    await object.restart();
+    expect(await object.live()).toMatchObject(added);
+
+    await object.restart(["ownership: { strict: true }"]);
+    expect(JSON.stringify(await object.live())).not.toMatch(/north|b-17/);
+  });
+
+  test.concurrent("what Git drops is removed although the controller has added to it", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const spec = { public: false, rules: [{ days: 1 }], backup: { at: "night" } };
+    const object = await OperatedObject.open({ whenDone }, bucket(spec));
+    const defaulted = {
+      public: false,
+      region: "north",
+      rules: [{ days: 1, id: "r1" }],
+      backup: { at: "night", keep: 7 },
+    };
+    await object.update("provider", defaulted, { finalizers: [`${GROUP}/empty`] });
+    const { drift } = await object.reconcile();
+    expect(drift).toMatchObject([{ path: "/spec/rules", action: "ignored" }]);
+    await object.commit(marked(bucket(spec), RELABELLED));
+    expect(objectAt(await object.live(), "spec")).toEqual(defaulted);
+
+    await object.commit(bucket());
+    expect(objectAt(await object.live(), "spec")).toEqual({ public: false, region: "north" });
+  });
+
+  test.concurrent("a spec that holds only a list that the controller took over survives a commit", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const manifest = bucket({ rules: [{ days: 1 }] });
+    const object = await OperatedObject.open({ whenDone }, manifest);
+    await object.update("provider", { rules: [{ days: 1, filter: {} }] });
+    await object.reconcile();
+    await object.commit(marked(manifest, RELABELLED));
+    expect((await object.restart()).drift).toEqual([]);
+    expect(objectAt(await object.live(), "spec")).toEqual({ rules: [{ days: 1, filter: {} }] });
+  });
+
+  test.concurrent.for([
+    ["no data", SECRET],
+    ["an empty map", { ...SECRET, data: {} }],
+    [
+      "empty TLS keys",
+      { ...SECRET, type: "kubernetes.io/tls", data: { "tls.crt": "", "tls.key": "" } },
+    ],
+  ] as const)(
+    "a program's keys stay in a Secret with %s, and a person's do not",
+    async ([, manifest], { onTestFinished: whenDone }) => {
+      const object = await OperatedObject.open({ whenDone }, manifest);
+      const data = { "tls.crt": "Yw==", "tls.key": "aw==", "ca.crt": "YQ==" };
+      await object.patch("webhook", { data });
+      expect(await object.reconcile()).toMatchObject({ inSync: true, drift: [], lints: [] });
+      await object.patch("kubectl-edit", { stringData: { mine: "x" } });
+      await object.reconcile();
+      await object.commit(marked(manifest, RELABELLED));
+      await object.restart();
+      expect(objectAt(await object.live(), "data")).toEqual(data);
+      expect(await object.why("/data/ca.crt")).toContain("Git gives it no data");
+    },
+  );
+
+  test.concurrent.for([
+    ["a Secret", SECRET, {}],
+    ["a ConfigMap", { ...SECRET, kind: "ConfigMap" }, {}],
+    ["a Secret that keeps its placeholder", { ...SECRET, data: { key: "" } }, { key: "" }],
+    ["a Secret that drops its placeholder", { ...SECRET, data: { key: "" } }, {}],
+  ] as const)(
+    "a program's keys outlive Git's first key in %s",
+    async ([, manifest, blank], { onTestFinished: whenDone }) => {
+      const object = await OperatedObject.open({ whenDone }, manifest);
+      const filled = { key: "aw==", ca: "YQ==" };
+      await object.patch("webhook", { data: filled });
+      await object.reconcile();
+      await object.commit({ ...manifest, data: { ...blank, git: "MQ==" } });
+      expect(await object.restart()).toMatchObject({ inSync: true, drift: [] });
+      expect(objectAt(await object.live(), "data")).toEqual({ ...filled, git: "MQ==" });
+      expect(await object.why("/data/ca")).toContain("before Git gave it data");
+
+      await object.commit({ ...manifest, data: { ...blank, git: "Mg==" } });
+      await object.patch("webhook", { data: { git: "eA==", key: "bg==" } });
+      await object.patch("script", { data: { unknown: "eA==" } });
+      await object.patch("kubectl-edit", { data: { mine: "eA==" } });
+      await object.reconcile();
+      expect(objectAt(await object.live(), "data")).toEqual({
+        ...filled,
+        key: "bg==",
+        git: "Mg==",
+      });
+    },
+  );
+
+  test.concurrent.for(["kubectl-edit", "script"])(
+    "what %s adds inside an atomic list is reverted although the controller wrote the list last",
+    async (manager, { onTestFinished: whenDone }) => {
+      const object = await OperatedObject.open({ whenDone }, bucket({ rules: [{ days: 1 }] }));
+      await object.patch("provider", READY, "status");
+      await object.patch(manager, { spec: { rules: [{ days: 1, public: true }] } });
+      await object.update("provider", { rules: [{ days: 1, public: true, filter: {} }] });
+      await untilSeen(object.stack, object.target);
+      expect((await object.stack.pass()).drift).toMatchObject([{ path: "/spec/rules", manager }]);
+      await object.reconcile();
+      expect(objectAt(await object.live(), "spec")).toEqual({ rules: [{ days: 1 }] });
+
+      const defaulted = { rules: [{ days: 1, public: true }] };
+      await object.update("provider", defaulted);
+      await object.reconcile();
+      expect(objectAt(await object.live(), "spec")).toEqual(defaulted);
+    },
+  );
+
+  test.concurrent("the marks of APIcast's operator stay, and a person's label does not", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const apicast = await serveConditions("APIcast", "apps.3scale.net", { hasStatus: true });
+    const object = await OperatedObject.open({ whenDone }, apicast("edge", { replicas: 1 }));
+    const labels = {
+      ...objectAt(await reportReady(object.target), "metadata", "labels"),
+      "secret.apicast.apps.3scale.net/7c1e": "true",
+    };
+    const annotations = { "apicast.apps.3scale.net/operator-version": "0.13.0" };
+    await object.update("manager", { replicas: 1 }, { labels, annotations });
+    expect(await object.reconcile()).toMatchObject({ inSync: true, drift: [] });
+    await object.patch("kubectl-label", { metadata: RELABELLED });
+    await object.reconcile();
+    const live = await object.live();
+    expect(objectAt(live, "metadata", "labels")).toEqual(labels);
+    expect(live).toMatchObject({ metadata: { annotations } });
+  });
+
+  test.concurrent("keys from before the first sync stay", async ({ onTestFinished: whenDone }) => {
+    const namespace = await freshNamespace();
+    const data = { "tls.key": "aw==" };
+    await admin().create(
+      { ...SECRET, metadata: { ...SECRET.metadata, namespace }, data },
+      { as: "webhook" },
+    );
+    const object = await OperatedObject.open({ whenDone, namespace }, SECRET);
+    expect(objectAt(await object.live(), "data")).toEqual(data);
+  });
+
+  test.concurrent("the hash that Argo Rollouts adds to a Service's atomic selector stays, and another app does not", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const object = await OperatedObject.open({ whenDone }, service("web"));
+    const selector = { app: "web", "rollouts-pod-template-hash": "abc" };
+    await object.patch("rollouts-controller", { spec: { selector } });
+    await object.reconcile();
+    await object.commit(marked(service("web"), RELABELLED));
+    expect(objectAt(await object.live(), "spec", "selector")).toEqual(selector);
+    await object.patch("rollouts-controller", { spec: { selector: { app: "other" } } });
+    await object.reconcile();
+    expect(textAt(await object.live(), "spec", "selector", "app")).toBe("web");
+  });
+
+  test.concurrent("the entry that a fight prints ends the fight", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const manifest = settings("sky", { colour: "blue" });
+    const object = await OperatedObject.open(
+      { whenDone, config: ["fights: { budget: 2 }"] },
+      manifest,
+    );
+    const edit = { metadata: { labels: { "example.org/team": "red" } }, data: { colour: "red" } };
+    for (let round = 0; round < 3; round += 1) {
+      await object.patch("painter: v2*", edit);
+      await object.reconcile();
+    }
+    const entries = (await object.reconcile()).fights.flatMap(({ allow = [] }) => allow);
+    expect(entries).toHaveLength(2);
+    expect((await object.restart([`ownership: { allow: [${entries.join(", ")}] }`])).inSync).toBe(
+      true,
+    );
+    expect(await object.live()).toMatchObject(edit);
+  });
+
+  test.concurrent.for(["kustomize-controller", "argocd-controller"])(
+    "a take-over from %s leaves no entry of it",
+    async (as, { onTestFinished: whenDone }) => {
+      const namespace = await freshNamespace();
+      const manifest = settings("sky", { colour: "blue" }, { namespace });
+      const installed = marked(manifest, { labels: { by: as }, annotations: { by: as } });
+      await (as === "argocd-controller"
+        ? admin().create(installed, { as })
+        : admin().apply(installed, { as }));
+      const object = await OperatedObject.open({ whenDone, namespace }, manifest);
+      const entries = listAt(await object.live(), "metadata", "managedFields");
+      expect(entries.map((each) => textAt(each, "manager"))).toEqual(["lockstep"]);
+    },
+  );
+});

@@ -1,0 +1,108 @@
+import { expect, test } from "vitest";
+import { numberAt } from "../../../../src/core/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
+import { deployment, marked } from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+
+const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "keys" } };
+const POOL = { cidr: "172.16.0.0/13", encapsulation: "VXLAN" };
+const WEBHOOK = {
+  name: "injector.reports.example",
+  admissionReviewVersions: ["v1"],
+  sideEffects: "None",
+  clientConfig: { url: "https://127.0.0.1:1/", caBundle: "" },
+};
+
+/** Public bug reports in which a sync undid what a program wrote. `next` is a later commit. */
+const REPORTS = [
+  {
+    url: "https://github.com/projectcalico/calico/issues/7228",
+    git: {
+      apiVersion: "reports.example/v1",
+      kind: "Installation",
+      metadata: { name: "default" },
+      spec: { calicoNetwork: { ipPools: [POOL] } },
+    },
+    manager: "operator",
+    written: {
+      metadata: { finalizers: ["tigera.io/operator-cleanup"] },
+      spec: {
+        variant: "Calico",
+        calicoNetwork: { ipPools: [{ ...POOL, blockSize: 26, nodeSelector: "all()" }] },
+      },
+    },
+  },
+  {
+    url: "https://github.com/mittwald/kubernetes-replicator/issues/240",
+    git: { ...SECRET, type: "kubernetes.io/tls", data: { "tls.crt": "", "tls.key": "" } },
+    manager: "kubernetes-replicator",
+    written: {
+      metadata: { annotations: { "replicator.v1.mittwald.de/replicated-from-version": "7" } },
+      data: { "tls.crt": "Yw==", "tls.key": "aw==" },
+    },
+  },
+  {
+    url: "https://github.com/argoproj/argo-helm/issues/200",
+    git: SECRET,
+    manager: "argocd-server",
+    written: { data: { "server.secretkey": "aw==" } },
+    next: { data: { "webhook.github.secret": "cw==" } },
+  },
+  {
+    url: "https://github.com/argoproj/argo-cd/issues/1487",
+    git: {
+      apiVersion: "admissionregistration.k8s.io/v1",
+      kind: "MutatingWebhookConfiguration",
+      metadata: { name: "empty-bundle" },
+      webhooks: [WEBHOOK],
+    },
+    manager: "sidecar-injector",
+    written: {
+      webhooks: [{ ...WEBHOOK, clientConfig: { ...WEBHOOK.clientConfig, caBundle: "Y2E=" } }],
+    },
+  },
+  {
+    url: "https://github.com/argoproj/argo-cd/issues/4038",
+    git: deployment("web"),
+    manager: "pykube-ng",
+    written: {
+      metadata: { annotations: { "downscaler/original-replicas": "1" } },
+      spec: { replicas: 0 },
+    },
+  },
+];
+
+describeReal("Harmful reverts from public bug reports", () => {
+  test.concurrent.for(REPORTS)(
+    "what $manager wrote survives a pass and a commit",
+    async (report, { onTestFinished: whenDone }) => {
+      const { git, manager, written, next } = report;
+      if (git.kind === "Installation") await serveKind(git.kind, "reports.example");
+      const object = await OperatedObject.open({ whenDone }, git);
+      whenDone(async () => admin().delete(object.target));
+      await object.patch(manager, written);
+      await object.reconcile();
+      await object.commit(marked({ ...git, ...next }, { labels: { tier: "b" } }));
+      expect(await object.live()).toMatchObject(written);
+    },
+  );
+
+  test.concurrent("scaling down without the downscaler's marker, or by a person, is reverted", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const object = await OperatedObject.open({ whenDone }, deployment("web"));
+    const marker = { annotations: { "downscaler/original-replicas": "1" } };
+    for (const [manager, metadata] of [
+      ["pykube-ng", {}],
+      ["kubectl-edit", marker],
+    ] as const) {
+      await object.patch(manager, { metadata, spec: { replicas: 0 } });
+      await eventually("the replicas are restored", async () => {
+        await object.reconcile();
+        return numberAt(await object.live(), "spec", "replicas") === 1;
+      });
+    }
+    expect(await object.live()).not.toMatchObject({ metadata: marker });
+  });
+});

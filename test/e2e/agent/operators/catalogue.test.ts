@@ -1,0 +1,166 @@
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import type { JsonObject } from "../../../../src/core/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  marked,
+  service,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import {
+  after,
+  findLive,
+  OPEN,
+  operate,
+  resource,
+  serve,
+  writeStatus,
+} from "../../../support/rollout/operator-kinds.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { parseTable } from "../../../support/runner/parse-table.ts";
+import { blockersOf, passes } from "../../../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { commitOnly } from "../../../support/stack/whole-commits.ts";
+
+/** A dependent, its spec, the target `main`, and the target's ready status. Without a status, the target only has to exist. */
+const REFERENCES = parseTable(`
+  Certificate.cert-manager.io | {issuerRef: {name: main, kind: Issuer}} | Issuer.cert-manager.io | Ready=True
+  ExternalSecret.external-secrets.io | {secretStoreRef: {name: main, kind: SecretStore}} | SecretStore.external-secrets.io | Ready=True
+  KafkaTopic.kafka.strimzi.io | {partitions: 1} | Kafka.kafka.strimzi.io | Ready=True
+  Queue.rabbitmq.com | {rabbitmqClusterReference: {name: main}} | RabbitmqCluster.rabbitmq.com | AllReplicasReady=True ReconcileSuccess=True
+  Grant.k8s.mariadb.com | {mariaDbRef: {name: main}} | MariaDB.k8s.mariadb.com | Ready=True
+  Pooler.postgresql.cnpg.io | {cluster: {name: main}} | Cluster.postgresql.cnpg.io | Ready=True | phase: Cluster in healthy state
+  Kustomization.kustomize.toolkit.fluxcd.io | {sourceRef: {name: main, kind: Bucket}} | Bucket.source.toolkit.fluxcd.io | Ready=True
+  HTTPRoute.gateway.networking.k8s.io | {parentRefs: [{name: main}]} | Gateway.gateway.networking.k8s.io
+  GRPCRoute.gateway.networking.k8s.io | {rules: [{backendRefs: [{name: main}]}]} | Service
+  Queue.sqs.aws.upbound.io | {providerConfigRef: {name: main}} | ProviderConfig.aws.upbound.io
+`);
+
+/** A kind, a spec for 17.2, its ready status, and its pods' container if they tell the version. `$V` is the running version. */
+const VERSIONS = parseTable(`
+  Kafka.kafka.strimzi.io | {kafka: {version: 17.2.0}} | Ready=True | kafkaVersion: $V
+  Instance.rds.aws.upbound.io | {forProvider: {engineVersion: 17.2.0}} | Ready=True Synced=True | atProvider: {engineVersion: $V}
+  HelmRelease.helm.toolkit.fluxcd.io | {chart: {spec: {version: 17.2.0}}} | Ready=True | history: [{chartVersion: $V}]
+  Cluster.postgresql.cnpg.io | {imageName: "db:17.2.0"} | Ready=True | phase: Cluster in healthy state | postgres
+  CephCluster.ceph.rook.io | {cephVersion: {image: "db:17.2.0"}} | Ready=True | phase: Ready, ceph: {health: HEALTH_OK} | mon
+  PerconaXtraDBCluster.pxc.percona.com | {pxc: {image: "db:17.2.0"}} | ready=True | state: ready | pxc
+  Prometheus.monitoring.coreos.com | {version: v17.2.0} | Available=True Reconciled=True | paused: false | prometheus
+  RabbitmqCluster.rabbitmq.com | {image: "db:17.2.0"} | AllReplicasReady=True ReconcileSuccess=True | observedGeneration: 1 | rabbitmq
+  postgresql.acid.zalan.do | {postgresql: {version: "17"}, numberOfInstances: 1} | Ready=True | PostgresClusterStatus: Running | postgres
+  Rollout.argoproj.io | {template: {spec: {containers: [{name: web, image: "db:17.2.0"}]}}} | Available=True | phase: Healthy | web
+`);
+
+/** The catalogue has no version for these, because what runs may rightly differ from what is declared. */
+const CONFIGURED = [
+  {
+    kind: "Instance.rds.aws.upbound.io",
+    version: {
+      declared: "spec.forProvider.engineVersion",
+      running: "status.atProvider.engineVersion",
+    },
+  },
+  {
+    kind: "HelmRelease.helm.toolkit.fluxcd.io",
+    version: { declared: "spec.chart.spec.version", running: "status.history[0].chartVersion" },
+  },
+];
+
+/** Waits until exactly the expected ones of the objects exist, and checks that further passes add none. */
+async function expectLive(
+  stack: TestStack,
+  objects: readonly JsonObject[],
+  expected = objects,
+): Promise<void> {
+  async function check(): Promise<true> {
+    await passes(stack, 2);
+    const live = await findLive(stack, objects);
+    expect(live.map((each) => idIn(stack.namespace, each))).toEqual(
+      expected.map((each) => idIn(stack.namespace, each)),
+    );
+    return true;
+  }
+  await eventually("the objects exist", check);
+  await check();
+}
+
+describeReal("Operators' references and versions", () => {
+  test.concurrent("a resource waits for the one that it refers to", async ({ onTestFinished }) => {
+    const kinds = REFERENCES.flatMap(([kind, , target]) => [kind, target]);
+    await Promise.all(
+      kinds.filter((kind) => kind !== "Service").map(async (kind) => serve(kind, OPEN)),
+    );
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const rows = REFERENCES.map(([kind, spec, target, ...status]) => ({
+      dependent: marked(resource(kind, "user", parse(spec)), {
+        labels: { "strimzi.io/cluster": "main" },
+      }),
+      target: marked(target === "Service" ? service("main") : resource(target, "main", {}), {
+        annotations: { "lockstep.dev/after": "ConfigMap/go@exists" },
+      }),
+      status: status.join("|"),
+    }));
+    const dependents = rows.map(({ dependent }) => dependent);
+    const targets = rows.map(({ target }) => target);
+    await commitOnly(stack, ...dependents, ...targets);
+    await passes(stack, 3);
+    expect(await findLive(stack, dependents)).toEqual([]);
+
+    await commitOnly(stack, ...dependents, ...targets, settings("go", {}));
+    const early = rows.filter(({ status }) => status === "").map(({ dependent }) => dependent);
+    await expectLive(stack, [...targets, ...dependents], [...targets, ...early]);
+
+    for (const { target, status } of rows) {
+      if (status !== "") await writeStatus(stack, target, `| ${status}`);
+    }
+    await expectLive(stack, dependents);
+  });
+
+  test.concurrent("a version gate opens when the declared version runs", async ({
+    onTestFinished,
+  }) => {
+    await Promise.all(VERSIONS.map(async ([kind]) => serve(kind, OPEN)));
+    const stack = await openTestStack({
+      whenDone: onTestFinished,
+      config: [`health: ${JSON.stringify(CONFIGURED)}`],
+    });
+    const targets = VERSIONS.map(([kind, spec]) => resource(kind, "main", parse(spec)));
+    const dependents = VERSIONS.map(([kind], at) => after(`user-${at}`, `${kind}/main@>=17`));
+    async function run(version: string): Promise<void> {
+      for (const [at, [, , conditions, fields, name]] of VERSIONS.entries()) {
+        if (name !== undefined) {
+          const env = [{ name: "PGVERSION", value: version.split(".")[0] }];
+          const labels = {
+            app: `db-${at}`,
+            "cluster-name": targets[at].kind === "postgresql" ? "main" : "",
+          };
+          const template = {
+            metadata: { labels },
+            spec: { containers: [{ name, image: `db:${version}`, env }] },
+          };
+          await operate(
+            await admin().get(targetIn(stack.namespace, targets[at])),
+            deployment(labels.app, { spec: { template } }),
+          );
+        }
+        await writeStatus(stack, targets[at], `| ${conditions} | ${fields.replace("$V", version)}`);
+      }
+    }
+    await commitOnly(stack, ...targets, ...dependents);
+    await expectLive(stack, targets);
+    await run("16.1.0");
+    await eventually("every gate names the old version", async () => {
+      await stack.pass();
+      const blockers = dependents.map((each) =>
+        blockersOf(stack, idIn(stack.namespace, each)).join(),
+      );
+      expect(blockers.filter((each) => !each.includes("has 16"))).toEqual([]);
+      return true;
+    });
+    expect(await findLive(stack, dependents)).toEqual([]);
+    await run("17.2.0");
+    await expectLive(stack, dependents);
+  });
+});

@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { objectAt } from "../../../../src/core/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { ownersOf } from "../../../support/ownership/managed-fields.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+describeReal("What others hold of Git's", () => {
+  test("B7: a value that somebody changed and changed back goes with the pass in which Git drops it, and is nobody's addition", async () => {
+    const stack = await openTestStack();
+    const colours = settings("colours", { sky: "blue", sea: "green" });
+    const target = targetIn(stack.namespace, colours);
+    await stack.commit(manifestFiles(colours));
+    await stack.sync();
+    for (const sky of ["dark", "blue"]) {
+      await admin().patch(target, { merge: { data: { sky } } }, { as: "k9s" });
+    }
+    await untilSeen(stack, target);
+    await stack.pass();
+    expect(ownersOf(await admin().get(target), "data.sky")).toEqual(["k9s Update"]);
+
+    await stack.commit(manifestFiles(settings("colours", { sea: "green" })));
+    const { drift } = await stack.pass();
+
+    expect(objectAt(await admin().get(target), "data")).toEqual({ sea: "green" });
+    await untilSeen(stack, target);
+    expect([drift, (await stack.pass()).drift]).toEqual([[], []]);
+  });
+});

@@ -1,0 +1,217 @@
+import { expect, test } from "vitest";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import type { JsonObject } from "../../../../src/core/object/json.ts";
+import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
+import { nameOf } from "../../../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  service,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+
+const CONTAINERS = [{ name: "web", image: "web:1.0.0" }];
+const NO_NODE = { nodeSelector: { pool: "none" } };
+
+function mounting(name: string): JsonObject {
+  return { volumes: [{ name: "config", configMap: { name } }] };
+}
+
+/** A Deployment whose pods have the label `app: web`. */
+function web(name: string, pod: JsonObject = {}): JsonObject {
+  return { ...deployment("web", { pod }), metadata: { name } };
+}
+
+function jobSpec(config: string): JsonObject {
+  return {
+    template: {
+      metadata: { annotations: { "test.lockstep.dev/completes-after": "1h" } },
+      spec: { restartPolicy: "Never", containers: CONTAINERS, ...mounting(config) },
+    },
+  };
+}
+
+function cronJob(config: string): JsonObject {
+  const spec = { schedule: "0 0 29 2 *", jobTemplate: { spec: jobSpec(config) } };
+  return { apiVersion: "batch/v1", kind: "CronJob", metadata: { name: "report" }, spec };
+}
+
+async function untilHeld(stack: TestStack, text: string): Promise<StackStatus> {
+  return passUntil(stack, `an orphan is held with "${text}"`, ({ orphans }) =>
+    orphans.some(({ action, reason }) => action === "hold" && reason.includes(text)),
+  );
+}
+
+describeReal("Pruning what pods use", () => {
+  test.concurrent("a CronJob's run keeps its ConfigMap until its pod has finished", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const { namespace } = stack;
+    await syncOnly(stack, cronJob("one"), settings("one", {}));
+    const metadata = { name: "run", namespace };
+    const job = { apiVersion: "batch/v1", kind: "Job", metadata };
+    await admin().create({ ...job, spec: { ...jobSpec("one"), suspend: true } });
+    await commitOnly(stack, cronJob("two"), settings("two", {}));
+    await untilHeld(stack, `waits for Job.batch/${namespace}/run, whose next pod uses it`);
+
+    await admin().patch(targetIn(namespace, job), { merge: { spec: { suspend: false } } });
+    const kind = { apiVersion: "v1", kind: "Pod", namespace };
+    await expect
+      .poll(async () => admin().list(kind))
+      .toMatchObject([{ status: { phase: "Running" } }]);
+    stack.start();
+    const [pod = {}] = await admin().list(kind);
+    expect(await findLive(stack, settings("one", {}))).toBeDefined();
+
+    const finished = { merge: { status: { phase: "Succeeded" } } };
+    await admin().patch({ ...kind, name: nameOf(pod) }, finished, { subresource: "status" });
+    await expect
+      .poll(async () => findLive(stack, settings("one", {})), { timeout: 45_000 })
+      .toBeUndefined();
+    expect(await admin().list(kind)).toHaveLength(1);
+  });
+
+  test.concurrent("a pod from outside Git holds its ConfigMap, without further requests", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const { namespace } = stack;
+    await syncOnly(stack, deployment("web"), settings("shared", {}));
+    const pod = await admin().create({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "debug", namespace },
+      spec: { containers: CONTAINERS, ...mounting("shared") },
+    });
+    await commitOnly(stack, deployment("web"));
+    const status = await untilHeld(stack, `waits for Pod/${namespace}/debug, which uses it`);
+    expect(status.inSync).toBe(false);
+    await passes(stack, 3);
+    const mark = await auditMark();
+    await passes(stack, 3);
+    expect(await auditSince(mark, { user: stack.user.name, resource: "pods" })).toEqual([]);
+
+    await admin().delete(targetIn(namespace, pod));
+    await passUntil(stack, "it is pruned", ({ inSync }) => inSync);
+    expect(await findLive(stack, settings("shared", {}))).toBeUndefined();
+  });
+
+  test.concurrent("sync waits for a terminating pod, and then prunes what it used", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const { namespace } = stack;
+    await syncOnly(stack, deployment("web"), settings("shared", {}));
+    const pod = await admin().create({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "slow", namespace, finalizers: ["example.org/drain"] },
+      spec: { containers: CONTAINERS, ...mounting("shared") },
+    });
+    await admin().delete(targetIn(namespace, pod));
+    await commitOnly(stack, deployment("web"));
+    const synced = stack.sync();
+    await stack.until("it is held", ({ orphans }) => orphans[0]?.action === "hold");
+    await admin().patch(targetIn(namespace, pod), { merge: { metadata: { finalizers: null } } });
+    expect(await synced).toMatchObject({ inSync: true, orphans: [] });
+  });
+
+  test.concurrent("a stuck rollout holds only the ConfigMap that its pods mount", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const [mounted, unused] = [settings("mounted", {}), settings("unused", {})];
+    await syncOnly(stack, web("web", mounting("mounted")), mounted, unused);
+    await commitOnly(stack, web("web", NO_NODE));
+    await passUntil(stack, "one orphan is left", ({ orphans }) => orphans.length === 1);
+    await passes(stack, 2);
+    expect(await findLive(stack, mounted)).toBeDefined();
+    expect(await findLive(stack, unused)).toBeUndefined();
+  });
+
+  test.concurrent("a rollout does not hold the prune of the quota that blocks it", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const spec = { hard: { pods: "1" } };
+    const quota = { apiVersion: "v1", kind: "ResourceQuota", metadata: { name: "pods" }, spec };
+    await syncOnly(stack, web("web"), quota);
+    await commitOnly(stack, web("web", { terminationGracePeriodSeconds: 1 }));
+    await passUntil(stack, "the rollout completes", ({ inSync }) => inSync);
+    expect(await findLive(stack, quota)).toBeUndefined();
+  });
+});
+
+describeReal("Pruning what is replaced", () => {
+  test.concurrent("a renamed Deployment stays until its successor is ready", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    await syncOnly(stack, service("web"), web("web"));
+    await commitOnly(stack, service("web"), web("shop-web", NO_NODE));
+    await untilHeld(stack, `its successor Deployment.apps/${stack.namespace}/shop-web`);
+    await passes(stack, 3);
+    expect(await findLive(stack, web("web"))).not.toHaveProperty("metadata.deletionTimestamp");
+    await syncOnly(stack, service("web"), web("shop-web"));
+    expect(await findLive(stack, web("web"))).toBeUndefined();
+  });
+
+  test.concurrent("a successor that needs the same host port gets it", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const pod = {
+      containers: [{ ...CONTAINERS[0], ports: [{ containerPort: 80, hostPort: 9471 }] }],
+    };
+    await syncOnly(stack, service("web"), web("web", pod));
+    await syncOnly(stack, service("web"), web("shop-web", pod));
+    expect(await findLive(stack, web("web"))).toBeUndefined();
+  });
+
+  test.concurrent("a successor that the orphan's pod keeps off the node is a deadlock with a way out", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const { namespace } = stack;
+    const term = { labelSelector: { matchLabels: { app: "web" } }, topologyKey: "test/node" };
+    const pod = {
+      affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } },
+    };
+    const node = { apiVersion: "v1", kind: "Node", name: "fake" };
+    await admin().patch(node, { merge: { metadata: { labels: { "test/node": "fake" } } } });
+    await syncOnly(stack, service("web"), web("web", pod));
+    await commitOnly(stack, service("web"), web("shop-web", pod));
+    const { objects } = await untilHeld(
+      stack,
+      `kubectl delete deployment.apps web --namespace ${namespace}`,
+    );
+    expect(objects.find(({ id }) => id.endsWith("/shop-web"))?.conditions).toContainEqual(
+      expect.objectContaining({ type: "Deadlock" }),
+    );
+    await admin().delete(targetIn(namespace, web("web")));
+    await passUntil(stack, "the successor starts", ({ inSync }) => inSync);
+  });
+
+  test.concurrent("ConfigMaps with a new hash do not count toward the prune limit", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    for (const level of ["info", "debug"]) {
+      const configMapGenerator = "abcdefghijk".split("").map((name) => ({
+        name,
+        literals: [`LOG=${level}`],
+      }));
+      await stack.commit({ "kustomization.yaml": JSON.stringify({ configMapGenerator }) });
+      expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
+    }
+    const kind = { apiVersion: "v1", kind: "ConfigMap", namespace: stack.namespace };
+    expect(await admin().list(kind, "lockstep.dev/stack")).toMatchObject(
+      Array.from({ length: 11 }, () => ({ data: { LOG: "debug" } })),
+    );
+  });
+});

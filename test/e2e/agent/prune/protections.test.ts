@@ -1,0 +1,196 @@
+import { expect, test } from "vitest";
+import { confirmPrune } from "../../../../src/agent/operations/controls.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { annotationOf, labelOf } from "../../../../src/core/object/live-object.ts";
+import { serveKind } from "../../../support/cluster/custom-kinds.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { OperatedObject } from "../../../support/drift/operated-object.ts";
+import { annotate } from "../../../support/kubectl/person-words.ts";
+import {
+  idIn,
+  manifestFiles,
+  marked,
+  service,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+const FLUX = "kustomize.toolkit.fluxcd.io";
+const OPTIONS = "argocd.argoproj.io/sync-options";
+const POLICY = "helm.sh/resource-policy";
+const STAYS = settings("stays", { a: "b" });
+
+function secret(name: string, annotations: JsonObject = {}): JsonObject {
+  const metadata = { name, annotations };
+  return { apiVersion: "v1", kind: "Secret", metadata, stringData: { key: "placeholder" } };
+}
+
+async function remove(stack: TestStack, ...objects: readonly JsonObject[]): Promise<string> {
+  const files = Object.keys(manifestFiles(...objects));
+  return stack.commit(Object.fromEntries(files.map((file) => [file, null])));
+}
+
+async function existing(stack: TestStack, objects: readonly JsonObject[]): Promise<boolean[]> {
+  const found = objects.map(async (each) => admin().find(targetIn(stack.namespace, each)));
+  return (await Promise.all(found)).map((each) => each !== undefined);
+}
+
+describeReal("Protections of other tools", () => {
+  test("a mark in Git protects although its commit was rejected, also after a restart", async () => {
+    const before = { ...settings("frozen", { a: "b" }), immutable: true };
+    const after = marked({ ...before, data: { a: "c" } }, { annotations: { [POLICY]: "keep" } });
+    let stack = await openTestStack();
+    for (const object of [before, after]) {
+      await stack.commit(manifestFiles(STAYS, object));
+      await stack.sync();
+    }
+    await remove(stack, after);
+    for (let restarts = 0; restarts < 2; restarts += 1) {
+      stack = await openTestStack({ like: stack });
+      expect((await stack.sync()).orphans).toMatchObject([{ action: "keep" }]);
+    }
+    expect(await existing(stack, [before])).toEqual([true]);
+  });
+
+  test("marked objects are kept, and Prune=confirm waits without holding other prunes", async () => {
+    const kept = [
+      { labels: { [`${FLUX}/prune`]: "disabled" } },
+      { annotations: { [`${FLUX}/prune`]: "Disabled" } },
+      { annotations: { [`${FLUX}/reconcile`]: "disabled" } },
+      { annotations: { [`${FLUX}/ssa`]: "Ignore" } },
+    ].map((metadata, index) => settings(`kept-${index}`, { a: "b" }, metadata));
+    const asking = settings("asking", { a: "b" }, { annotations: { [OPTIONS]: "Prune=confirm" } });
+    const plain = settings("plain", { a: "b" });
+    const all = [...kept, asking, plain];
+    const stack = await openTestStack();
+    await stack.commit(manifestFiles(STAYS, ...all));
+    await stack.sync();
+
+    const commit = await remove(stack, ...all);
+    await stack.sync();
+    expect(await existing(stack, all)).toEqual([true, true, true, true, true, false]);
+
+    await confirmPrune(stack.stack, commit);
+    await stack.sync();
+    expect(await existing(stack, all)).toEqual([true, true, true, true, false, false]);
+  });
+
+  test("a mark that is set by hand outlasts reverts and commits, and keeps the object", async () => {
+    const key = secret("master-key");
+    const options = secret("options", { [OPTIONS]: "ServerSideApply=true" });
+    const stack = await openTestStack();
+    await stack.commit(manifestFiles(STAYS, key, options));
+    await stack.sync();
+    const [first, second] = [targetIn(stack.namespace, key), targetIn(stack.namespace, options)];
+    await annotate(first, `${POLICY}=keep`, "note=drift");
+    await annotate(second, `${OPTIONS}=ServerSideApply=true,Prune=false`);
+    await untilSeen(stack, first);
+    await untilSeen(stack, second);
+    await stack.sync();
+    const labels = { tier: "b" };
+    await stack.commit(manifestFiles(marked(key, { labels }), marked(options, { labels })));
+    expect((await stack.sync()).inSync).toBe(true);
+    const live = await admin().get(first);
+    expect([annotationOf(live, POLICY), annotationOf(live, "note"), labelOf(live, "tier")]).toEqual(
+      ["keep", undefined, "b"],
+    );
+
+    await remove(stack, key, options);
+    await stack.sync();
+    expect(await existing(stack, [key, options])).toEqual([true, true]);
+  });
+
+  test("a take-over removes the other tool's records, but not its protections", async () => {
+    const stack = await openTestStack();
+    const annotations = { "configmanagement.gke.io/managed": "enabled", [POLICY]: "keep" };
+    const labels = { [`${FLUX}/prune`]: "disabled" };
+    const metadata = { namespace: stack.namespace, annotations, labels };
+    await admin().apply(settings("stays", { a: "old" }, metadata), { as: "kustomize-controller" });
+    await stack.commit(manifestFiles(STAYS));
+    expect((await stack.sync()).inSync).toBe(true);
+    const live = await admin().get(targetIn(stack.namespace, STAYS));
+    expect(live).toMatchObject({
+      data: { a: "b" },
+      metadata: { labels, annotations: { [POLICY]: "keep" } },
+    });
+    expect(annotationOf(live, "configmanagement.gke.io/managed")).toBeUndefined();
+  });
+
+  test("a Secret that is created once keeps what a controller writes, until Git drops the mark", async () => {
+    const secrets = [
+      secret("a", { [`${FLUX}/ssa`]: "IfNotPresent" }),
+      secret("b", { "client.lifecycle.config.k8s.io/mutation": "ignore" }),
+    ];
+    const stack = await openTestStack({ config: ["allowSkip: false"] });
+    await stack.commit(manifestFiles(...secrets));
+    await stack.sync();
+    const targets = secrets.map((each) => targetIn(stack.namespace, each));
+    async function readKeys(): Promise<string[]> {
+      const live = await Promise.all(targets.map(async (each) => admin().get(each)));
+      return live.map((each) => atob(textAt(each, "data", "key") ?? ""));
+    }
+    for (const target of targets) {
+      await admin().patch(target, { merge: { stringData: { key: "real" } } }, { as: "issuer" });
+      await untilSeen(stack, target);
+    }
+    expect((await stack.sync()).inSync).toBe(true);
+    expect(await readKeys()).toEqual(["real", "real"]);
+
+    await stack.commit(manifestFiles(secret("a")));
+    await stack.sync();
+    expect(await readKeys()).toEqual(["placeholder", "real"]);
+  });
+});
+
+describeReal("Progressive delivery", () => {
+  test("a Rollout follows its Service and AnalysisTemplate, holds their prune, and keeps restartAt", async () => {
+    const template = (await serveKind("AnalysisTemplate", "argoproj.io"))("smoke", { metrics: [] });
+    const prePromotionAnalysis = { templates: [{ templateName: "smoke" }] };
+    const rollout = (await serveKind("Rollout", "argoproj.io"))("till", {
+      strategy: { blueGreen: { activeService: "till", prePromotionAnalysis } },
+    });
+    const parts = [service("till"), template];
+    const stack = await openTestStack();
+    const target = targetIn(stack.namespace, rollout);
+    const commit = await stack.commit(manifestFiles(rollout, ...parts));
+    await passUntil(
+      stack,
+      "all three are applied",
+      ({ objects }) => objects.filter((each) => each.appliedRevision === commit).length === 3,
+    );
+    const tiers = [...parts, rollout].map(
+      (each) => stack.object(idIn(stack.namespace, each))?.tier,
+    );
+    expect.soft(tiers).toEqual([0, 0, 1]);
+
+    const written = {
+      metadata: { annotations: { "rollout.argoproj.io/workload-generation": "1" } },
+      spec: { restartAt: "2030-01-31T18:00:00Z" },
+    };
+    await admin().patch(target, { merge: { spec: written.spec } }, { as: "kubectl-argo-rollouts" });
+    const { metadata } = written;
+    await admin().patch(target, { merge: { metadata } }, { as: "rollouts-controller" });
+    await untilSeen(stack, target);
+    await remove(stack, ...parts);
+    await passes(stack, 2);
+    const { orphans } = await stack.pass();
+    expect.soft(await admin().get(target)).toMatchObject(written);
+    expect.soft(await existing(stack, parts)).toEqual([true, true]);
+    const reason = expect.stringContaining("till, which depends on it in Git");
+    expect(orphans).toMatchObject([{ reason }, { reason }]);
+  });
+
+  test.each([80, 9898])("Flagger may give its Service the Canary's port %i", async (port) => {
+    const object = await OperatedObject.open(
+      {},
+      service("web", { ports: [{ name: "http", port: 80, targetPort: 8080 }] }),
+    );
+    const ports = [{ name: "http", protocol: "TCP", port, targetPort: 9898 }];
+    await object.patch("flagger", { spec: { ports, selector: { app: "web-primary" } } });
+    expect.soft((await object.reconcile()).inSync).toBe(true);
+    expect(objectAt(await object.live(), "spec")).toMatchObject({ ports });
+  });
+});

@@ -1,0 +1,138 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { findDifferences } from "../../../../src/agent/operations/preview.ts";
+import { explainUnadopted } from "../../../../src/core/messages/adoption.ts";
+import type { JsonObject } from "../../../../src/core/object/json.ts";
+import { describeReal } from "../../../support/cluster/real-cluster.ts";
+import { useGitea } from "../../../support/forge/use-gitea.ts";
+import { kubectl } from "../../../support/kubectl/kubectl.ts";
+import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
+import { chart, configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+const FILES = {
+  "base/kustomization.yaml": "resources: [colours.yaml]\n",
+  "base/colours.yaml": configMap("colours", "blue"),
+  "prod/kustomization.yaml": "namePrefix: built-\nresources: [../base]\n",
+  ...chart("chart", "app"),
+  "chart/templates/fixed.yaml": configMap("fixed"),
+  "plain.yaml": configMap("plain"),
+};
+
+describeReal("drift of overlays and charts, at a real Gitea", () => {
+  const gitea = useGitea();
+
+  async function open(lines = ["helm: { releaseName: shop }"], files = {}): Promise<GiteaStack> {
+    const opened = await openGiteaStack(gitea(), { lines });
+    await opened.commit({ ...FILES, ...files });
+    await opened.pass();
+    const observer = await opened.reopen([...lines, "mode: observe"]);
+    await observer.pass();
+    return observer;
+  }
+
+  test("B6: one pull request edits overlay, values and plain file, and its merge leaves no drift", async () => {
+    const opened = await open();
+    for (const name of ["built-colours", "shop-app", "plain"]) {
+      await edit(opened, name, { value: "grey" });
+    }
+    expect((await untilProposed(opened)).title).toMatch(/^Adopt 3 changes/);
+    expect(await editedFiles(opened)).toEqual([
+      "chart/values.yaml +1 -1",
+      "plain.yaml +1 -1",
+      "prod/kustomization.yaml +11 -0",
+    ]);
+
+    await opened.person.merge(opened.repository, 1);
+
+    expect((await findDifferences(opened.stack.stack)).differences).toEqual([]);
+    const enforcing = await opened.reopen(["helm: { releaseName: shop }"]);
+    await enforcing.pass();
+    expect((await findDifferences(enforcing.stack.stack)).differences).toEqual([]);
+  });
+
+  test("B6: drift without an edit opens a pull request with the report and the reason", async () => {
+    const opened = await open();
+    await edit(opened, "fixed", { value: "grey" });
+    const { title, body } = await untilProposed(opened);
+    expect(title).toMatch(/^Report 1 change/);
+    expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
+    expect(await editedFiles(opened)).toEqual([]);
+  });
+
+  test("no decrypted or substituted value reaches the pull request or its commit", async () => {
+    const [password, domain] = ["correct-horse-battery", "inner.example"];
+    const folder = await folderWith({ "plain.yaml": `password: ${password}\n` });
+    await runTool("age-keygen", "-o key", folder);
+    const recipient = (await runTool("age-keygen", "-y key", folder)).trim();
+    const lines = [
+      "helm: { releaseName: shop, valuesFiles: [prod.yaml, secret.yaml] }",
+      `decryption: { ageKeyFile: ${join(folder, "key")} }`,
+      `substitute: { vars: { DOMAIN: ${domain} } }`,
+    ];
+    const opened = await open(lines, {
+      "chart/prod.yaml": "",
+      "chart/secret.yaml": await runTool("sops", `--encrypt --age ${recipient} plain.yaml`, folder),
+      "chart/templates/login.yaml": configMap("login", "{{ .Values.password }}"),
+      "base/colours.yaml": configMap("colours", "www.${DOMAIN}"),
+    });
+    await edit(opened, "login", { value: "rotated-by-hand" });
+    await edit(opened, "built-colours", {
+      value: `api.${domain}`,
+      pasted: btoa(password),
+      sky: "grey",
+    });
+    await edit(opened, "plain", { value: password, pasted: domain });
+    await edit(opened, "shop-app", { value: "welcome" });
+
+    const { body } = await untilProposed(opened);
+
+    expect(body).toContain("Not included: 5 more differences");
+    expect(await editedFiles(opened)).toEqual([
+      "chart/prod.yaml +1 -0",
+      "prod/kustomization.yaml +11 -0",
+    ]);
+    const branch = `lockstep/test/${opened.stack.name}-adopt`;
+    const texts = await Promise.all(
+      (await opened.diffOf(1)).map(async (each) => opened.read(each.replace(/ .*/, ""), branch)),
+    );
+    const published = [body, ...texts].join("\n");
+    expect(published).toContain("(hidden)");
+    for (const value of [password, btoa(password), domain, "rotated-by-hand"]) {
+      expect(published).not.toContain(value);
+    }
+  });
+});
+
+async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Promise<void> {
+  await kubectl([
+    "patch",
+    "configmap",
+    name,
+    `--patch=${JSON.stringify({ data })}`,
+    "-n",
+    stack.namespace,
+  ]);
+  await untilSeen(stack, targetIn(stack.namespace, settings(name, {})));
+}
+
+/** The pull request, once its commit has the drift report. */
+async function untilProposed(
+  opened: GiteaStack,
+): Promise<{ readonly title: string; readonly body: string }> {
+  return eventually("a pull request with the report", async () => {
+    await opened.pass();
+    const [pull] = await opened.pulls();
+    return pull !== undefined && (await opened.diffOf(1)).some(isReport) ? pull : undefined;
+  });
+}
+
+async function editedFiles(opened: GiteaStack): Promise<readonly string[]> {
+  return (await opened.diffOf(1)).filter((each) => !isReport(each)).toSorted();
+}
+
+function isReport(path: string): boolean {
+  return path.startsWith("drift-reports/");
+}

@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { findConsumers } from "../../../../src/agent/operations/consumers.ts";
+import { type JsonObject } from "../../../../src/core/object/json.ts";
+import { uidOf } from "../../../../src/core/object/live-object.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
+import { reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { writesSince } from "../../../support/stack/follow-stack.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+
+function portal(note: string): JsonObject {
+  return {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "portal", labels: { "lockstep.dev/watched-by": "lockstep" } },
+    stringData: { note },
+  };
+}
+
+describeReal("Secrets named by custom resources", () => {
+  test("an APIcast follows its Secret, carries its uid, is not restarted, and holds its prune", async () => {
+    const apicast = await serveKind("APIcast", "apps.3scale.net", { hasStatus: true });
+    const gateway = apicast("edge", { adminPortalCredentialsRef: { name: "portal" } });
+    const stack = await openTestStack({ config: ["secrets: { window: 0s }"] });
+    const { namespace } = stack;
+    const start = await auditMark();
+    await commitOnly(stack, gateway, portal("one"));
+    await stack.pass();
+    expect(
+      (await writesSince(stack, start)).map(({ name }) => name).filter((name) => name !== "kept"),
+    ).toEqual(["portal", "edge"]);
+    await reportReady(targetIn(namespace, gateway));
+    await stack.sync();
+    const label = `source.lockstep.dev/${uidOf(await admin().get(targetIn(namespace, portal(""))))}`;
+    expect(await findLive(stack, gateway)).toMatchObject({
+      metadata: { generation: 1, labels: { [label]: "true" } },
+    });
+    expect(
+      await findConsumers(stack.stack, { group: "", kind: "Secret", namespace, name: "portal" }),
+    ).toMatchObject({
+      answer: {
+        consumers: [
+          {
+            id: idIn(namespace, gateway),
+            places: ["spec.adminPortalCredentialsRef"],
+            effect: "none",
+          },
+        ],
+      },
+    });
+
+    const mark = await auditMark();
+    await syncOnly(stack, gateway, portal("two"));
+    expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["portal"]);
+
+    await commitOnly(stack, gateway);
+    expect((await stack.sync()).orphans).toMatchObject([
+      { action: "hold", reason: expect.stringContaining("APIcast") },
+    ]);
+    await syncOnly(stack, apicast("edge", { replicas: 1 }));
+    expect(await findLive(stack, portal(""))).toBeUndefined();
+    expect(await findLive(stack, gateway)).not.toHaveProperty(["metadata", "labels", label]);
+  });
+});

@@ -1,0 +1,147 @@
+import { expect, test } from "vitest";
+import { objectAt, textAt } from "../../../../src/core/object/json.ts";
+import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
+import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+
+const CHART = {
+  "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+  "values.yaml": "level: info\n",
+  "templates/secret.yaml": `{{- $password := randAlphaNum 20 }}
+apiVersion: v1
+kind: Secret
+metadata: { name: login }
+stringData:
+  password: {{ $password | quote }}
+  ca: {{ (genCA "shop" 30).Cert | quote }}
+  config: |
+    level={{ .Values.level }}
+    password={{ $password }}
+{{- if .Values.hasUrl }}
+  url: pg://app:{{ $password }}@database/shop
+{{- end }}
+`,
+  "templates/web.yaml": `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+      annotations:
+        checksum/secret: {{ include (print $.Template.BasePath "/secret.yaml") . | sha256sum | quote }}
+        deployed: {{ now | date "2006-01-02T15:04:05" | quote }}
+        cluster: {{ .Capabilities.KubeVersion.Version }} {{ .Capabilities.APIVersions.Has "apps/v1/Deployment" }}
+    spec:
+      containers:
+        - { name: web, image: "web:1.0.0", envFrom: [{ secretRef: { name: login } }] }
+`,
+};
+
+const LOGIN = { apiVersion: "v1", kind: "Secret", name: "login" };
+
+async function stateOf({ namespace }: TestStack) {
+  const data = objectAt(await admin().get({ ...LOGIN, namespace }), "data");
+  const sets = await admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
+  return { data, rollouts: sets.length };
+}
+
+async function install() {
+  const stack = await openTestStack();
+  await stack.commit(CHART);
+  expect(await stack.sync()).toMatchObject({ inSync: true, problems: [], refusals: [] });
+  return { stack, installed: await stateOf(stack) };
+}
+
+describeReal("a chart that depends on an API", () => {
+  test("keeps its object while the API's server is down, even after a restart, and drops it with the API", async () => {
+    let apis = { apiVersions: ["metrics.example/v1"], silentGroups: new Array<string>() };
+    function wrapCluster(cluster: ClusterPort) {
+      return Object.assign(cluster, {
+        readCapabilities: async () => ({ kubeVersion: "v1.34.0", ...apis }),
+      });
+    }
+    const stack = await openTestStack({ wrapCluster });
+    await stack.commit({
+      "Chart.yaml": CHART["Chart.yaml"],
+      "templates/always.yaml": configMap("always"),
+      "templates/scaler.yaml": `{{ if .Capabilities.APIVersions.Has "metrics.example/v1" }}\n${configMap("scaler")}{{ end }}`,
+    });
+    await stack.sync();
+    apis = { apiVersions: [], silentGroups: ["metrics.example"] };
+    const restarted = await openTestStack({ like: stack, wrapCluster });
+    expect((await restarted.sync()).objects).toHaveLength(2);
+    apis = { apiVersions: [], silentGroups: [] };
+    expect((await restarted.sync()).objects).toHaveLength(1);
+  });
+});
+
+describeReal("a chart that generates values", () => {
+  test("a restart and a new commit write nothing, and a deleted Secret returns with its values", async () => {
+    const { stack, installed } = await install();
+    const { namespace, user } = stack;
+    const mark = await auditMark();
+    await stack.commit({ "values.yaml": "level: info\nunused: 1\n" });
+    const restarted = await openTestStack({ like: stack });
+    expect(JSON.stringify((await restarted.preview()).lints)).toMatch(
+      /live values are kept.*data\.password/,
+    );
+    expect(await restarted.sync()).toMatchObject({ inSync: true, drift: [] });
+    expect(
+      (await auditSince(mark, { user: user.name, namespace, isWrite: true })).map(briefEntry),
+    ).toEqual([]);
+    await admin().delete({ ...LOGIN, namespace });
+    restarted.start();
+    expect(await eventually("recreated", async () => stateOf(stack))).toEqual(installed);
+  });
+
+  test("a renamed stack must name its release, and then keeps its objects", async () => {
+    const { stack, installed } = await install();
+    const like = { ...stack, name: `${stack.name}-new` };
+    const renamed = `renamedFrom: [${stack.name}]`;
+    const unnamed = await openTestStack({ like, config: [renamed] });
+    expect((await unnamed.sync()).problems[0]?.expected).toContain("helm.releaseName");
+    const named = await openTestStack({
+      like,
+      config: [renamed, `helm: { releaseName: ${stack.name} }`],
+    });
+    expect(await named.sync()).toMatchObject({ inSync: true });
+    expect(await stateOf(stack)).toEqual(installed);
+  });
+
+  test("changed values reach the Secret and its pods, are no drift, and keep the password", async () => {
+    const { stack, installed } = await install();
+    const config = ["helm: { values: { level: debug, hasUrl: true } }", "secrets: { window: 0s }"];
+    const changed = await openTestStack({ like: stack, config });
+    expect(await changed.sync()).toMatchObject({ inSync: true, drift: [] });
+    const password = atob(textAt(installed.data, "password") ?? "");
+    expect(await stateOf(stack)).toEqual({
+      rollouts: 2,
+      data: {
+        ...installed.data,
+        config: btoa(`level=debug\npassword=${password}\n`),
+        url: btoa(`pg://app:${password}@database/shop`),
+      },
+    });
+  });
+
+  test.each(["helm", "helm3"] as const)(
+    "taking over a release of %s restarts no pod and changes no Secret",
+    async (helm) => {
+      const stack = await openTestStack();
+      await runTool(
+        helm,
+        `install ${stack.name} . -n ${stack.namespace} --wait --kubeconfig ${realCluster().kubeconfig}`,
+        await folderWith(CHART),
+      );
+      const installed = await stateOf(stack);
+      await stack.commit(CHART);
+      expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [] });
+      expect(await stateOf(stack)).toEqual(installed);
+    },
+  );
+});

@@ -1,0 +1,94 @@
+import { expect, onTestFinished, test } from "vitest";
+import { WebhookRouter } from "../../../../src/agent/reconcile/webhooks.ts";
+import { startHooksServer } from "../../../../src/web/webhooks/server.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { hostRepository } from "../../../support/git/hosted-repository.ts";
+import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { realClock } from "../../../support/time/real-clock.ts";
+import { githubHeaders, gitlabHeaders, sendHook } from "../../../support/web/send-hook.ts";
+
+const SECRET = "a secret of hooks";
+
+/** Once in a year: nothing but events wakes this agent. */
+const SELDOM = 'schedule: "0 0 1 1 *"';
+
+/** A stack that follows a repository behind https and is in sync, with a listener for hooks. */
+async function openHooked(): Promise<{
+  readonly stack: TestStack;
+  readonly port: number;
+  /** Questions for the branch's tip. */
+  readonly asked: () => number;
+}> {
+  const { folder, source, server } = await hostRepository("an https server");
+  const stack = await openTestStack({ repository: folder, source, config: [SELDOM] });
+  const desk = new WebhookRouter();
+  onTestFinished(desk.add(stack.stack));
+  const hooks = await startHooksServer(
+    { host: "127.0.0.1", port: 0 },
+    {
+      readSecret: async () => Promise.resolve(SECRET),
+      ring: (repositories) => desk.trigger(repositories),
+      metrics: { hookAnswered: () => undefined },
+      log: stack.stack.setup.ports.log,
+      now: () => realClock.now(),
+    },
+  );
+  onTestFinished(async () => hooks.close());
+  await stack.commit(manifestFiles(settings("colours", { sky: "blue" })));
+  stack.start();
+  await stack.until("all is applied", ({ inSync }) => inSync);
+  await stack.stack.reports.settle();
+  return {
+    stack,
+    port: hooks.port,
+    asked: () => server?.requests.filter((each) => each.startsWith("GET")).length ?? 0,
+  };
+}
+
+describeReal("A push that the forge tells of", () => {
+  test("B13: is fetched without waiting for the schedule", async () => {
+    const { stack, port } = await openHooked();
+    const commit = await stack.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    const body = JSON.stringify({
+      repository: { clone_url: stack.source.url.replace("https://", "https://bot@") },
+    });
+    const answer = await sendHook(port, { body, headers: githubHeaders(SECRET, body) });
+    await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
+    expect(answer.status).toBe(202);
+    await stack.until("it is applied", ({ revision, inSync }) => inSync && revision === commit);
+    const live = await admin().get(targetIn(stack.namespace, settings("colours", {})));
+    expect(live["data"]).toEqual({ sky: "grey" });
+  });
+
+  test("B13: of another repository, or told by somebody without the secret, is not looked for", async () => {
+    const { port, asked } = await openHooked();
+    const before = asked();
+    const other = JSON.stringify({ repository: { clone_url: "https://localhost/other.git" } });
+    const answers = [
+      await sendHook(port, { body: other, headers: githubHeaders(SECRET, other) }),
+      await sendHook(port, { body: "{}", headers: gitlabHeaders("guessed") }),
+    ];
+    expect(answers.map(({ status }) => status)).toEqual([202, 401]);
+    // What those two had asked would have been asked before this.
+    await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
+    await eventually("the repository is asked", () => asked() > before);
+    expect(asked()).toBe(before + 1);
+  });
+
+  test("B13: a hundred hooks in a row are a few questions, and the last push of them is seen", async () => {
+    const { stack, port, asked } = await openHooked();
+    const before = asked();
+    const beganAt = Date.now();
+    for (let count = 0; count < 100; count += 1) {
+      await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
+    }
+    const commit = await stack.commit(manifestFiles(settings("colours", { sky: "white" })));
+    await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
+    await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
+    // This limits a rate, so it holds on a machine of any speed.
+    const seconds = (Date.now() - beganAt) / 1_000;
+    expect(asked() - before).toBeLessThanOrEqual(4 * (seconds + 1) + 2);
+  });
+});

@@ -1,0 +1,161 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
+import { expect, test } from "vitest";
+import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  service,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+
+const ADDRESS = settings("address", { url: "https://shop.${DOMAIN}/" });
+const FROM = [
+  "substitute: { from: [{ kind: ConfigMap, name: vars }, { kind: Secret, name: vars, optional: true }] }",
+];
+
+async function put({ namespace }: TestStack, name: string, data: JsonObject) {
+  await admin().apply(settings(name, data, { namespace }), { as: "person", force: true });
+}
+
+async function urlOf({ namespace }: TestStack) {
+  return textAt(await admin().get(targetIn(namespace, ADDRESS)), "data", "url");
+}
+
+/** Syncs, then changes the variable while `address` waits for a Deployment that cannot roll out. */
+async function holdChange() {
+  const first = await openTestStack({ config: ["substitute: { vars: { DOMAIN: old.example } }"] });
+  const after = { annotations: { "lockstep.dev/after": "Deployment.apps/db@rolled-out" } };
+  await first.commit(
+    manifestFiles(
+      deployment("db", { spec: { minReadySeconds: "${WAIT:=0}", replicas: "${COUNT:=1}" } }),
+      settings("address", { url: "https://shop.${DOMAIN}/" }, after),
+    ),
+  );
+  expect(await first.sync()).toMatchObject({ inSync: true, problems: [], refusals: [] });
+  return openTestStack({
+    like: first,
+    config: ["substitute: { vars: { DOMAIN: new.example, WAIT: 500, COUNT: 2 } }"],
+  });
+}
+
+describeReal("variables", () => {
+  test("a changed variable waits for its gate across a restart, and drift is reverted to the old value meanwhile", async () => {
+    const stack = await holdChange();
+    expect(await stack.pass()).toMatchObject({ inSync: false, drift: [] });
+    expect(stack.object(idIn(stack.namespace, ADDRESS))?.action).toBe("hold");
+    await put(stack, "address", { url: "edited" });
+    stack.start();
+    const { drift } = await stack.until(
+      "reverted",
+      (status) => status.drift[0]?.action === "reverted",
+    );
+    expect(drift).toMatchObject([{ live: "edited", unadoptable: { reason: "rendered" } }]);
+    expect(await urlOf(stack)).toBe("https://shop.old.example/");
+  });
+
+  test("a changed variable still waits for its gate when the stored inputs are lost", async () => {
+    const stack = await holdChange();
+    await admin().delete({
+      apiVersion: "v1",
+      kind: "Secret",
+      namespace: stack.agentNamespace,
+      name: `lockstep-${stack.name}-inputs`,
+    });
+    expect(await stack.pass()).toMatchObject({ inSync: false, drift: [] });
+    expect(await urlOf(stack)).toBe("https://shop.old.example/");
+  });
+
+  test("a ConfigMap of variables is watched, and an unset variable leaves the last good state active", async () => {
+    const stack = await openTestStack({ config: FROM });
+    await stack.commit(manifestFiles(ADDRESS));
+    stack.start();
+    await stack.until("the source is missed", ({ problems }) =>
+      problems[0]?.where.endsWith("/vars"),
+    );
+    for (const DOMAIN of ["one.example", "two.example"]) {
+      await put(stack, "vars", { DOMAIN });
+      await eventually(DOMAIN, async () => (await urlOf(stack)) === `https://shop.${DOMAIN}/`);
+    }
+    await put(stack, "vars", { OTHER: "x" });
+    const rejected = {
+      inSync: false,
+      problems: [{ what: "variable DOMAIN is not set" }],
+      orphans: [],
+    };
+    expect(await stack.until("rejected", ({ problems }) => problems.length > 0)).toMatchObject({
+      ...rejected,
+      drift: [],
+    });
+    await stack.stop();
+    await put(stack, "address", { url: "edited" });
+    const restarted = await openTestStack({ like: stack, config: FROM });
+    expect(await restarted.sync()).toMatchObject(rejected);
+    expect(await urlOf(stack)).toBe("https://shop.two.example/");
+  });
+
+  test("a variable from a Secret appears in no drift entry and no API error", async () => {
+    const stack = await openTestStack({ config: FROM });
+    await put(stack, "vars", { DOMAIN: "overridden" });
+    await admin().create({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "vars", namespace: stack.namespace },
+      stringData: { DOMAIN: "classified value!\n" },
+    });
+    await stack.commit(manifestFiles(ADDRESS, service("invalid", { type: "${DOMAIN}" })));
+    await stack.sync();
+    await put(stack, "address", { url: "edited" });
+    stack.start();
+    const status = await stack.until("reverted", ({ drift }) => drift[0]?.action === "reverted");
+    expect(await urlOf(stack)).toBe("https://shop.classified value!/");
+    expect(status.refusals[0]?.message).toContain("(secret)");
+    expect(JSON.stringify([status, stack.logged])).not.toContain("classified");
+  });
+
+  test("a process that rendered before another one stored the digest key adopts that key", async () => {
+    const late = await openTestStack({ config: FROM });
+    await put(late, "vars", {});
+    await admin().create({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "vars", namespace: late.namespace },
+      stringData: { DOMAIN: "classified" },
+    });
+    await late.commit(manifestFiles(ADDRESS));
+    await late.preview();
+    await (await openTestStack({ like: late, config: FROM })).sync();
+    const applied = await admin().get(targetIn(late.namespace, ADDRESS));
+    await late.pass();
+    expect(await late.sync()).toMatchObject({ inSync: true });
+    expect(await admin().get(targetIn(late.namespace, ADDRESS))).toEqual(applied);
+  });
+
+  test("an object that Flux filled in is taken over only with its variables, and a script is applied as it is", async () => {
+    const stack = await openTestStack();
+    const { namespace } = stack;
+    const labels = { "kustomize.toolkit.fluxcd.io/name": "app" };
+    await admin().apply(
+      settings("address", { url: "https://shop.example.org/" }, { namespace, labels }),
+      { as: "kustomize-controller" },
+    );
+    const script = settings("script", { run: "echo ${HOME}" });
+    await stack.commit(manifestFiles(ADDRESS, script));
+    expect((await stack.sync()).refusals[0]?.message).toContain("Flux filled in DOMAIN");
+    expect(await urlOf(stack)).toBe("https://shop.example.org/");
+    expect(await admin().get(targetIn(namespace, script))).toMatchObject({
+      data: { run: "echo ${HOME}" },
+    });
+    const filled = await openTestStack({
+      like: stack,
+      config: ["substitute: { vars: { DOMAIN: example.org, HOME: /root } }"],
+    });
+    const { inSync, drift } = await filled.sync();
+    expect([inSync, drift.filter(({ id }) => id.endsWith("/script"))]).toEqual([true, []]);
+    expect(await urlOf(stack)).toBe("https://shop.example.org/");
+  });
+});

@@ -1,0 +1,76 @@
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { lockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkplace } from "../../support/cli/workplace.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { git } from "../../support/git/git-repository.ts";
+import { person } from "../../support/kubectl/person.ts";
+import { deployment, settings } from "../../support/manifests/kube-manifests.ts";
+import { pathWith } from "../../support/real/programs.ts";
+import { chart, folderWith, runTool } from "../../support/stack/render-stack.ts";
+
+describeReal("credentials in the output of commands", () => {
+  test("no command shows or adopts a password, or a value from the SOPS file of a stack that it does not run", async () => {
+    const [password, decrypted] = ["typed-by-hand-4711", "decrypted-for-billing"];
+    const place = await openWorkplace();
+    onTestFinished(async () => place.close());
+    const { folder, namespace } = place;
+    const keys = await folderWith({ "plain.yaml": `greeting: ${decrypted}\n` });
+    const ageKeyFile = join(keys, "age.key");
+    await runTool("age-keygen", "-o age.key", keys);
+    const recipient = (await runTool("age-keygen", "-y age.key", keys)).trim();
+    const encrypted = await runTool("sops", `--encrypt --age ${recipient} plain.yaml`, keys);
+    const files = {
+      "shop/blog.json": JSON.stringify(deployment("blog"), undefined, 2),
+      "shop/notes.json": JSON.stringify(settings("notes", { motd: "old" }), undefined, 2),
+    };
+    await place.commit({
+      ...files,
+      ...chart("billing", "app"),
+      "billing/values.yaml": encrypted,
+    });
+    const source = { url: "repository.git", path: "billing" };
+    const billing = { name: "billing", namespace, source, decryption: { ageKeyFile } };
+    await place.configure({ source: { path: "shop" }, more: [billing] });
+    await mkdir(join(folder, "tree/shop"), { recursive: true });
+    for (const [path, text] of Object.entries(files)) {
+      await writeFile(join(folder, "tree", path), text);
+    }
+    let output = "";
+    async function run(...typed: readonly string[]): Promise<void> {
+      const env = { PATH: pathWith("helm", "sops") };
+      const { stdout, stderr } = await lockstep([...typed, "--stack", "shop"], { folder, env });
+      output += stdout + stderr;
+    }
+    await run("sync");
+    await person(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${password}`]);
+    const patch = JSON.stringify({ data: { motd: "new", pasted: decrypted } });
+    await person(["-n", namespace, "patch", "configmap/notes", "-p", patch]);
+
+    await run("plan");
+    await run("drift", "--output", "json");
+    await run("blame", "Deployment.apps/blog");
+    await run("blame", "ConfigMap/notes", "--output", "json");
+    await run("adopt", "--folder", "tree", "--output", "json");
+    await run("sync");
+    await run("status");
+
+    const [blog, notes] = await Promise.all(
+      Object.keys(files).map(async (path) => readFile(join(folder, "tree", path), "utf8")),
+    );
+    expect(blog).toBe(files["shop/blog.json"]);
+    expect(notes).toBe(files["shop/notes.json"].replace("old", "new"));
+    const branch = await git(place.repository, ["log", "--patch", "lockstep/test/shop"]);
+    const state = await admin().list({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      namespace: place.agentNamespace,
+    });
+    for (const text of [output, branch, JSON.stringify(state)]) {
+      expect(text).toContain("DB_PASSWORD");
+      expect(text).toContain("/data/pasted");
+      expect([password, decrypted].filter((each) => text.includes(each))).toEqual([]);
+    }
+  });
+});

@@ -1,0 +1,112 @@
+import { type TestContext, test } from "vitest";
+import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkplace } from "../../support/cli/workplace.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { versionedDeployment } from "../../support/manifests/versioned-deployment.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const SLOW = { "test.lockstep.dev/ready-after": "2s" };
+
+/** `shop` depends on `infra`, in one repository. */
+async function open({ onTestFinished }: TestContext) {
+  const place = await openWorkplace();
+  onTestFinished(async () => place.close());
+  const { namespace } = place;
+  await place.configure({
+    source: { path: "shop" },
+    stack: { dependsOn: ["infra"] },
+    more: [{ name: "infra", namespace, source: { url: "repository.git", path: "infra" } }],
+  });
+  return {
+    place,
+    run: async (...args: string[]) => lockstep(args, place),
+    deployment: async (name: string) =>
+      admin().get({ apiVersion: "apps/v1", kind: "Deployment", namespace, name }),
+  };
+}
+
+describeReal("stacks[].dependsOn", () => {
+  test.concurrent("one sync installs a CRD and a Namespace, then the stack that needs them", async (context) => {
+    const { expect } = context;
+    const { place, run } = await open(context);
+    const [group, namespace] = [`${place.namespace}.example.com`, `${place.namespace}-new`];
+    await place.commit({
+      "infra/namespace.yaml": `{ apiVersion: v1, kind: Namespace, metadata: { name: ${namespace} } }`,
+      "infra/crd.yaml": JSON.stringify({
+        apiVersion: "apiextensions.k8s.io/v1",
+        kind: "CustomResourceDefinition",
+        metadata: { name: `notes.${group}` },
+        spec: {
+          group,
+          scope: "Namespaced",
+          names: { kind: "Note", plural: "notes" },
+          versions: [
+            {
+              name: "v1",
+              served: true,
+              storage: true,
+              schema: { openAPIV3Schema: { type: "object" } },
+            },
+          ],
+        },
+      }),
+      "shop/note.yaml": `{ apiVersion: ${group}/v1, kind: Note, metadata: { name: a, namespace: ${namespace} } }`,
+      "shop/map.yaml": `{ apiVersion: v1, kind: ConfigMap, metadata: { name: a, namespace: ${namespace} } }`,
+    });
+    const plan = await run("plan");
+    expect(plan.stdout.match(/waits for Stack\/infra/g), plan.stdout).toHaveLength(2);
+    expect(await run("sync", "shop")).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("no agent is syncing it"),
+    });
+    const sync = await run("sync", "--timeout", "30s");
+    expect(sync.code, sync.stdout).toBe(0);
+  });
+
+  test.concurrent("a commit to both stacks waits for the agent that holds the dependency", async (context) => {
+    const { expect } = context;
+    const { place, run, deployment } = await open(context);
+    async function commit(version: string): Promise<string> {
+      return place.commit({
+        "infra/db.yaml": versionedDeployment("db", version, { pod: SLOW }),
+        "shop/web.yaml": versionedDeployment("web", version),
+      });
+    }
+    const first = await commit("1.0.0");
+    const agent = spawnLockstep(["run", "infra"], place);
+    context.onTestFinished(async () => {
+      agent.signal("SIGKILL");
+      await agent.ended;
+    });
+    expect(await run("wait", "infra", "--commit", first)).toMatchObject({ code: 0 });
+
+    // Its stored status now says "in sync", at the commit before.
+    agent.signal("SIGSTOP");
+    await commit("1.1.0");
+    const sync = spawnLockstep(["sync", "shop"], place);
+    context.onTestFinished(() => sync.signal("SIGKILL"));
+    await eventually("shop is held", () => sync.said().includes("Stack/infra"));
+    agent.signal("SIGCONT");
+    await eventually("web is created", async () => deployment("web"));
+    expect(await deployment("db")).toMatchObject({
+      metadata: { labels: { "app.kubernetes.io/version": "1.1.0" } },
+      status: { replicas: 1, updatedReplicas: 1, readyReplicas: 1 },
+    });
+    expect(await sync.ended).toMatchObject({ code: 0 });
+  });
+
+  test.concurrent("a downgrade in lockstep runs in reverse instead of blocking both stacks", async (context) => {
+    const { place, run } = await open(context);
+    const { expect } = context;
+    for (const version of ["2.0.0", "1.0.0"]) {
+      await place.commit({
+        "infra/db.yaml": versionedDeployment("db", version),
+        "shop/web.yaml": versionedDeployment("web", version, {
+          own: { "lockstep.dev/after": "Deployment.apps/db@lockstep" },
+        }),
+      });
+      const sync = await run("sync", "--timeout", "20s");
+      expect(sync.code, sync.stdout).toBe(0);
+    }
+  });
+});

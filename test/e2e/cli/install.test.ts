@@ -1,0 +1,302 @@
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { parse, parseAllDocuments, stringify } from "yaml";
+import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkplace } from "../../support/cli/workplace.ts";
+import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
+import { startGitServer } from "../../support/git/git-server.ts";
+import { kubectl } from "../../support/kubectl/kubectl.ts";
+import { manifestFiles, service, targetIn } from "../../support/manifests/kube-manifests.ts";
+import { reader, secret } from "../../support/plan/restart-scene.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const TOKEN = "git-t0ken-of-the-test";
+const RBAC = "rbac.authorization.k8s.io/v1";
+
+const WEB = reader("web", "db");
+const NEW_WEB = JSON.parse(JSON.stringify(WEB).replace("web:1.0.0", "web:2.0.0"));
+const INGRESS = {
+  apiVersion: "networking.k8s.io/v1",
+  kind: "Ingress",
+  metadata: { name: "web" },
+  spec: { defaultBackend: { service: { name: "web", port: { number: 80 } } } },
+};
+const AUTOSCALER = {
+  apiVersion: "autoscaling/v2",
+  kind: "HorizontalPodAutoscaler",
+  metadata: { name: "web" },
+  spec: {
+    maxReplicas: 3,
+    scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" },
+  },
+};
+const ROLE = {
+  apiVersion: RBAC,
+  kind: "Role",
+  metadata: { name: "web" },
+  rules: [{ apiGroups: [""], resources: ["endpoints"], verbs: ["get"] }],
+};
+const BINDING = {
+  apiVersion: RBAC,
+  kind: "RoleBinding",
+  metadata: { name: "web" },
+  roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" },
+  subjects: [{ kind: "ServiceAccount", name: "default" }],
+};
+
+async function apply(items) {
+  const input = JSON.stringify({ apiVersion: "v1", kind: "List", items });
+  expect(await kubectl(["apply", "-f", "-"], { input })).toMatchObject({ code: 0 });
+}
+
+// The tests are the steps of one installation.
+describeReal("init, check and install", () => {
+  let place;
+  let git;
+  let installed = [];
+  let account = "";
+
+  beforeAll(async () => {
+    place = await openWorkplace();
+    account = `system:serviceaccount:${place.agentNamespace}:lockstep`;
+    await rm(join(place.folder, "agent.config.yaml"));
+    git = await startGitServer({ root: place.folder, token: TOKEN });
+    const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: place.namespace } };
+    await place.commit(
+      manifestFiles(
+        namespace,
+        WEB,
+        secret("db", { password: "one" }),
+        service("web"),
+        INGRESS,
+        AUTOSCALER,
+        ROLE,
+        BINDING,
+      ),
+    );
+  });
+  afterAll(async () => {
+    await git.close();
+    await place.close();
+  });
+
+  async function run(typed: string) {
+    const env = {
+      KUBECONFIG: place.user.kubeconfig,
+      GIT_TOKEN: TOKEN,
+      NODE_EXTRA_CA_CERTS: git.caFile,
+    };
+    return lockstep(typed.split(" "), { folder: place.folder, env });
+  }
+
+  async function editConfig(change, file = "agent.config.yaml") {
+    const config = parse(await readFile(join(place.folder, "agent.config.yaml"), "utf8"));
+    config.agent = { namespace: place.agentNamespace };
+    Object.assign(config.stacks[0], change);
+    await writeFile(join(place.folder, file), stringify(config));
+  }
+
+  /** Does the kubelet's part. Only paths and ports differ from the generated pod. */
+  async function preparePod() {
+    const folder = join(place.folder, "pod");
+    await mkdir(folder);
+    const token = await kubectl(["-n", place.agentNamespace, "create", "token", "lockstep"]);
+    await writeFile(join(folder, "token"), token.stdout);
+    await writeFile(join(folder, "ca.crt"), realCluster().ca);
+    const config = parse(
+      installed.find(({ kind }) => kind === "ConfigMap").data["agent.config.yaml"],
+    );
+    expect(config.cluster.connect).toBe("in-cluster");
+    Object.assign(config.agent, {
+      workDir: "work",
+      page: new URL(place.page).host,
+      probes: new URL(place.probes).host,
+    });
+    await writeFile(join(folder, "agent.config.yaml"), stringify(config));
+    const [container] = installed.at(-1).spec.template.spec.containers;
+    const { hostname, port } = new URL(realCluster().url);
+    const env = {
+      [container.env[0].name]: TOKEN,
+      KUBERNETES_SERVICE_HOST: hostname,
+      KUBERNETES_SERVICE_PORT: port,
+      LOCKSTEP_SERVICE_ACCOUNT_DIR: folder,
+      NODE_EXTRA_CA_CERTS: git.caFile,
+    };
+    return {
+      folder,
+      env,
+      args: container.args.map((each) => each.replace("/etc/lockstep", folder)),
+    };
+  }
+
+  /** The autoscaler controller takes 15 seconds to write its first status. */
+  async function inSyncAt(revision) {
+    await eventually(
+      "the agent is in sync",
+      async () => {
+        const { stacks } = await (await fetch(`${place.page}/status.json`)).json();
+        expect(stacks[0]).toMatchObject({
+          inSync: true,
+          revision,
+          orphans: [],
+        });
+        return true;
+      },
+      { timeoutMs: 40_000 },
+    );
+  }
+
+  test("the three commands write nothing to the cluster, and kubectl accepts the result", async () => {
+    const mark = await auditMark();
+    expect(
+      await run(`init ${git.url}/repository.git --token-env GIT_TOKEN -n ${place.namespace}`),
+    ).toMatchObject({ code: 0 });
+    await editConfig({ schedule: "* * * * * *", secrets: { window: "0s" } });
+    const check = await run("check");
+    expect(check).toMatchObject({ code: 0 });
+    expect(check.stdout.match(/^\w+ +\w+/gm)).toEqual(
+      ["cluster", "git", "push", "manifests", "permissions"].map((each) => `ok      ${each}`),
+    );
+    const { code, stdout, stderr } = await run("install --image registry.example/lockstep:1");
+    expect(code).toBe(0);
+    expect(stderr).toContain(
+      'create secret generic lockstep-credentials --from-literal=GIT_TOKEN="$GIT_TOKEN"',
+    );
+    expect(stdout + stderr).not.toContain(TOKEN);
+    const writes = await auditSince(mark, { user: place.user.name, isWrite: true });
+    expect(writes.filter(({ group }) => group !== "authorization.k8s.io")).toEqual([]);
+
+    expect(await kubectl(["apply", "-f", "-"], { input: stdout })).toMatchObject({
+      code: 0,
+      stderr: "",
+    });
+    installed = parseAllDocuments(stdout).map((each) => each.toJS());
+    expect(installed.filter(({ kind }) => kind === "Namespace")).toMatchObject([
+      { metadata: { name: place.agentNamespace } },
+    ]);
+    for (const denied of [
+      "get secrets -n default",
+      `delete namespace/${place.namespace}`,
+      `patch configmap/lockstep-agent.config -n ${place.agentNamespace}`,
+    ]) {
+      expect((await kubectl(["auth", "can-i", ...denied.split(" "), "--as", account])).stdout).toBe(
+        "no\n",
+      );
+    }
+  });
+
+  test("as the generated account, the agent syncs, restarts, prunes and rolls back", async () => {
+    const pod = await preparePod();
+    const mark = await auditMark();
+    const agent = startLockstep(pod.args, pod);
+    await inSyncAt(expect.any(String));
+    for (const each of [secret("db", {}), INGRESS, AUTOSCALER, ROLE, BINDING]) {
+      expect(await admin().get(targetIn(place.namespace, each))).toMatchObject({ kind: each.kind });
+    }
+    const [ingressFile] = Object.keys(manifestFiles(INGRESS));
+    await inSyncAt(
+      await place.commit({
+        ...manifestFiles(secret("db", { password: "two" })),
+        [ingressFile]: null,
+      }),
+    );
+    await eventually("the pods restart", async () => {
+      const { metadata } = await admin().get(targetIn(place.namespace, WEB));
+      return metadata.annotations["deployment.kubernetes.io/revision"] === "2";
+    });
+    expect((await kubectl(["-n", place.namespace, "get", "ingress"])).stdout).toBe("");
+    await inSyncAt(await place.commit(manifestFiles(NEW_WEB)));
+    await inSyncAt(await place.commit(manifestFiles(WEB)));
+    const { stacks } = await (await fetch(`${place.page}/status.json`)).json();
+    expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
+    expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
+    agent.signal("SIGTERM");
+    expect((await agent.ended).stderr).not.toMatch(/"level":"(?:warn|error)"/);
+    // The agent tries each list in all namespaces first, and searches for members and for other stacks by label.
+    const denied = (await auditSince(mark, { user: account })).filter(
+      ({ code, namespace, verb, uri }) =>
+        code === 403 && !(verb === "list" && (namespace === "" || /part-of|applyset/.test(uri))),
+    );
+    expect(denied.map(briefEntry)).toEqual([]);
+    await place.commit(manifestFiles(INGRESS));
+  });
+
+  test.each([0, 1])("check names exactly the rules that were removed: half %i", async (half) => {
+    const roles = installed.filter(({ rules }) => rules !== undefined);
+    function split(role, isRemoved) {
+      return role.rules.filter((_, index) => (index % 2 === half) === isRemoved);
+    }
+    await apply(roles.map((role) => ({ ...role, rules: split(role, false) })));
+    const missing = roles
+      .map((role) => ({ namespace: role.metadata.namespace ?? "", rules: split(role, true) }))
+      .filter(({ rules }) => rules.length > 0);
+    const { code, stdout } = await run("check -o json");
+    expect(JSON.parse(stdout).checks.at(-1)).toMatchObject({ result: "failed", missing });
+    expect(code).toBe(1);
+    await apply(roles);
+  });
+
+  test("check fails without escalate, unless the account holds what the role grants", async () => {
+    const roles = installed.filter(({ rules }) => rules !== undefined);
+    async function checkWith(more) {
+      await apply(
+        roles.map((role) => ({
+          ...role,
+          rules: [...role.rules.filter(({ verbs }) => !verbs.includes("escalate")), ...more],
+        })),
+      );
+      return JSON.parse((await run("check -o json")).stdout).checks.at(-1);
+    }
+    expect(await checkWith([])).toMatchObject({
+      result: "failed",
+      missing: [{ rules: [{ resourceNames: ["web"], verbs: ["escalate"] }] }],
+    });
+    expect(await checkWith(ROLE.rules)).toMatchObject({ result: "ok" });
+    await apply(roles);
+  });
+
+  test("a tenant's permissions are checked, but never granted", async () => {
+    await editConfig({ serviceAccount: "default" }, "tenant.yaml");
+    const { items } = JSON.parse((await run("install --config tenant.yaml -o json")).stdout);
+    expect(
+      items.filter(({ rules, metadata }) => rules && metadata.namespace === place.namespace),
+    ).toMatchObject([
+      {
+        rules: [
+          { resources: ["serviceaccounts"], resourceNames: ["default"], verbs: ["impersonate"] },
+        ],
+      },
+    ]);
+    await apply(items);
+    const { code, stdout } = await run("check --config tenant.yaml");
+    expect(code).toBe(1);
+    expect(stdout).toContain(`ok      permissions: ${account} has all`);
+    expect(stdout).toContain(`system:serviceaccount:${place.namespace}:default lacks`);
+    expect(stdout).toContain(
+      "resources: [secrets], verbs: [get, list, watch, create, patch, delete]",
+    );
+  });
+
+  test("check reports a forge that rejects the token, and warns of a Git token that cannot push", async () => {
+    git.intercept = (request, response) => {
+      if (request.url.includes("upload-pack")) return false;
+      response.writeHead(request.url.includes("receive-pack") ? 403 : 401).end();
+      return true;
+    };
+    const pullRequest = {
+      forge: "gitea",
+      api: `${git.url}/api/v1`,
+      repository: "team/shop",
+      tokenEnv: "GIT_TOKEN",
+    };
+    await editConfig({ reports: { pullRequest } }, "forge.yaml");
+    const { code, stdout } = await run("check --self --config forge.yaml -o json");
+    expect(JSON.parse(stdout).checks.filter(({ result }) => result !== "ok")).toMatchObject([
+      { check: "push", result: "warning" },
+      { check: "forge", result: "failed", code: "unauthorized" },
+    ]);
+    expect(code).toBe(3);
+  });
+});

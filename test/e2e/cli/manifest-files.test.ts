@@ -1,0 +1,154 @@
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { configMapText } from "../../support/agent/fake-stack.ts";
+import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { nameOf } from "../../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { git } from "../../support/git/git-repository.ts";
+import { pathWith } from "../../support/real/programs.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const A = configMapText("a", "1");
+const B = configMapText("b", "1");
+
+function utf16(text: string): Buffer {
+  return Buffer.from(`\uFEFF${text}`, "utf16le");
+}
+
+describeReal("files of a repository", () => {
+  let place: Workplace;
+  beforeEach(async () => {
+    place = await openWorkplace();
+    await place.configure({ source: { path: "prod" } });
+  });
+  afterEach(async () => place.close());
+
+  async function run(line: string, folder = place.folder): Promise<LockstepResult> {
+    return lockstep(line.split(" "), { folder, env: { PATH: pathWith("kustomize", "helm") } });
+  }
+
+  async function live(): Promise<readonly string[]> {
+    const found = await admin().list(
+      { apiVersion: "v1", kind: "ConfigMap", namespace: place.namespace },
+      "lockstep.dev/stack",
+    );
+    return found.map(nameOf);
+  }
+
+  async function clone(): Promise<string> {
+    await git(place.folder, ["clone", "-q", place.repository, "clone"]);
+    return join(place.folder, "clone");
+  }
+
+  test("a manifest moves into a linked folder, then into Jsonnet; only ignoring it prunes", async () => {
+    await place.commit({ "prod/a.yaml": A, "prod/common/b.yaml": B });
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    await place.commit({ "prod/common": { symlink: "../common" }, "common/b.yaml": B });
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    await place.commit({ "common/b.yaml": null, "common/main.jsonnet": "import 'b'" });
+    const held = await run("sync --one-pass");
+    expect(held.stdout).toContain("common/main.jsonnet was not read");
+    expect([held.code, await live()]).toEqual([1, ["a", "b"]]);
+    await place.commit({ "prod/.lockstepignore": "*.jsonnet" });
+    expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
+  });
+
+  test.each([
+    {
+      tool: "kustomization",
+      before: {
+        "prod/kustomization.yaml": "resources: [a.yaml, b.yaml]",
+        "prod/a.yaml": A,
+        "prod/b.yaml": B,
+      },
+      after: { "prod/kustomization.yaml": "resources: [a.yaml]" },
+    },
+    {
+      tool: "chart",
+      before: {
+        "prod/Chart.yaml": "{apiVersion: v2, name: shop, version: 1.0.0}",
+        "prod/templates/a.yaml": A,
+        "prod/templates/b.tpl": `{{ if not .Values.small }}\n${B}{{ end }}`,
+      },
+      after: { "prod/values.yaml": "small: true" },
+    },
+  ])(
+    "what a $tool no longer outputs is pruned, though its file stays",
+    async ({ before, after }) => {
+      await place.commit(before);
+      expect([(await run("sync")).code, await live()]).toEqual([0, ["a", "b"]]);
+      await place.commit(after);
+      expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
+    },
+  );
+
+  test("validate gives one answer for Git, the working tree and the stack's folder", async () => {
+    await place.commit({
+      "prod/a.YAML": utf16(A),
+      "prod/common": { symlink: "../common" },
+      "common/b.yaml": B,
+      "prod/overlay/kustomization.yaml": "resources: [../../base]",
+      "base/kustomization.yaml": "configMapGenerator: [{name: c}]",
+      "prod/main.jsonnet": "{}",
+      ".gitmodules": '[submodule "sub"]\n\tpath = prod/sub\n\turl = ./sub\n',
+    });
+    const folder = await clone();
+    await mkdir(join(folder, "prod/sub"));
+    await git(folder, [
+      "update-index",
+      "--add",
+      "--cacheinfo",
+      `160000,${"1".repeat(40)},prod/sub`,
+    ]);
+    await git(folder, ["commit", "-qm", "Add a submodule"]);
+    await git(folder, ["push", "-q"]);
+    const { stdout } = await run("validate");
+    expect(stdout).toMatch(/^3 objects.*prod\/sub \(not read.*prod\/main.jsonnet \(not read/s);
+    expect((await run("validate clone")).stdout).toBe(stdout);
+    expect((await run("validate clone/prod")).stdout).toBe(stdout);
+    expect((await run("validate prod", folder)).stdout).toBe(stdout);
+  });
+
+  test("one file is the whole stack, also beside a kustomization", async () => {
+    await place.configure({ source: { path: "prod/a.yaml" } });
+    await place.commit({
+      "prod/a.yaml": A,
+      "prod/a-large.yaml": A,
+      "prod/kustomization.yaml": "broken",
+    });
+    expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
+    expect((await run("validate prod/a.yaml", await clone())).stdout).toMatch(/^1 object /);
+  });
+
+  test("a build may be larger than a document, and the configuration may be UTF-16", async () => {
+    const parts = [1, 2, 3, 4, 5, 6].map((part) => ({
+      name: `part-${part}`,
+      files: ["filler.txt"],
+    }));
+    await place.commit({
+      "prod/kustomization.yaml": JSON.stringify({ configMapGenerator: parts }),
+      "prod/filler.txt": "12345\n".repeat(100_000),
+    });
+    const config = join(place.folder, "agent.config.yaml");
+    await writeFile(config, utf16(await readFile(config, "utf8")));
+    expect((await run("validate")).stdout).toMatch(/^6 objects /);
+  });
+
+  test("after use-context and a configuration reload, commits still reach the first cluster", async () => {
+    await place.commit({ "prod/a.yaml": A, "next/a.yaml": A, "next/b.yaml": B });
+    const agent = startLockstep(["run"], { folder: place.folder });
+    await eventually("a is applied", async () => (await live()).includes("a"));
+    const { kubeconfig } = place.user;
+    const switched = (await readFile(kubeconfig, "utf8"))
+      .replace('"current-context":"test"', '"current-context":"other"')
+      .replace('"contexts":[', '$&{"name":"other","context":{"cluster":"other"}},')
+      .replace('"clusters":[', `$&{"name":"other","cluster":{"server":"${place.probes}"}},`);
+    await writeFile(kubeconfig, switched);
+    await place.configure({ source: { path: "next" } });
+    await eventually("b is applied", async () => (await live()).includes("b"));
+    agent.signal("SIGTERM");
+    expect((await agent.ended).stderr).not.toContain(`API server at ${place.probes}`);
+  });
+});

@@ -1,0 +1,125 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { textAt } from "../../../src/core/object/json.ts";
+import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkplace } from "../../support/cli/workplace.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { commitFiles } from "../../support/git/git-repository.ts";
+import { hostRepository } from "../../support/git/hosted-repository.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import { startReceiver } from "../../support/network/webhook-receiver.ts";
+import { MONITORING, startPrometheus } from "../../support/real/prometheus.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const SKY = settings("sky", { colour: "blue" });
+const BROKEN = { "configmap-sky.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: a: b\n" };
+const JSON_LOG = ["--log-format", "json"];
+
+function parseLog(text: string): Record<string, unknown>[] {
+  const entries = text
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  for (const entry of entries) {
+    expect(Object.keys(entry)).toEqual(expect.arrayContaining(["level", "time", "msg"]));
+  }
+  return entries;
+}
+
+async function dashboardQueries(): Promise<string[]> {
+  const { panels } = JSON.parse(await readFile(join(MONITORING, "dashboard.json"), "utf8"));
+  return panels
+    .flatMap(({ targets }) => targets)
+    .map(({ expr }) => expr.replaceAll("$stack", "shop").replaceAll("$__rate_interval", "1m"));
+}
+
+describeReal("Monitoring", () => {
+  test("the log, notifications, dashboard and alerts show a rollout, a fight, a broken commit and a Git outage", async () => {
+    const place = await openWorkplace();
+    onTestFinished(async () => place.close());
+    const query = await startPrometheus(new URL(place.probes).host);
+    const { folder, source, server } = await hostRepository("an https server");
+    const [hook, silent] = [await startReceiver(), await startReceiver(() => undefined)];
+    const notifications = [
+      { type: "slack", urlEnv: "SLACK" },
+      { type: "webhook", url: hook.url, secretEnv: "KEY" },
+    ];
+    await place.configure({
+      source,
+      stack: { notifications, schedule: "* * * * * *", fights: { budget: 2 } },
+    });
+    await commitFiles(folder, { files: manifestFiles(SKY) });
+    const agent = startLockstep(["run", ...JSON_LOG], {
+      folder: place.folder,
+      env: { SLACK: silent.url, KEY: "s3cret-key" },
+    });
+    await eventually("the rollout is announced", () => hook.requests.length > 0);
+
+    const target = targetIn(place.namespace, SKY);
+    for (const colour of ["red", "green", "grey"]) {
+      await eventually(
+        "it is blue",
+        async () => textAt(await admin().get(target), "data", "colour") === "blue",
+      );
+      await admin().patch(target, { merge: { data: { colour } } }, { as: "painter" });
+    }
+    for (const each of await dashboardQueries()) {
+      await eventually(each, async () => (await query(each)).length > 0);
+    }
+    const commit = await commitFiles(folder, { files: BROKEN });
+    async function isFiring(name: string): Promise<boolean> {
+      return (
+        (await query(`ALERTS{alertname="${name}",alertstate="firing",stack="shop"}`)).length > 0
+      );
+    }
+    await eventually("the commit alert fires", async () => isFiring("LockstepCommitRejected"));
+    expect([await isFiring("LockstepFight"), await isFiring("LockstepFetchFailing")]).toEqual([
+      true,
+      false,
+    ]);
+    server.intercept = (request) => request.socket.destroy().destroyed;
+    await eventually("the Git alert fires", async () => isFiring("LockstepFetchFailing"));
+
+    agent.signal("SIGTERM");
+    expect((await agent.ended).code).toBe(0);
+    const log = parseLog(agent.said());
+    const object = idIn(place.namespace, SKY);
+    expect(
+      log
+        .filter((each) => each.object === object && each.outcome === "written")
+        .map(({ action }) => action),
+    ).toEqual(["create", "revert", "revert"]);
+    expect(log.filter(({ level }) => level === "error")).toMatchObject([
+      { stack: "shop", commit, file: "configmap-sky.yaml", line: 3 },
+    ]);
+    expect(agent.said()).not.toContain("s3cret");
+    expect(hook.requests.map(({ body }) => JSON.parse(body).event)).toEqual([
+      "rolled-out",
+      "drift",
+      "fight",
+      "commit-rejected",
+    ]);
+  });
+
+  test("a restart repeats no notification, and a configuration error is JSON too", async () => {
+    const place = await openWorkplace();
+    onTestFinished(async () => place.close());
+    const { url, requests } = await startReceiver();
+    await place.configure({ stack: { notifications: [{ type: "slack", url }] } });
+    const commit = await place.commit(manifestFiles(SKY));
+    const { stderr } = await lockstep(["sync", ...JSON_LOG], place);
+    expect(parseLog(stderr)).toContainEqual(expect.objectContaining({ action: "create" }));
+    await lockstep(["sync"], place);
+    expect(requests.map(({ body }) => JSON.parse(body).text)).toEqual([
+      `shop on test: rolled out commit ${commit.slice(0, 7)}`,
+    ]);
+
+    await place.configure({ stack: { notifications: [{ type: "webhook", url }] } });
+    const refused = await lockstep(["run", ...JSON_LOG], place);
+    expect(refused.code).toBe(2);
+    expect(parseLog(refused.stderr)).toMatchObject([
+      { level: "error", msg: expect.stringContaining("needs one signing secret") },
+    ]);
+  });
+});

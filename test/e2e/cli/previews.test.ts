@@ -1,0 +1,223 @@
+import { rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type TestContext, test } from "vitest";
+import { stringify } from "yaml";
+import { type JsonObject } from "../../../src/core/object/json.ts";
+import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { openPreviewedStack } from "../../support/forge/previewed-stack.ts";
+import { useGitea } from "../../support/forge/use-gitea.ts";
+import { deployment, service, settings } from "../../support/manifests/kube-manifests.ts";
+import { manifestText } from "../../support/manifests/manifest-text.ts";
+import { runTool } from "../../support/stack/render-stack.ts";
+
+function app(name: string, version: string, after?: string, more: JsonObject = {}): string {
+  const labels = { "app.kubernetes.io/version": version };
+  const template = {
+    metadata: { labels: { ...labels, app: name } },
+    spec: { containers: [{ name, image: `${name}:${version}`, ...more }] },
+  };
+  const annotations =
+    after === undefined ? {} : { "lockstep.dev/after": `Deployment.apps/${after}@lockstep` };
+  return manifestText(deployment(name, { metadata: { labels, annotations }, spec: { template } }));
+}
+
+function secret(name: string, stringData: JsonObject): JsonObject {
+  return { apiVersion: "v1", kind: "Secret", metadata: { name }, stringData };
+}
+
+function colours(a: string, c: string) {
+  return {
+    "shop/colours.yaml": manifestText(settings("colours", { a, b: "red", c })),
+  };
+}
+
+function chart(data: string): string {
+  return [
+    '{{ $made := printf "hidden%s" (randAlpha 16) }}',
+    manifestText(secret("made", { a: "{{ $made }}", b: "{{ .Values.password }}" })),
+    `---\n{ apiVersion: v1, kind: ConfigMap, metadata: { name: chart }, data: { ${data} } }`,
+  ].join("\n");
+}
+
+describeReal("Previews on Gitea", () => {
+  const world = useGitea();
+
+  async function open({ onTestFinished }: TestContext, stack: JsonObject = {}) {
+    const shop = await openPreviewedStack(world(), { schedule: "*/2 * * * * *", ...stack });
+    onTestFinished(async () => shop.close());
+    return shop;
+  }
+
+  test.concurrent("one comment and one status follow a pull request, its base and a restart", async (context) => {
+    const { expect } = context;
+    const shop = await open(context);
+    const spare = Array.from({ length: 30 }, (_, index) => settings(`spare-${index}`, {}));
+    const first = await shop.commit("main", {
+      "shop/db.yaml": app("db", "1.0.0"),
+      "shop/web.yaml": app("web", "1.0.0", "db"),
+      "shop/service.yaml": manifestText(service("web")),
+      "shop/colours.yaml": manifestText(settings("colours", { a: "red", b: "red", c: "red" })),
+      "shop/spare.yaml": manifestText(...spare),
+    });
+    shop.start();
+    await shop.synced(first);
+    const mark = await auditMark();
+    await world().openFromFork(shop.repository, "fork");
+    const elsewhere = await shop.propose("docs", {
+      "other/map.yaml": manifestText(settings("x", {})),
+    });
+    const bump = await shop.propose("bump", {
+      "shop/db.yaml": app("db", "1.1.0"),
+      "shop/web.yaml": app("web", "1.1.0", "db"),
+    });
+    const text = await shop.previewOf(bump);
+    expect(text).toMatch(
+      /\| 1 \| `Deployment\S+db` \| change, \*\*pods restart\*\* \| {2}\|\n\| 2 \| `Deployment\S+web` \| change, \*\*pods restart\*\* \| `Deployment\S+db`/,
+    );
+    expect(text).toContain("containers[name=web].image:\n-   web:1.0.0\n+   web:1.1.0\n");
+
+    const broken = await shop.propose("broken", {
+      "shop/web.yaml": app("web", "2.0.0", "db"),
+      "shop/service.yaml": manifestText(service("web", { clusterIP: "None" })),
+      "shop/cycle.yaml": `${app("hen", "1.0.0", "egg")}---\n${app("egg", "1.0.0", "hen")}`,
+      "shop/spare.yaml": "# none\n",
+    });
+    const failures = (await shop.previewOf(broken)).split("####")[1];
+    for (const cause of [/web`.*2\.0\.0/, /immutable/, /cycle/, /prune limit/]) {
+      expect.soft(failures).toMatch(cause);
+    }
+    expect
+      .soft(await world().statusesOf(shop.repository, broken.head))
+      .toEqual([expect.stringMatching(/preview failure 4 errors/)]);
+    const writes = await auditSince(mark, { user: shop.place.user.name, isWrite: true });
+    // The running agent renews its Lease, and may still be recording the first rollout.
+    expect(
+      writes
+        .map(briefEntry)
+        .filter((each) => !/ (?:events|leases|configmaps\/lockstep-shop)/.test(each)),
+    ).toEqual([]);
+
+    await shop.synced(
+      await shop.commit("main", { ...colours("red", "blue"), "shop/db.yaml": app("db", "1.1.0") }),
+    );
+    expect(await shop.previewOf(bump, "**1 to change**")).not.toContain("colours");
+    const head = await shop.commit("bump", colours("green", "red"));
+    const merged = await shop.previewOf({ ...bump, head });
+    expect(merged).toContain("```diff\n  data.a:\n-   red\n+   green\n```");
+    await shop.previewOf(
+      { ...broken, head: await shop.commit("broken", colours("red", "pink")) },
+      "both branches changed this file",
+    );
+
+    await shop.stop();
+    await rm(join(shop.place.folder, ".lockstep"), { recursive: true });
+    shop.start();
+    const last = await shop.propose("last", {
+      "shop/bad.yaml": "apiVersion: v1\nkind: ConfigMap\n",
+    });
+    expect(await shop.previewOf(last)).toContain("shop/bad.yaml");
+    await shop.previewOf(
+      { ...last, head: await shop.commit("last", { "shop/bad.yaml": "# none\n" }) },
+      "no changes",
+    );
+    expect(shop.countRenders()).toBe(2);
+    expect(await world().commentsOf(shop.repository, bump.number)).toEqual([merged]);
+    expect(await world().statusesOf(shop.repository, head)).toEqual([
+      "lockstep/test/shop/preview success 2 to change",
+    ]);
+    for (const number of [1, elsewhere.number]) {
+      expect(await world().commentsOf(shop.repository, number)).toEqual([]);
+    }
+    expect(await world().statusesOf(shop.repository, elsewhere.head)).toEqual([]);
+  }, 150_000);
+
+  test.concurrent("a change of a kustomize base outside the stack's folder is previewed", async (context) => {
+    const { expect } = context;
+    const shop = await open(context);
+    const first = await shop.commit("main", {
+      "base/kustomization.yaml": "resources: [web.yaml]\n",
+      "base/web.yaml": app("web", "1.0.0"),
+      "shop/kustomization.yaml": "resources: [../base]\nnamePrefix: eu-\n",
+    });
+    shop.start();
+    await shop.synced(first);
+    const text = await shop.previewOf(
+      await shop.propose("bump", { "base/web.yaml": app("web", "1.1.0") }),
+    );
+    expect(text).toMatch(/eu-web` \| change, \*\*pods restart/);
+    expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
+  });
+
+  test.concurrent("a preview holds no secret and no live value from outside the stack, and values stay text", async (context) => {
+    const { expect } = context;
+    const shop = await open(context, {
+      decryption: { ageKeyFile: "age.key" },
+      substitute: { from: [{ kind: "Secret", name: "variables" }] },
+    });
+    const { folder, namespace } = shop.place;
+    await runTool("age-keygen", "-o age.key", folder);
+    const recipient = (await runTool("age-keygen", "-y age.key", folder)).trim();
+    async function encrypt(content: JsonObject, only = ""): Promise<string> {
+      await writeFile(join(folder, "plain.yaml"), stringify(content));
+      return runTool("sops", `--encrypt --age ${recipient} ${only}plain.yaml`, folder);
+    }
+    const dataOnly = "--encrypted-regex ^stringData$ ";
+    await admin().create({
+      ...secret("variables", { KEY: "hidden-variable" }),
+      metadata: { name: "variables", namespace },
+    });
+    await admin().create(settings("foreign", { a: "hidden-foreign" }, { namespace }));
+    const env = { env: [{ name: "KEY", value: `\${KEY}` }] };
+    const first = await shop.commit("main", {
+      "shop/web.yaml": app("web", "1.0.0", undefined, env),
+      "shop/plain.yaml": manifestText(secret("plain", { a: "hidden-plain" })),
+      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-old" }), dataOnly),
+      "shop/untouched.yaml": await encrypt(secret("untouched", { a: "hidden-untouched" })),
+      "shop/chart/Chart.yaml": "apiVersion: v2\nname: chart\nversion: 1.0.0\n",
+      "shop/chart/values.yaml": await encrypt({ password: "hidden-value" }),
+      "shop/chart/templates/all.yaml": chart("a: b"),
+    });
+    shop.start();
+    await shop.synced(first);
+    const markup = `@${world().gitea.admin.user} #1 **bold** [link](/x) <img src=x>\n\`\`\`\n</details>\n# heading\n`;
+    const pull = await shop.propose("all", {
+      "shop/web.yaml": app("web", "1.1.0", undefined, env),
+      "shop/plain.yaml": manifestText(secret("plain", { a: "hidden-changed" })),
+      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), dataOnly),
+      "shop/chart/templates/all.yaml": chart(
+        `a: "{{ $made | trimPrefix "hidden" }}", b: "{{ .Values.password | replace "-" " " | trunc 8 }}"`,
+      ),
+      "shop/more.yaml": manifestText(
+        settings("foreign", { a: "mine" }),
+        settings("copy", { a: `\${KEY}` }),
+        settings("markup", { markup }),
+      ),
+    });
+    const text = await shop.previewOf(pull);
+    const made = await admin().get({ apiVersion: "v1", kind: "Secret", namespace, name: "made" });
+    const published = [text, ...(await world().statusesOf(shop.repository, pull.head))].join("\n");
+    expect(published).not.toMatch(/hidden|aGlkZGVu|untouched|Would fail/);
+    expect(published).not.toContain(atob(made.data.a).slice(6));
+    expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
+    expect(text).toMatch(/login`\n\n```diff\n {2}\w+\.a:\n- {3}\(secret\)\n\+ {3}\(secret\)/);
+
+    await shop.commit("plan", {
+      "shop/web.yaml": app("web", "1.1.0", undefined, env),
+      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), dataOnly),
+      "shop/map.yaml": manifestText(settings("map", { a: "visible" })),
+    });
+    for (const output of ["text", "json", "markdown"]) {
+      const { stdout } = await shop.run("plan", "--ref=plan", "--show-content", "-o", output);
+      expect(stdout).toMatch(/visible[^]*image[^]*\(secret\)/);
+      expect(stdout).not.toMatch(/hidden|aGlkZGVu/);
+    }
+
+    const page = await (
+      await fetch(`${world().gitea.url}/${shop.repository}/pulls/${pull.number}`)
+    ).text();
+    const [html] = /Lockstep preview: <code[^]*?<sub>/.exec(page) ?? [];
+    expect(html).toContain("**bold**");
+    expect(html).not.toMatch(/mention|ref-issue|<img|<h1|>link</);
+  }, 150_000);
+});

@@ -1,0 +1,203 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { type TestContext, test } from "vitest";
+import { type JsonObject, listAt, numberAt, textAt } from "../../../src/core/object/json.ts";
+import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkplace } from "../../support/cli/workplace.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { useGitea } from "../../support/forge/use-gitea.ts";
+import { versionedDeployment } from "../../support/manifests/versioned-deployment.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const NEVER_READY = { "test.lockstep.dev/ready": "never" };
+
+describeReal("Promotion through Gitea", () => {
+  const world = useGitea();
+
+  async function openRepository({ onTestFinished }: TestContext) {
+    const { gitea, token } = world();
+    const repository = await world().makeRepository();
+    const person = gitea.admin;
+    const forge = { forge: "gitea", api: gitea.api, repository, tokenEnv: "TOKEN" };
+
+    /** An agent with its own user, namespaces and work folder. */
+    async function openCluster(name: string, branch: string, stack: JsonObject = {}) {
+      const place = await openWorkplace();
+      onTestFinished(async () => place.close());
+      await place.configure({
+        cluster: { name },
+        source: {
+          url: `${gitea.url}/${repository}.git`,
+          branch,
+          tokenEnv: "TOKEN",
+          username: person.user,
+        },
+        stack: { schedule: "* * * * * *", ...stack },
+      });
+      const options = { folder: place.folder, env: { TOKEN: token }, timeoutMs: 120_000 };
+      return {
+        place,
+        start() {
+          const agent = spawnLockstep(["run"], options);
+          async function kill(): Promise<void> {
+            agent.signal("SIGKILL");
+            await agent.ended;
+          }
+          onTestFinished(kill);
+          return { kill };
+        },
+        wait: async (commit: string, timeout = "40s") =>
+          lockstep(["wait", "--commit", commit, "--timeout", timeout], options),
+        promotion: async (commit: string, state: string) =>
+          eventually(
+            `the promotion is ${state}`,
+            async () => {
+              const [status] = (await (await fetch(`${place.page}/status.json`)).json()).stacks;
+              if (status.promotion?.commit === commit && status.promotion.state === state) {
+                return status.promotion;
+              }
+              throw new Error(JSON.stringify(status));
+            },
+            { timeoutMs: 120_000 },
+          ),
+        /** Every version that was ever applied left a ReplicaSet. */
+        async images() {
+          const sets = await admin().list({
+            apiVersion: "apps/v1",
+            kind: "ReplicaSet",
+            namespace: place.namespace,
+          });
+          return new Set(
+            sets.map((each) => textAt(each, "spec", "template", "spec", "containers", 0, "image")),
+          );
+        },
+      };
+    }
+
+    async function bump(branch: string, version: string, pod: JsonObject = {}): Promise<string> {
+      return person.commitFiles(repository, {
+        branch,
+        files: { "web.yaml": versionedDeployment("web", version, { pod }) },
+      });
+    }
+    return { repository, person, forge, openCluster, bump };
+  }
+
+  test.concurrent("production follows a previewed and merged bump, and never gets a commit that stalls in staging", async (context) => {
+    const { expect } = context;
+    const { repository, person, forge, openCluster, bump } = await openRepository(context);
+    const first = await bump("main", "1.0.0");
+    const staging = await openCluster("staging", "main", {
+      promote: { branch: "production", after: "1s" },
+      previews: { enabled: true, ...forge },
+      gates: { progressDeadline: "2s" },
+    });
+    const production = await openCluster("production", "production");
+    const agent = staging.start();
+    production.start();
+    expect(await production.wait(first)).toMatchObject({ code: 0 });
+
+    const bumped = await bump("bump", "1.1.0");
+    const request = await person.ask("POST", `/repos/${repository}/pulls`, {
+      head: "bump",
+      base: "main",
+      title: "Bump web",
+    });
+    const number = numberAt(request, "number") ?? 0;
+    const preview = await eventually(
+      "the preview",
+      async () => (await world().commentsOf(repository, number))[0],
+      { timeoutMs: 120_000 },
+    );
+    expect(preview).toContain("-   web:1.0.0\n+   web:1.1.0\n");
+    expect(await person.statusesOf(repository, bumped)).toEqual([
+      "lockstep/staging/shop/preview success 1 to change",
+    ]);
+    expect(await staging.images()).toEqual(new Set(["web:1.0.0"]));
+    await person.merge(repository, number);
+    const merged = await person.tipOf(repository, "main");
+    expect(await production.wait(bumped)).toMatchObject({ code: 0 });
+    expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0"]));
+
+    const stalled = await bump("main", "1.2.0", NEVER_READY);
+    await eventually("staging applies it", async () => (await staging.images()).has("web:1.2.0"));
+    await agent.kill();
+    // Saves waiting for the Lease to expire.
+    await admin().delete({
+      apiVersion: "coordination.k8s.io/v1",
+      kind: "Lease",
+      namespace: staging.place.agentNamespace,
+      name: "lockstep-shop",
+    });
+    staging.start();
+    await staging.promotion(stalled, "held");
+    const waits = await Promise.all([staging.wait(stalled, "4s"), production.wait(stalled, "4s")]);
+    expect(waits).toMatchObject([
+      {
+        code: 1,
+        stdout: expect.stringMatching(/Deployment\/\S+\/web[\s\S]*is not promoted to production/),
+      },
+      { code: 1, stdout: expect.stringContaining("not found in the history") },
+    ]);
+    expect(await person.tipOf(repository, "production")).toBe(merged);
+
+    expect(await production.wait(await bump("main", "1.2.1"))).toMatchObject({ code: 0 });
+    expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0", "web:1.2.1"]));
+  }, 300_000);
+
+  test.concurrent("a hotfix on the target branch is kept, and promotion resumes once it is merged back", async (context) => {
+    const { repository, person, openCluster, bump } = await openRepository(context);
+    const { expect } = context;
+    const hotfix = await person.commitFiles(repository, {
+      branch: "production",
+      files: { "fix.md": "fix" },
+    });
+    const commit = await bump("main", "1.0.0");
+    const staging = await openCluster("staging", "main", { promote: { branch: "production" } });
+    staging.start();
+    expect((await staging.promotion(commit, "failed")).reason).toContain(
+      "cannot fast-forward production",
+    );
+    expect(await person.tipOf(repository, "production")).toBe(hotfix);
+
+    await person.ask("POST", `/repos/${repository}/pulls`, {
+      head: "production",
+      base: "main",
+      title: "Merge back",
+    });
+    await person.merge(repository, 1);
+    const merged = await person.tipOf(repository, "main");
+    await staging.promotion(merged, "promoted");
+    expect(await person.tipOf(repository, "production")).toBe(merged);
+  }, 300_000);
+
+  test.concurrent("a promotion pull request holds only commits that were healthy", async (context) => {
+    const { expect } = context;
+    const { repository, person, forge, openCluster, bump } = await openRepository(context);
+    const base = await person.commitFiles(repository, {
+      branch: "production",
+      files: { "fix.md": "fix" },
+    });
+    const staging = await openCluster("staging", "main", {
+      promote: { branch: "production", pullRequest: true },
+      reports: { pullRequest: forge },
+    });
+    const first = await bump("main", "1.0.0");
+    staging.start();
+    await staging.promotion(first, "proposed");
+    const healthy = await bump("main", "1.1.0");
+    await staging.promotion(healthy, "proposed");
+    await staging.promotion(await bump("main", "1.2.0", NEVER_READY), "held");
+    await delay(1_500);
+    expect(listAt(await person.ask("GET", `/repos/${repository}/pulls`))).toMatchObject([
+      {
+        head: { sha: healthy },
+        base: { ref: "production", sha: base },
+        body: expect.stringContaining(healthy),
+      },
+    ]);
+    await person.merge(repository, 1);
+    expect((await staging.promotion(await bump("main", "1.2.1"), "proposed")).url).toMatch(
+      /pulls\/2$/,
+    );
+  }, 300_000);
+});

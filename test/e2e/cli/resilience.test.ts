@@ -1,0 +1,376 @@
+import { lockstep } from "../../support/cli/run-lockstep.ts";
+import { git as runGit } from "../../support/git/git-repository.ts";
+// One file, so that these tests wait for Leases and retries at the same time.
+
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { expect, type TestContext, test } from "vitest";
+import { textAt } from "../../../src/core/object/json.ts";
+import { openReplicaSet, type Replica } from "../../support/cli/replica-set.ts";
+import {
+  type AuditEntry,
+  auditMark,
+  auditSince,
+  briefEntry,
+} from "../../support/cluster/audit-log.ts";
+import { KubeClient } from "../../support/cluster/kube-client.ts";
+import { realCluster } from "../../support/cluster/real-cluster.ts";
+import { startGitServer } from "../../support/git/git-server.ts";
+import { settings } from "../../support/manifests/kube-manifests.ts";
+import { type Fault, startFaultProxy } from "../../support/network/fault-proxy.ts";
+import { startControlPlane } from "../../support/real/start-control-plane.ts";
+import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const LONG = { timeout: 360_000 };
+const WAIT = { timeoutMs: 150_000 };
+
+type Values = Record<string, string>;
+
+function manifests(values: Values): string {
+  return Object.entries(values)
+    .map(([name, value]) => JSON.stringify(settings(name, { value })))
+    .join("\n---\n");
+}
+
+async function untilEqual(read: () => Promise<unknown>, expected: unknown): Promise<void> {
+  await eventually(
+    "the expected state",
+    async () => {
+      await delay(200);
+      expect(await read()).toEqual(expected);
+      return true;
+    },
+    WAIT,
+  );
+}
+
+async function syncedRevision(replica: Replica): Promise<string | undefined> {
+  const [stack] = await replica.status();
+  return stack?.inSync ? stack.revision : undefined;
+}
+
+/** Successful writes to a stack's objects or state by a user who was not the last to acquire its Lease. */
+function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
+  const holders = new Map<string | undefined, string>();
+  return writes.flatMap((entry) => {
+    const stack = /stack\d+/.exec(entry.name)?.[0];
+    if (entry.resource === "leases") {
+      holders.set(stack, textAt(entry.body, "spec", "holderIdentity") === "" ? "" : entry.user);
+    }
+    const isForeign = entry.resource === "configmaps" && holders.get(stack) !== entry.user;
+    return isForeign ? [`${entry.user} ${briefEntry(entry)}`] : [];
+  });
+}
+
+test.concurrent(
+  "B15: three replicas share 30 stacks, with one writer each through SIGKILL and SIGSTOP",
+  LONG,
+  async (context) => {
+    const set = await openReplicaSet(context);
+    const names = Array.from({ length: 30 }, (_, index) => `stack${index}`);
+    const stacks = names.map((name) => ({ name, source: { url: set.repository, path: name } }));
+    async function commit(value: string, objects: readonly string[]): Promise<Values> {
+      const values = names.map((name) =>
+        Object.fromEntries(objects.map((object) => [`${name}-${object}`, value])),
+      );
+      await set.commit(
+        Object.fromEntries(
+          names.map((name, index) => [`${name}/all.yaml`, manifests(values[index])]),
+        ),
+      );
+      return Object.assign({}, ...values);
+    }
+    const mark = await auditMark();
+    const first = await commit("1", ["x", "y"]);
+    const killed = await set.start(stacks);
+    await untilEqual(set.values, first);
+    const [paused, survivor] = [await set.start(stacks), await set.start(stacks)];
+    await untilEqual(set.shares, [10, 10, 10]);
+
+    const second = await commit("2", ["x", "y"]);
+    await eventually(
+      "the rollout starts",
+      async () => Object.values(await set.values()).includes("2"),
+      WAIT,
+    );
+    killed.signal("SIGSTOP");
+    paused.signal("SIGSTOP");
+    // A write whose client dies can be stored without a successful audit entry, so the server gets time to respond.
+    await delay(3_000);
+    killed.signal("SIGKILL");
+    await untilEqual(set.shares, [30]);
+    await untilEqual(set.values, second);
+    await untilEqual(set.values, await commit("3", ["x", "z"]));
+    paused.signal("SIGCONT");
+    await untilEqual(set.shares, [15, 15]);
+    await untilEqual(set.values, await commit("4", ["x", "z"]));
+
+    const users = new Set([killed.user, paused.user, survivor.user]);
+    const writes = (await auditSince(mark, { isWrite: true }))
+      .filter(({ user, code }) => users.has(user) && code < 300)
+      .toSorted((a, b) => a.at.localeCompare(b.at));
+    expect(writesWithoutLease(writes)).toEqual([]);
+    function historyOf(object: string): string {
+      return writes
+        .filter(({ name }) => name === object)
+        .map(
+          ({ verb, code, body }) =>
+            `${code === 201 ? "create " : ""}${textAt(body, "data", "value") ?? verb}`,
+        )
+        .join(", ");
+    }
+    for (const name of names) {
+      expect(["x", "y", "z"].map((object) => historyOf(`${name}-${object}`))).toEqual([
+        "create 1, 2, 3, 4",
+        "create 1, 2, delete",
+        "create 3, 4",
+      ]);
+    }
+  },
+);
+
+test.concurrent(
+  "a new leader writes no object until it can read the commit that the cluster records",
+  LONG,
+  async (context) => {
+    const set = await openReplicaSet(context);
+    const git = await startGitServer({ root: set.folder });
+    context.onTestFinished(async () => git.close());
+    const source = { url: `${git.url}/repository.git`, caFile: git.caFile };
+    const stacks = [{ name: "shop", source, schedule: "*/2 * * * * *" }];
+    const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+    const leader = await set.start(stacks);
+    await untilEqual(async () => syncedRevision(leader), first);
+    const standby = await set.start(stacks);
+    await untilEqual(async () => syncedRevision(standby), first);
+    standby.signal("SIGSTOP");
+    const second = await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
+    await untilEqual(async () => syncedRevision(leader), second);
+
+    git.intercept = (_, response) => Boolean(response.writeHead(503).end());
+    leader.signal("SIGTERM");
+    await leader.ended;
+    await untilEqual(set.shares, []);
+    const mark = await auditMark();
+    standby.signal("SIGCONT");
+    const filter = { user: standby.user, isWrite: true };
+    await untilEqual(
+      async () => (await auditSince(mark, { ...filter, resource: "leases" })).length > 1,
+      true,
+    );
+    expect(await syncedRevision(standby)).toBeUndefined();
+
+    git.intercept = () => false;
+    await untilEqual(async () => syncedRevision(standby), second);
+    expect(
+      await auditSince(mark, { ...filter, namespace: set.namespace, resource: "configmaps" }),
+    ).toEqual([]);
+    await set.edit("x");
+    await untilEqual(set.values, { x: "2", z: "2" });
+  },
+);
+
+test.concurrent(
+  "a new leader does not go back to a mirror's older commit until that is confirmed",
+  LONG,
+  async (context) => {
+    const set = await openReplicaSet(context);
+    const git = await startGitServer({ root: set.folder });
+    context.onTestFinished(async () => git.close());
+    async function start(name: string): Promise<Replica> {
+      return set.start([
+        { name: "shop", source: { url: `${git.url}/${name}`, caFile: git.caFile, mirror: true } },
+      ]);
+    }
+    const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+    await runGit(set.folder, ["clone", "--mirror", set.repository, "mirror.git"]);
+    await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
+    const leader = await start("repository.git");
+    await untilEqual(set.values, { x: "2", z: "2" });
+    leader.signal("SIGTERM");
+    await leader.ended;
+
+    const next = await start("mirror.git");
+    await untilEqual(async () => (await next.status())[0].refusals[0]?.code, "behind-cluster");
+    expect(await set.values()).toEqual({ x: "2", z: "2" });
+
+    const advice = (await next.status())[0].refusals[0].message.split("run: lockstep ")[1];
+    const result = await lockstep([...advice.split(" "), "--config", `${next.user}.yaml`], {
+      folder: set.folder,
+      ...WAIT,
+    });
+    expect(result).toMatchObject({ code: 0 });
+    await untilEqual(async () => syncedRevision(next), first);
+    expect(await set.values()).toEqual({ x: "1", y: "1" });
+  },
+);
+
+async function openBehindProxy(context: TestContext) {
+  const set = await openReplicaSet(context);
+  const proxy = await startFaultProxy({ ...realCluster(), token: set.user.token }, set.folder);
+  context.onTestFinished(() => proxy.close());
+  const kubeconfig = await writeKubeconfig(join(set.folder, "proxy.kubeconfig"), proxy.address);
+  return { set, proxy, start: async () => set.start([{ name: "shop" }], kubeconfig) };
+}
+
+test.concurrent(
+  "a request that hangs holds only its object, and the stack is not in sync meanwhile",
+  LONG,
+  async (context) => {
+    const { set, proxy, start } = await openBehindProxy(context);
+    const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+    const agent = await start();
+    await untilEqual(async () => syncedRevision(agent), first);
+
+    proxy.choose = ({ method, url }) =>
+      method === "PATCH" && url?.includes("/configmaps/x?") ? "hang" : undefined;
+    await set.edit("x");
+    await eventually("a request hangs", () => proxy.injected.length > 0);
+    await set.edit("y");
+    // The default wait is shorter than the request timeout, so y cannot have waited for x.
+    await eventually("y is reverted", async () => (await set.values()).y === "1");
+    expect(await syncedRevision(agent)).toBeUndefined();
+    const second = await set.commit({ "all.yaml": manifests({ x: "1", y: "2" }) });
+    await eventually("y is updated", async () => (await set.values()).y === "2");
+    expect(await syncedRevision(agent)).toBeUndefined();
+    expect((await fetch(`${agent.probes}/healthz`)).status).toBe(200);
+
+    proxy.choose = () => undefined;
+    proxy.cutConnections();
+    await untilEqual(async () => syncedRevision(agent), second);
+    expect(await set.values()).toEqual({ x: "1", y: "2" });
+  },
+);
+
+test.concurrent("many objects are created although their list hangs", LONG, async (context) => {
+  const { set, proxy, start } = await openBehindProxy(context);
+  const first = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+  const agent = await start();
+  await untilEqual(async () => syncedRevision(agent), first);
+
+  proxy.choose = ({ url }) => (url?.endsWith("/configmaps?limit=500") ? "hang" : undefined);
+  const added = Array.from({ length: 25 }, (_, index) => [`new-${index}`, "2"]);
+  const values = { x: "2", ...Object.fromEntries(added) };
+  const second = await set.commit({ "all.yaml": manifests(values) });
+  // The default wait is shorter than the request timeout.
+  await eventually("the commit is applied", async () => (await syncedRevision(agent)) === second);
+  expect([await set.values(), proxy.injected]).toEqual([values, ["hang"]]);
+});
+
+test.concurrent(
+  "a stack is not in sync while the API server is unreachable, and an edit made then is reverted",
+  LONG,
+  async (context) => {
+    const { set, proxy, start } = await openBehindProxy(context);
+    const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+    const agent = await start();
+    await untilEqual(async () => syncedRevision(agent), commit);
+    proxy.choose = () => "fail";
+    proxy.cutConnections();
+    await set.edit("x");
+    await untilEqual(async () => syncedRevision(agent), undefined);
+    proxy.choose = () => undefined;
+    await untilEqual(async () => syncedRevision(agent), commit);
+    expect(await set.values()).toEqual({ x: "1" });
+  },
+);
+
+test.concurrent(
+  "a stack converges while every fifth request fails, and is in sync only when it has",
+  LONG,
+  async (context) => {
+    const { set, proxy, start } = await openBehindProxy(context);
+    const faults: readonly Fault[] = ["throttle", "cut-response", "fail", "cut-request", "hang"];
+    let count = 0;
+    proxy.choose = ({ socket }) => {
+      count += 1;
+      const fault = count % 5 === 0 ? faults[proxy.injected.length % faults.length] : undefined;
+      // Like a load balancer's idle timeout.
+      if (fault === "hang") setTimeout(() => socket.destroy(), 2_000);
+      return fault;
+    };
+    const mark = await auditMark();
+    let agent: Replica | undefined;
+    for (const [round, names] of ["abcdefgh", "bcdefghi", "cdefghij"].entries()) {
+      const values = Object.fromEntries(names.split("").map((name) => [name, String(round)]));
+      const commit = await set.commit({ "all.yaml": manifests(values) });
+      const running = agent ?? (await start());
+      agent = running;
+      await eventually(
+        `round ${round} is in sync`,
+        async () => (await syncedRevision(running)) === commit,
+        WAIT,
+      );
+      expect(await set.values()).toEqual(values);
+      proxy.cutConnections();
+      await set.edit(names[3]);
+      await untilEqual(set.values, values);
+    }
+    expect(new Set(proxy.injected)).toEqual(new Set(faults));
+    const writes = await auditSince(mark, {
+      user: set.user.name,
+      namespace: set.namespace,
+      resource: "configmaps",
+      isWrite: true,
+    });
+    const created = writes.filter(({ code }) => code === 201).map(({ name }) => name);
+    expect(created.toSorted().join("")).toBe("abcdefghij");
+  },
+);
+
+test.concurrent("an empty cluster at the same address is filled again", LONG, async (context) => {
+  const rebuilt = await startControlPlane({ hasControllers: false });
+  const client = new KubeClient(rebuilt.address);
+  context.onTestFinished(async () => {
+    await client.close();
+    await rebuilt.stop();
+  });
+  const { set, proxy, start } = await openBehindProxy(context);
+  const { namespace } = set;
+  await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
+  const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+  const agent = await start();
+  await untilEqual(async () => syncedRevision(agent), commit);
+
+  proxy.target = rebuilt.address;
+  proxy.cutConnections();
+  const x = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "x" };
+  const created = await eventually("x is created", async () => client.find(x), WAIT);
+  expect(created.data).toEqual({ value: "1" });
+  await untilEqual(async () => syncedRevision(agent), commit);
+  await client.patch(x, { merge: { data: { value: "edited" } } }, { as: "kubectl-edit" });
+  await untilEqual(async () => (await client.get(x)).data, { value: "1" });
+});
+
+test.concurrent(
+  "a create that waits to be retried is dropped when its replica wakes without the Lease",
+  LONG,
+  async (context) => {
+    const { set, proxy, start } = await openBehindProxy(context);
+    await set.commit({ "all.yaml": manifests({ x: "1" }) });
+    const paused = await start();
+    await untilEqual(set.values, { x: "1" });
+    const standby = await set.start([{ name: "shop" }]);
+    proxy.choose = ({ method, url = "" }) => {
+      const isCreate =
+        method === "PATCH" && url.includes("/configmaps/y?") && !url.includes("dryRun");
+      if (!isCreate || proxy.injected.length > 0) return undefined;
+      paused.signal("SIGSTOP");
+      return "throttle";
+    };
+    await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+    await eventually("the leader is paused", () => proxy.injected.length > 0, WAIT);
+    const mark = await auditMark();
+    const last = await set.commit({ "all.yaml": manifests({ x: "2" }) });
+    await untilEqual(async () => syncedRevision(standby), last);
+    paused.signal("SIGCONT");
+    await untilEqual(async () => syncedRevision(paused), last);
+    // A clean shutdown waits for the requests that are under way.
+    paused.signal("SIGTERM");
+    await paused.ended;
+    expect(
+      await auditSince(mark, { namespace: set.namespace, user: set.user.name, isWrite: true }),
+    ).toEqual([]);
+  },
+);

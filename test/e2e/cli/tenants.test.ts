@@ -1,0 +1,249 @@
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { StackStatus } from "../../../src/core/documents/status-document.ts";
+import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import {
+  admin,
+  describeReal,
+  freshNamespace,
+  makeNamespace,
+  takeUser,
+} from "../../support/cluster/real-cluster.ts";
+import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
+import {
+  deployment,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../../support/manifests/kube-manifests.ts";
+import { reader, secret } from "../../support/plan/restart-scene.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const RBAC = "rbac.authorization.k8s.io";
+const EVERYTHING = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
+const SKY = settings("sky", { colour: "blue" });
+const DB = secret("db", { password: "one" });
+const WEB = reader("web", "db");
+
+/** Without a namespace, the rules apply in the whole cluster. */
+async function grant(
+  user: string,
+  namespace: string | undefined,
+  ...rules: JsonObject[]
+): Promise<void> {
+  const kind = namespace === undefined ? "ClusterRole" : "Role";
+  const base = {
+    apiVersion: `${RBAC}/v1`,
+    metadata: { name: user.replaceAll(":", "-"), namespace },
+  };
+  await admin().apply({ ...base, kind, rules }, { as: "admin" });
+  await admin().apply(
+    {
+      ...base,
+      kind: `${kind}Binding`,
+      roleRef: { apiGroup: RBAC, kind, name: base.metadata.name },
+      subjects: [{ apiGroup: RBAC, kind: "User", name: user }],
+    },
+    { as: "admin" },
+  );
+}
+
+/** The agent has rights in its own namespace, and no others yet. */
+async function open() {
+  const place = await openWorkplace();
+  onTestFinished(async () => place.close());
+  const { name: agent, kubeconfig } = await takeUser({ isAdmin: false });
+  await makeNamespace(place.agentNamespace);
+  await grant(agent, place.agentNamespace, EVERYTHING);
+  await place.configure({ cluster: { kubeconfig } });
+  return { place, agent, cluster: { kubeconfig } };
+}
+
+async function sync(place: Workplace) {
+  const result = await lockstep(["sync", "--output", "json"], place);
+  const stacks: StackStatus[] = JSON.parse(result.stdout).stacks;
+  return {
+    ...result,
+    stacks,
+    errors: stacks.flatMap(({ refusals }) => refusals.map(({ message }) => message)).join("\n"),
+  };
+}
+
+function without(...objects: JsonObject[]): Record<string, null> {
+  return Object.fromEntries(Object.keys(manifestFiles(...objects)).map((file) => [file, null]));
+}
+
+describeReal("limited rights", () => {
+  test("rights in one namespace are enough to apply, revert, and prune after the state was lost", async () => {
+    const { place, cluster } = await open();
+    const namespace = place.agentNamespace;
+    await place.configure({ cluster, stack: { namespace } });
+    await place.commit(manifestFiles(SKY, DB, WEB));
+    const first = await sync(place);
+    expect([first.code, first.errors]).toEqual([0, ""]);
+    expect(first.stacks[0].lints.map(({ what }) => what)).toEqual([
+      expect.stringContaining("in other namespaces are not seen"),
+    ]);
+
+    await admin().delete(targetIn(namespace, settings("lockstep-shop", {})));
+    await place.commit(without(DB, WEB));
+    startLockstep(["run"], place);
+    await eventually(
+      "pruned",
+      async () => (await admin().find(targetIn(namespace, DB))) === undefined,
+    );
+    for (let round = 0; round < 2; round += 1) {
+      await admin().delete(targetIn(namespace, SKY));
+      await eventually("recreated", async () => admin().find(targetIn(namespace, SKY)));
+    }
+  });
+
+  test("a missing right names its rule, and Secrets need rights only where Git has them", async () => {
+    const { place, agent } = await open();
+    const { namespace } = place;
+    const other = await freshNamespace();
+    await grant(
+      agent,
+      undefined,
+      { ...EVERYTHING, resources: ["configmaps"] },
+      { ...EVERYTHING, resources: ["namespaces"], resourceNames: [other] },
+    );
+    const far = settings("far", {}, { namespace: other });
+    await place.commit(
+      manifestFiles(DB, far, { apiVersion: "v1", kind: "Namespace", metadata: { name: other } }),
+    );
+    const denied = await lockstep(["sync"], place);
+    expect(denied.code).toBe(1);
+    expect(denied.stdout + denied.stderr).toContain(
+      `{apiGroups: [""], resources: [secrets], verbs: [get, list, watch]} to a Role in namespace ${namespace}`,
+    );
+    expect(denied.stdout).not.toContain("rolling out");
+
+    await grant(agent, namespace, { ...EVERYTHING, resources: ["secrets"] });
+    expect(await sync(place)).toMatchObject({ code: 0, errors: "" });
+    expect(await admin().find(targetIn(namespace, DB))).toBeDefined();
+  });
+
+  test("two tenants can neither write nor read each other's objects", async () => {
+    const { place, agent, cluster } = await open();
+    const [shop, bank] = [place.namespace, await freshNamespace()];
+    for (const namespace of [shop, bank]) {
+      await grant(`system:serviceaccount:${namespace}:deployer`, namespace, EVERYTHING);
+      await grant(agent, namespace, {
+        apiGroups: [""],
+        resources: ["serviceaccounts"],
+        resourceNames: ["deployer"],
+        verbs: ["impersonate"],
+      });
+    }
+    const bankRepository = await makeRepository(join(place.folder, "bank.git"));
+    const stack = {
+      serviceAccount: "deployer",
+      substitute: { from: [{ kind: "Secret", name: "vars" }] },
+    };
+    await admin().create({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "vars", namespace: shop },
+      stringData: { WORD: "shop-only" },
+    });
+    const bankStack = {
+      name: "bank",
+      namespace: bank,
+      serviceAccount: `${bank}/deployer`,
+      source: { url: "bank.git" },
+    };
+    await place.configure({ cluster, stack, more: [bankStack] });
+    const vault = settings("vault", { pin: "bank-only" });
+    const word = settings("word", { word: `\${WORD}` });
+    await place.commit(manifestFiles(word, DB, WEB));
+    await commitFiles(bankRepository, { files: manifestFiles(vault, deployment("teller")) });
+    expect(await sync(place)).toMatchObject({ code: 0, errors: "" });
+    expect(textAt(await admin().get(targetIn(shop, word)), "data", "word")).toBe("shop-only");
+
+    const gated = [
+      `Deployment.apps/${bank}/teller`,
+      `ConfigMap/${place.agentNamespace}/lockstep-shop`,
+    ].map((target, index) =>
+      settings(`gated-${index}`, {}, { annotations: { "lockstep.dev/after": target } }),
+    );
+    await place.commit(
+      manifestFiles(
+        settings(
+          "vault",
+          { pin: "0" },
+          { namespace: bank, annotations: { "lockstep.dev/take-over": "bank" } },
+        ),
+        ...gated,
+      ),
+    );
+    await commitFiles(bankRepository, {
+      files: manifestFiles(settings("planted", {}, { namespace: shop })),
+    });
+    const crossed = await sync(place);
+    expect(crossed.errors).toContain(`${shop}:deployer" cannot list resource "configmaps"`);
+    expect(crossed.errors).toContain(`${bank}:deployer" cannot list resource "configmaps"`);
+    await place.commit(without(vault));
+    const waiting = await sync(place);
+    expect(waiting.errors).toContain(
+      `resources: [deployments], verbs: [get, list, watch]} to a Role in namespace ${bank}`,
+    );
+    expect(waiting.errors).toContain("reserved for the agent");
+    expect(textAt(await admin().get(targetIn(bank, vault)), "data", "pin")).toBe("bank-only");
+    for (const object of [...gated, settings("planted", {})]) {
+      expect(await admin().find(targetIn(shop, object))).toBeUndefined();
+    }
+    expect(
+      JSON.stringify([crossed, waiting, await git(place.repository, ["log", "--all", "-p"])]),
+    ).not.toContain("bank-only");
+
+    // Here the agent is an administrator, and could read the variables itself.
+    await place.configure({
+      stack: {
+        ...stack,
+        substitute: { from: [{ kind: "ConfigMap", name: "vault", namespace: bank }] },
+      },
+    });
+    expect((await sync(place)).stacks[0].problems[0].what).toContain(
+      `${shop}:deployer" cannot get resource "configmaps"`,
+    );
+
+    await place.commit(without(...gated));
+    await place.configure({ cluster, stack: { ...stack, mode: "off" } });
+    expect(await lockstep(["release", "shop"], place)).toMatchObject({ code: 0 });
+    expect(
+      await admin().find(targetIn(place.agentNamespace, settings("lockstep-shop", {}))),
+    ).toBeUndefined();
+  });
+
+  test("allow limits a stack whose agent is an administrator", async () => {
+    const { place } = await open();
+    await place.configure({
+      stack: { allow: { namespaces: [place.namespace], kinds: ["ConfigMap"] } },
+    });
+    const outside = settings("outside", {}, { namespace: place.agentNamespace });
+    await place.commit(manifestFiles(SKY, DB, outside));
+    for (const command of ["validate", "sync"]) {
+      const { code, stdout, stderr } = await lockstep([command], place);
+      expect(code).toBe(2);
+      expect(stdout + stderr).toMatch(
+        /allow\.namespaces[^]*allow\.kinds|allow\.kinds[^]*allow\.namespaces/,
+      );
+    }
+    expect(await admin().find(targetIn(place.namespace, SKY))).toBeUndefined();
+
+    const gated = settings(
+      "gated",
+      {},
+      { annotations: { "lockstep.dev/after": "Service/default/kubernetes" } },
+    );
+    await place.commit({ ...without(DB, outside), ...manifestFiles(gated) });
+    expect((await sync(place)).errors).toContain(
+      "namespace default is not in the stack's allow.namespaces",
+    );
+    expect(await admin().find(targetIn(place.namespace, SKY))).toBeDefined();
+    expect(await admin().find(targetIn(place.namespace, gated))).toBeUndefined();
+  });
+});

@@ -1,0 +1,65 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { helmValuesOf, installManifests } from "../../../src/core/install/manifests.ts";
+import { programPath } from "../../support/real/programs.ts";
+
+const CHART = join(import.meta.dirname, "../../../charts/lockstep");
+const RULES = [{ apiGroups: [""], resources: ["pods"], verbs: ["list"] }];
+
+const SMALL = {
+  name: "lockstep",
+  namespace: "gitops",
+  image: "registry.example/lockstep:1",
+  config: {
+    agent: { namespace: "gitops" },
+    stacks: [{ mode: "off", helm: { values: { a: null, b: "{{ x }}" } } }],
+  },
+  credentials: [],
+  rules: new Map([["gitops", RULES]]),
+};
+
+const FULL = {
+  ...SMALL,
+  config: { agent: { namespace: "gitops", hooks: { secretEnv: "HOOK" } } },
+  credentials: [
+    { kind: "env", key: "HOOK" },
+    { kind: "file", key: "token" },
+  ],
+  rules: new Map(["", "gitops", "123"].map((namespace) => [namespace, RULES])),
+};
+
+describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
+  function template(values, namespace = "gitops") {
+    const args = ["template", "lockstep", CHART, "--namespace", namespace, "--values", "-"];
+    const { stdout, stderr } = spawnSync(programPath(helm), args, {
+      input: JSON.stringify(values),
+      encoding: "utf8",
+    });
+    return { objects: parseAllDocuments(stdout).map((each) => each.toJS()), stderr };
+  }
+
+  test.each([SMALL, FULL])("renders the same objects as lockstep install", (install) => {
+    expect(new Set(template(helmValuesOf(install)).objects)).toEqual(
+      new Set(installManifests(install)),
+    );
+  });
+
+  test("takes pod settings", () => {
+    const pod = { nodeSelector: { pool: "a" }, imagePullSecrets: [{ name: "b" }] };
+    const env = [{ name: "NO_PROXY", value: "c" }];
+    const { objects } = template({ ...helmValuesOf(SMALL), ...pod, env, replicas: 0 });
+    expect(objects.at(-1).spec).toMatchObject({
+      replicas: 0,
+      template: { spec: { ...pod, containers: [{ env }] } },
+    });
+  });
+
+  test("rejects missing values, and a namespace other than the configuration's", () => {
+    expect(template({}).stderr).toContain("lockstep install --output helm-values");
+    expect(template(helmValuesOf(SMALL), "default").stderr).toContain(
+      "install with --namespace gitops",
+    );
+  });
+});

@@ -1,0 +1,96 @@
+import { join } from "node:path";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { commitFiles, git, makeRepository } from "../../../support/git/git-repository.ts";
+import { type GitServer, startGitServer } from "../../../support/git/git-server.ts";
+import { startSshServer } from "../../../support/git/ssh-server.ts";
+import {
+  configMap,
+  type Files,
+  folderWith,
+  renderOnce,
+} from "../../../support/stack/render-stack.ts";
+
+const BUILT = {
+  errors: [],
+  objects: [{ metadata: { name: "prod-a" }, data: { value: "tagged" } }],
+};
+
+let server: GitServer;
+let repository: string;
+let commit: string;
+let options: { source: object; variables: Record<string, string>; workDir: string };
+
+beforeEach(async () => {
+  const root = await folderWith({});
+  repository = await makeRepository(join(root, "bases.git"));
+  const files = {
+    "web/kustomization.yaml": "resources: [../common]",
+    "common/kustomization.yaml": "resources: [a.yaml]",
+    "common/a.yaml": configMap("a", "tagged"),
+  };
+  commit = await commitFiles(repository, { files });
+  await git(repository, ["tag", "v1", commit]);
+  await commitFiles(repository, { files: { "common/a.yaml": configMap("a", "later") } });
+  server = await startGitServer({ root, user: "robot", token: "open-sesame" });
+  const { host } = new URL(server.url);
+  const credentials = [{ host, username: "robot", tokenEnv: "TOKEN", caFile: server.caFile }];
+  options = {
+    source: { allowHosts: [host], credentials },
+    variables: { TOKEN: "open-sesame" },
+    workDir: join(root, "work"),
+  };
+  return async () => server.close();
+});
+
+function overlay(entry: string): Files {
+  return { "app/kustomization.yaml": `resources:\n  - ${entry} # upstream\nnamePrefix: prod-\n` };
+}
+
+test.each(["v1", "refs/tags/v1", "commit"])(
+  "builds a base at %s, and needs no server after a restart",
+  async (pin) => {
+    const files = overlay(`${server.url}/bases.git//web?ref=${pin === "commit" ? commit : pin}`);
+    expect(await renderOnce(files, options)).toMatchObject(BUILT);
+    server.requests.length = 0;
+    expect(await renderOnce(files, options)).toMatchObject(BUILT);
+    expect(server.requests).toEqual([]);
+  },
+);
+
+test("fetches a base over SSH with the stack's key", async () => {
+  const ssh = await startSshServer();
+  onTestFinished(async () => ssh.close());
+  const { sshKeyFile, knownHostsFile } = ssh;
+  const url = ssh.urlOf(repository);
+  const source = { url, sshKeyFile, knownHostsFile, allowHosts: [new URL(url).host] };
+  expect(await renderOnce(overlay(`${url}/web?ref=v1`), { source })).toMatchObject(BUILT);
+});
+
+test("downloads a release file", async () => {
+  server.intercept = (_, response) => Boolean(response.end(configMap("a", "tagged")));
+  expect(await renderOnce(overlay(`${server.url}/v1.2.0/install.yaml`), options)).toMatchObject(
+    BUILT,
+  );
+});
+
+test.each([
+  ["bases.git//web", "is not pinned"],
+  ["bases.git//web?ref=refs/heads/main", "is not pinned"],
+  ["latest/install.yaml", "is not pinned"],
+  ["bases.git//web?ref=main", "has no tag main"],
+  ["bases.git//../web?ref=v1", "leaves the repository"],
+])("rejects %s, which %s", async (path, reason) => {
+  const { errors } = await renderOnce(overlay(`${server.url}/${path}`), options);
+  expect(errors).toEqual([expect.stringMatching(`^app/kustomization.yaml:2: .*${reason}$`)]);
+});
+
+test("does not contact a host that is not allowed, directly or by redirect", async () => {
+  const files = overlay(`${server.url}/bases.git//web?ref=v1`);
+  expect((await renderOnce(files)).errors).toEqual([expect.stringContaining("are not allowed")]);
+  const location = `${server.url.replace("localhost", "127.0.0.1")}/moved.git/info/refs`;
+  server.intercept = (_, response) => Boolean(response.writeHead(302, { location }).end());
+  expect((await renderOnce(files, options)).errors).toEqual([
+    expect.stringContaining("not in source.allowHosts"),
+  ]);
+  expect(server.requests).toHaveLength(1);
+});

@@ -1,0 +1,206 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdir, readFile, truncate } from "node:fs/promises";
+import { createServer, type RequestListener } from "node:http";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { stringify } from "yaml";
+import { sha256Hex } from "../../../../src/adapters/digest/digests.ts";
+import { makeCertificate } from "../../../support/network/make-certificate.ts";
+import { freePorts } from "../../../support/real/free-ports.ts";
+import { programPath } from "../../../support/real/programs.ts";
+import {
+  chart,
+  type Files,
+  folderWith,
+  openRenderStack,
+  packageChart,
+  renderOnce,
+  runTool,
+} from "../../../support/stack/render-stack.ts";
+
+const BASIC = `Basic ${btoa("robot:open-sesame")}`;
+const BOTH = {
+  errors: [],
+  objects: [{ metadata: { name: "shop-db" } }, { metadata: { name: "shop-words" } }],
+};
+
+function dependingOn(repository: string, version = "1.0.0"): Files {
+  return chart("app", "words", { dependencies: [{ name: "db", version, repository }] });
+}
+
+function login(
+  host: string,
+  more: { others?: string[]; caFile?: string } = {},
+): { source: object; variables: Record<string, string> } {
+  const credentials = [{ host, username: "robot", tokenEnv: "TOKEN", caFile: more.caFile }];
+  return {
+    source: { allowHosts: [host, ...(more.others ?? [])], credentials },
+    variables: { TOKEN: "open-sesame" },
+  };
+}
+
+/** `seen` has the Authorization header of each request. */
+async function serve(listener: RequestListener): Promise<{ host: string; seen: unknown[] }> {
+  const seen: unknown[] = [];
+  const server = createServer(listener).on("request", ({ headers }) =>
+    seen.push(headers.authorization),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  const address = server.address();
+  return { host: `127.0.0.1:${typeof address === "string" ? 0 : address?.port}`, seen };
+}
+
+/** A private repository with an index that Helm wrote. */
+async function serveRepository(
+  onArchive?: (archive: Buffer) => Promise<RequestListener>,
+): ReturnType<typeof serve> {
+  const archive = await packageChart("db");
+  const folder = await folderWith({
+    "db-1.0.0.tgz": archive,
+    "web-1.0.0.tgz": await packageChart("web"),
+  });
+  await runTool("helm", "repo index .", folder);
+  const index = await readFile(join(folder, "index.yaml"));
+  const custom = await onArchive?.(archive);
+  return serve((request, response) => {
+    if (request.headers.authorization !== BASIC) response.writeHead(401).end();
+    else if (request.url === "/stable/index.yaml") response.end(index);
+    else if (request.url !== "/stable/db-1.0.0.tgz") response.writeHead(404).end();
+    else if (custom === undefined) response.end(archive);
+    else custom(request, response);
+  });
+}
+
+/** A real registry with TLS and a password, to which Helm has pushed the chart. */
+async function startRegistry(): Promise<{ host: string; caFile: string }> {
+  const folder = await folderWith({
+    ...chart("hash", "hash"),
+    "hash/templates/map.yaml": 'entry: {{ htpasswd "robot" "open-sesame" }}',
+    "db.tgz": await packageChart("db"),
+  });
+  const [htpasswd = ""] = /robot:.*/.exec(await runTool("helm", "template hash", folder)) ?? [];
+  const { caFile, keyFile } = await makeCertificate(folder);
+  const host = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const config = stringify({
+    version: 0.1,
+    storage: { inmemory: {} },
+    auth: { htpasswd: { realm: "test", path: "htpasswd" } },
+    http: { addr: host, tls: { certificate: caFile, key: keyFile } },
+  });
+  const cwd = await folderWith({ config, htpasswd });
+  const registry = spawn(programPath("docker-registry"), ["serve", "config"], { cwd, env: {} });
+  onTestFinished(() => void registry.kill());
+  let log = "";
+  registry.stderr.on("data", (chunk) => {
+    log += String(chunk);
+  });
+  await expect.poll(() => log, { timeout: 30_000 }).toContain("listening on");
+  await runTool(
+    "helm",
+    `push db.tgz oci://${host}/team --ca-file ${caFile} --username robot --password open-sesame`,
+    folder,
+  );
+  return { host, caFile };
+}
+
+test("pulls dependencies and helmCharts from an OCI registry with credentials", async () => {
+  const { host, caFile } = await startRegistry();
+  const repo = `oci://${host}/team`;
+  const options = login(host, { caFile });
+  expect(await renderOnce(dependingOn(repo), options)).toMatchObject(BOTH);
+  const helmCharts = [
+    { name: "db", repo, version: "1.0.0", releaseName: "a", valuesInline: { greeting: "hi" } },
+  ];
+  expect(
+    await renderOnce({ "app/kustomization.yaml": stringify({ helmCharts }) }, options),
+  ).toMatchObject({
+    errors: [],
+    objects: [{ metadata: { name: "a-db" }, data: { value: "hi" } }],
+  });
+  expect(
+    (await renderOnce(dependingOn(repo), { ...options, variables: { TOKEN: "wrong" } })).errors,
+  ).toEqual([
+    `app/Chart.yaml:5: cannot download https://${host}/v2/team/db/manifests/1.0.0: HTTP 401; check source.credentials for ${host}`,
+  ]);
+});
+
+test("exchanges credentials for a registry token, which does not follow a redirect", async () => {
+  const archive = await packageChart("db");
+  const storage = await serve((_, response) => response.end(archive));
+  const layers = [
+    {
+      mediaType: "application/vnd.cncf.helm.chart.content.v1.tar+gzip",
+      digest: `sha256:${sha256Hex(archive)}`,
+    },
+  ];
+  const { host } = await serve(({ url, headers }, response) => {
+    const challenge = `Bearer realm="http://${headers.host}/token",service="s",scope="pull"`;
+    if (url === "/token?service=s&scope=pull" && headers.authorization === BASIC) {
+      response.end('{"token":"t"}');
+    } else if (headers.authorization !== "Bearer t") {
+      response.writeHead(401, { "www-authenticate": challenge }).end();
+    } else if (url === "/v2/db/manifests/1.0.0") response.end(JSON.stringify({ layers }));
+    else response.writeHead(307, { location: `http://${storage.host}/blob` }).end();
+  });
+  expect(
+    await renderOnce(dependingOn(`oci://${host}`), login(host, { others: [storage.host] })),
+  ).toMatchObject(BOTH);
+  expect(storage.seen).toEqual([undefined]);
+});
+
+test("pins a range by Chart.lock, and downloads again only if the cache is damaged", async () => {
+  const { host, seen } = await serveRepository();
+  const repository = `http://${host}/stable`;
+  const { render, workDir } = await openRenderStack(login(host));
+  const lock = {
+    "app/Chart.lock": stringify({ dependencies: [{ name: "db", repository, version: "1.0.0" }] }),
+  };
+  expect((await render({ ...dependingOn(repository, "2.x"), ...lock })).errors).toEqual([
+    'app/Chart.yaml:5: chart db is not pinned: its version is "2.x"',
+  ]);
+  const files = { ...dependingOn(repository, "1.x"), ...lock };
+  expect(await render(files)).toMatchObject(BOTH);
+  expect(await renderOnce(files, { ...login(host), workDir })).toMatchObject(BOTH);
+  expect((await renderOnce(files, { workDir })).errors).toEqual([
+    `app/Chart.yaml:5: downloads from ${host} are not allowed`,
+  ]);
+  expect(seen).toHaveLength(2);
+  const [entry = ""] = await readdir(join(workDir, "downloads"));
+  await truncate(join(workDir, "downloads", entry), 100);
+  expect(await renderOnce(files, { ...login(host), workDir })).toMatchObject(BOTH);
+  expect(seen).toHaveLength(4);
+});
+
+test("follows a redirect only to an allowed host, and without the credentials", async () => {
+  let content: Buffer | undefined;
+  const storage = await serve((_, response) => response.end(content));
+  const { host } = await serveRepository(async (archive) => {
+    content = archive;
+    return (_, response) =>
+      response.writeHead(302, { location: `http://${storage.host}/db` }).end();
+  });
+  const files = dependingOn(`http://${host}/stable`);
+  const options = login(host, { others: [storage.host] });
+  expect((await renderOnce(files, login(host))).errors).toEqual([
+    `app/Chart.yaml:5: downloads from ${storage.host} are not allowed`,
+  ]);
+  expect(await renderOnce(files, options)).toMatchObject(BOTH);
+  expect(storage.seen).toEqual([undefined]);
+  content = await packageChart("other");
+  expect((await renderOnce(files, options)).errors).toEqual([
+    expect.stringContaining("does not match its published digest"),
+  ]);
+});
+
+test.each<[string, string, number, RequestListener]>([
+  ["drops the connection", "unreachable", 60_000, (request) => request.destroy()],
+  ["answers 503", "unreachable", 60_000, (_, response) => response.writeHead(503).end()],
+  ["never answers", "timed-out", 100, () => undefined],
+])("a registry that %s is %s", async (_, code, timeoutMs, listener) => {
+  const { host } = await serve(listener);
+  const rendering = renderOnce(dependingOn(`oci://${host}`), { ...login(host), timeoutMs });
+  await expect(rendering).rejects.toThrow(`app/Chart.yaml:5: cannot download http://${host}/`);
+  await expect(rendering).rejects.toMatchObject({ code });
+});

@@ -1,0 +1,188 @@
+import { existsSync } from "node:fs";
+import { copyFile, readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { findUnadoptable } from "../../../../src/core/adopt/eligibility.ts";
+import { markRendering } from "../../../../src/core/inputs/rendering.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
+import { programPath } from "../../../support/real/programs.ts";
+import {
+  chart,
+  configMap,
+  folderWith,
+  openRenderStack,
+  renderOnce,
+  runTool,
+} from "../../../support/stack/render-stack.ts";
+
+const PASSWORD = "correct-horse-battery";
+
+let key: { readonly file: string; readonly recipient: string };
+let config: { readonly decryption: object };
+beforeEach(async () => {
+  key = await makeKey();
+  config = { decryption: { ageKeyFile: key.file } };
+});
+
+async function makeKey(): Promise<typeof key> {
+  const folder = await folderWith({});
+  await runTool("age-keygen", "-o key", folder);
+  return {
+    file: join(folder, "key"),
+    recipient: (await runTool("age-keygen", "-y key", folder)).trim(),
+  };
+}
+
+async function encrypt(
+  name: string,
+  text: string | Buffer,
+  fields = ".",
+  recipient = key.recipient,
+): Promise<string> {
+  return runTool(
+    "sops",
+    `encrypt --age ${recipient} --encrypted-regex ${fields} ${name}`,
+    await folderWith({ [name]: text }),
+  );
+}
+
+test("decrypts manifests, and lists only the values that were encrypted", async () => {
+  const text = `${configMap("a", PASSWORD)}---\n${configMap("b", "second")}`;
+  const { objects, files } = await renderOnce(
+    { "app/a.yaml": await encrypt("a.yaml", text, "^data$") },
+    { config },
+  );
+  expect(objects).toMatchObject([{ data: { value: PASSWORD } }, { data: { value: "second" } }]);
+  expect(files[0]?.secrets).toEqual([PASSWORD, "second"]);
+});
+
+test.each([
+  ["login.json", `{\n\t"password": "${PASSWORD}"\n}\n`, PASSWORD],
+  ["login.ini", `[db]\npassword = ${PASSWORD}\n`, PASSWORD],
+  ["login.txt", PASSWORD, PASSWORD],
+  ["login.der", Buffer.from([0, 255, 254]), "AP/+"],
+])("decrypts the generator input %s", async (name, content, secret) => {
+  const { objects, files } = await renderOnce(
+    {
+      "app/kustomization.yaml": `secretGenerator: [{ name: a, files: [file=${name}], envs: [env.enc] }]`,
+      [`app/${name}`]: await encrypt(name, content),
+      "app/env.enc": await encrypt("a.env", "USER=shop\nTOKEN=a=b\n", "TOKEN"),
+    },
+    { config },
+  );
+  expect(objects).toMatchObject([
+    { data: { file: Buffer.from(content).toString("base64"), TOKEN: btoa("a=b") } },
+  ]);
+  expect(files[0]?.secrets).toEqual([secret, "a=b"]);
+});
+
+test("decrypts the Helm values that it uses, and writes nothing to the work folder", async () => {
+  const { render, workDir } = await openRenderStack({
+    config: { ...config, helm: { valuesFiles: ["prod.yaml"] } },
+  });
+  const { objects } = await render({
+    ...chart("app", "words"),
+    "app/prod.yaml": await encrypt("a.yaml", `greeting: ${PASSWORD}`),
+    "app/staging.yaml": await encrypt("a.yaml", "greeting: x", ".", (await makeKey()).recipient),
+  });
+  expect(objects).toMatchObject([{ data: { value: PASSWORD } }]);
+  expect(await readdir(workDir)).toEqual([]);
+});
+
+test.each([
+  [
+    "fail (.Values.greeting | upper | trunc 12)",
+    /^app\/templates\/map.yaml:1:3: helm failed: the message is hidden[a-z ]*$/,
+  ],
+  ['fail "set a host"', /set a host$/],
+])("shows the error of %s only if it does not depend on plaintext", async (expression, error) => {
+  const files = {
+    ...chart("app", "words"),
+    "app/values.yaml": await encrypt("a.yaml", `greeting: ${PASSWORD}`),
+    "app/templates/map.yaml": `{{ ${expression} }}`,
+  };
+  expect((await renderOnce(files, { config })).errors).toEqual([expect.stringMatching(error)]);
+});
+
+test("without a key, names each encrypted input and renders none of them", async () => {
+  const { errors, objects } = await renderOnce({
+    "app/a.yaml": await encrypt("a.yaml", configMap("a"), "^data$"),
+    "app/other-tool.yaml": await encrypt("a.yaml", "token: x"),
+    "app/mail/kustomization.yaml": "secretGenerator: [{ name: a, envs: [a.env] }]",
+    "app/mail/a.env": await encrypt("a.env", "A=1"),
+  });
+  const what = "the file is encrypted with SOPS, and the stack has no decryption key";
+  expect(errors).toEqual([`app/a.yaml:6: ${what}`, `app/mail/a.env:1: ${what}`]);
+  expect(objects.filter((each) => "kind" in each)).toEqual([]);
+});
+
+test("names the key that is needed, and recovers when the key file is replaced", async () => {
+  const right = await makeKey();
+  const files = { "app/a.yaml": await encrypt("a.yaml", configMap("a"), ".", right.recipient) };
+  const { render } = await openRenderStack({ config });
+  expect((await render(files)).errors).toEqual([
+    expect.stringContaining(`none of its keys is available (${right.recipient})`),
+  ]);
+  await copyFile(right.file, key.file);
+  expect((await render(files)).objects).toMatchObject([{ kind: "ConfigMap" }]);
+});
+
+test("gives a program plaintext in shared memory, and removes it afterwards", async () => {
+  const PATH = await folderWith({
+    sops: { symlink: programPath("sops") },
+    kustomize: "#!/bin/sh\npwd",
+  });
+  const tree = {
+    "app/kustomization.yaml": "resources: [a.yaml]",
+    "app/a.yaml": await encrypt("a.yaml", configMap("a")),
+  };
+  const folder =
+    (await renderOnce(tree, { config, variables: { PATH } })).files[0]?.text.trim() ?? "/";
+  expect(folder.startsWith("/dev/shm/")).toBe(existsSync("/dev/shm"));
+  expect(existsSync(folder)).toBe(false);
+});
+
+test("decrypts a template, and runs only the actions that were not encrypted", async () => {
+  const text = configMap("'{{ .Release.Name }}'", "'a{{{ .Release.Name }}'");
+  const files = {
+    ...chart("app", "words"),
+    "app/templates/map.yaml": await encrypt("a.yaml", text, "^data$"),
+  };
+  expect((await renderOnce(files, { config })).objects).toMatchObject([
+    { metadata: { name: "shop" }, data: { value: "a{{{ .Release.Name }}" } },
+  ]);
+});
+
+test.each([
+  ["app/map.yaml", {}],
+  ["app/templates/map.yaml", chart("app", "words")],
+])("never adopts drift into the encrypted %s", async (path, others) => {
+  // The value equals the name, so no search for secret values would find it.
+  const { files } = await renderOnce(
+    { ...others, [path]: await encrypt("a.yaml", configMap("a", "a"), "^data$") },
+    { config },
+  );
+  const drift = { class: "changed", path: "/data/value", desired: "a", live: "b" } as const;
+  const reasons = files
+    .map((file) => markRendering(file, parseFile(file), parseFile(file)))
+    .flatMap((parsed) => (parsed.ok ? parsed.value.manifests : []))
+    .map((manifest) =>
+      findUnadoptable({ ...drift, id: manifest.id }, { manifest, includesRights: false }),
+    );
+  expect(reasons).toEqual(["encrypted"]);
+});
+
+test("rejects a file that was edited without sops", async () => {
+  const text = (await encrypt("a.yaml", configMap("a"), "^data$")).replace("name: a", "name: b");
+  expect((await renderOnce({ "app/a.yaml": text }, { config })).errors).toEqual([
+    expect.stringContaining("MAC mismatch"),
+  ]);
+});
+
+test("passes key variables of the environment to sops", async () => {
+  const variables = { SOPS_AGE_KEY: await readFile(key.file, "utf8") };
+  const files = { "app/a.yaml": await encrypt("a.yaml", configMap("a")) };
+  expect(
+    (await renderOnce(files, { config: { decryption: {} }, variables })).objects,
+  ).toMatchObject([{ kind: "ConfigMap" }]);
+});

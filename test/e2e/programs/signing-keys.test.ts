@@ -1,0 +1,109 @@
+import { generateKeyPairSync } from "node:crypto";
+import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
+import { makeSshKey } from "../../support/git/make-ssh-key.ts";
+import { refusalOf } from "../../support/git/source-texts.ts";
+
+let folder: string;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "lockstep-keys-"));
+});
+afterAll(async () => {
+  await rm(folder, { recursive: true });
+});
+
+async function refusal(path: string): Promise<string> {
+  const words = await refusalOf(openCommitSigner(path)("x"));
+  return words.replace(`the signing key ${path} `, "… ");
+}
+
+describe("a key that cannot sign", () => {
+  test("with a passphrase, in each form", async () => {
+    const keys = [
+      await makeSshKey(folder, ["-t", "ed25519", "-a", "2"], { passphrase: "hunter2" }),
+      await makeSshKey(folder, ["-t", "rsa", "-m", "PKCS8"], { passphrase: "hunter2" }),
+      await makeSshKey(folder, ["-t", "rsa", "-m", "PEM"], { passphrase: "hunter2" }),
+    ];
+    expect(new Set(await Promise.all(keys.map(async ({ path }) => refusal(path))))).toEqual(
+      new Set([
+        'no-signature: … has a passphrase: remove it with ssh-keygen -p -N "", or use another key',
+      ]),
+    );
+  });
+
+  test("which is the public one, in each form", async () => {
+    const { path } = await makeSshKey(folder, ["-t", "ed25519", "-a", "3"]);
+    const pem = join(folder, "public.pem");
+    await writeFile(
+      pem,
+      generateKeyPairSync("ed25519").publicKey.export({ type: "spki", format: "pem" }),
+    );
+    const words = "no-signature: … is a public key: set reports.signingKeyFile to the private key";
+    expect([await refusal(`${path}.pub`), await refusal(pem)]).toEqual([words, words]);
+  });
+
+  test("of another type", async () => {
+    const path = join(folder, "ed448");
+    const { privateKey } = generateKeyPairSync("ed448");
+    await writeFile(path, privateKey.export({ type: "pkcs8", format: "pem" }));
+    expect(await refusal(path)).toBe(
+      'no-signature: … has an unsupported type: create a key with ssh-keygen -t ed25519 -N ""',
+    );
+  });
+
+  test.each([
+    ["empty", "", "is not an OpenSSH or PKCS#8 private key"],
+    ["of PuTTY", "PuTTY-User-Key-File-3: ssh-ed25519\n", "is not an OpenSSH"],
+    ["of OpenPGP", "-----BEGIN PGP PRIVATE KEY BLOCK-----\n", "is not an OpenSSH"],
+    ["cut PEM", "-----BEGIN PRIVATE KEY-----\nMC4CAQ\n-----END PRIVATE KEY-----\n", "is corrupt"],
+    [
+      "other bytes",
+      "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n-----END OPENSSH PRIVATE KEY-----\n",
+      "is corrupt",
+    ],
+  ])("%s", async (what, text, words) => {
+    const path = join(folder, what);
+    await writeFile(path, text);
+    expect(await refusal(path)).toContain(`no-signature: … ${words}`);
+  });
+
+  test("cut or changed anywhere is damaged, or signs nothing wrong: never a defect", async () => {
+    const { path } = await makeSshKey(folder, ["-t", "ecdsa", "-b", "384", "-a", "4"]);
+    const [first = "", ...rest] = (await readFile(path, "utf8")).trim().split("\n");
+    const bytes = Buffer.from(rest.slice(0, -1).join(""), "base64");
+    const said = new Set<string>();
+    for (let at = 0; at < bytes.length; at += 1) {
+      const cut = bytes.subarray(0, at);
+      const changed = Buffer.from(bytes);
+      changed[at] = (changed[at] ?? 0) ^ 0x80;
+      for (const each of [cut, changed]) {
+        const text = [first, each.toString("base64"), rest.at(-1), ""].join("\n");
+        await writeFile(`${path}-changed`, text);
+        const outcome = await openCommitSigner(`${path}-changed`)("x").then(
+          () => "signed",
+          (error: unknown) => (error instanceof Error ? error.name : "thrown"),
+        );
+        said.add(outcome);
+      }
+    }
+    expect(said).toEqual(new Set(["SourceError", "signed"]));
+  });
+
+  test("that is not there, that is a folder, and then one that is", async () => {
+    const path = join(folder, "later");
+    const sign = openCommitSigner(path);
+    expect(await refusal(path)).toBe(
+      "no-signature: … does not exist: check reports.signingKeyFile",
+    );
+    expect(await refusal(folder)).toBe(
+      "no-signature: … is a folder: set reports.signingKeyFile to the key file",
+    );
+    const { path: made } = await makeSshKey(folder, ["-t", "ed25519", "-a", "5"]);
+    await writeFile(path, await readFile(made));
+    await chmod(path, 0o644);
+    expect(await sign("x")).toMatch(/^-----BEGIN SSH SIGNATURE-----\n/);
+  });
+});

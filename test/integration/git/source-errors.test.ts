@@ -1,0 +1,88 @@
+import { once } from "node:events";
+import { mkdtemp } from "node:fs/promises";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { renderPktLine } from "../../../src/adapters/git/transport/pkt-line.ts";
+import { commitFiles } from "../../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { refusalOf } from "../../support/git/source-texts.ts";
+import { makeCertificate } from "../../support/network/make-certificate.ts";
+import { freePorts } from "../../support/real/free-ports.ts";
+
+const token = "s3cret-value";
+let world: ServedWorld;
+let url: string;
+let tip: string;
+
+beforeAll(async () => {
+  world = await makeServedWorld({ token });
+  const repository = await world.makeRepository();
+  url = repository.url;
+  tip = await commitFiles(repository.folder, { files: { a: "1" } });
+});
+afterEach(() => {
+  world.server.intercept = () => false;
+});
+afterAll(async () => world.close());
+
+test.each([
+  ["text/plain", "(HTTP 403: Authorize *** for single sign-on)"],
+  ["text/html", "(HTTP 403)"],
+])("a 403 in %s is reported as %s", async (type, expected) => {
+  world.server.intercept = (_, response) => {
+    response
+      .writeHead(403, { "content-type": type })
+      .end(`Authorize ${token}\nfor single sign-on.\n`);
+    return true;
+  };
+  expect(await refusalOf(world.openSource(url, { token }).findTip())).toBe(
+    `forbidden: ${url}: access denied ${expected}`,
+  );
+});
+
+test.each(["GET", "POST"])(
+  "an ERR packet in the response to a %s is quoted and masked",
+  async (method) => {
+    world.server.intercept = (request, response) => {
+      if (request.method === method) {
+        response.end(renderPktLine(`ERR ${token} is over its quota\n`));
+      }
+      return request.method === method;
+    };
+    expect(await refusalOf(world.openSource(url, { token }).findTip())).toMatch(
+      /: \*\*\* is over its quota$/,
+    );
+  },
+);
+
+test("a failing proxy is named, without its password", async () => {
+  const [port] = await freePorts(1);
+  const proxy = createServer().listen(port, "127.0.0.1");
+  proxy.on("connect", (_, socket) =>
+    socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n"),
+  );
+  await once(proxy, "listening");
+  const source = world.openSource(url, { httpsProxy: `http://bot:hunter2@127.0.0.1:${port}` });
+  const error = await refusalOf(source.findTip());
+  await once(proxy.close(), "close");
+  expect(error).toContain(`proxy 127.0.0.1:${port} requires authentication (HTTP 407)`);
+  expect(error).not.toContain("hunter2");
+  expect(await refusalOf(source.findTip())).toContain(`cannot connect to proxy 127.0.0.1:${port}`);
+});
+
+test.each([
+  [{ token: "wrong" }, "source.username"],
+  [{ config: { tokenEnv: "GIT_TOKEN" } }, "GIT_TOKEN (source.tokenEnv) is unset"],
+  [{}, "set source.tokenFile or source.tokenEnv"],
+])("a 401 with %j mentions %s", async (options, advice) => {
+  expect(await refusalOf(world.openSource(url, options).findTip())).toContain(advice);
+});
+
+test("caFile adds to NODE_EXTRA_CA_CERTS", async () => {
+  const { caFile } = await makeCertificate(await mkdtemp(join(world.root, "ca-")));
+  const options = { token, config: { caFile } };
+  expect(await refusalOf(world.openSource(url, options).findTip())).toContain("not trusted");
+  const extraCaFile = world.server.caFile;
+  expect(await world.openSource(url, { ...options, extraCaFile }).findTip()).toBe(tip);
+});

@@ -1,3 +1,0 @@
-import { talkWithKubectl } from "../support/kubectl/talk-with-kubectl.ts";
-
-talkWithKubectl("reads");

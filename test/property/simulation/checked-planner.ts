@@ -1,0 +1,59 @@
+import { deepStrictEqual } from "node:assert";
+import { dequal } from "dequal";
+import type { Manifest } from "../../../src/core/manifest/manifest.ts";
+import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
+import type { Look } from "../../../src/core/plan/model/look.ts";
+import type { Plan } from "../../../src/core/plan/model/plan.ts";
+import { Planner } from "../../../src/core/plan/planner.ts";
+import {
+  type PassRecord,
+  type PassSummary,
+  StatusSummarizer,
+} from "../../../src/core/status/summary.ts";
+import { planPass, summarizePass } from "../../support/plan/full-pass.ts";
+import type { Commit } from "./commit.ts";
+
+/** The incremental planner and summarizer. Each result is compared with one made from scratch, and a difference throws. */
+export class CheckedPlanner {
+  readonly #planner = new Planner();
+  readonly #summarizer = new StatusSummarizer();
+  readonly #source: { readonly commits: readonly Commit[] };
+
+  constructor(source: { readonly commits: readonly Commit[] }) {
+    this.#source = source;
+  }
+
+  *planInSteps(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
+    const plan = yield* this.#planner.planInSteps(look, changed);
+    if (changed === "all") return plan;
+    const earlier = {
+      keys: () => look.earlier.keys(),
+      get: (key: string) => look.earlier.get(key) ?? this.#findUnasked(key, plan),
+    };
+    assertSame(plan, planPass({ ...look, earlier }));
+    return plan;
+  }
+
+  summarize(record: PassRecord): PassSummary {
+    const summary = this.#summarizer.summarize(record);
+    const plan = { ...record.plan, active: record.plan.objects };
+    assertSame(summary.status, summarizePass({ ...record, plan }).status);
+    return summary;
+  }
+
+  /** The planner remembers manifests of revisions that were active. Where it does not ask, the full plan gets what Git has. */
+  #findUnasked(text: string, { questions }: Plan): Manifest | undefined {
+    const [key, commit] = text.split("\n");
+    if (questions.some(({ ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
+      return undefined;
+    }
+    return this.#source.commits
+      .find(({ revision }) => revision === commit)
+      ?.desired.manifests.find(({ id }) => objectKey(id) === key);
+  }
+}
+
+/** `deepStrictEqual` explains a difference, but is too slow to look for one. */
+function assertSame(incremental: unknown, full: unknown): void {
+  if (!dequal(incremental, full)) deepStrictEqual(incremental, full);
+}

@@ -1,0 +1,182 @@
+import { hash } from "node:crypto";
+import { contentKeys } from "../../../src/adapters/digest/digests.ts";
+import { type PassOutcome, Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import { makeSetup, type StackPorts } from "../../../src/agent/runtime/setup.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
+import type { CheckOut } from "../../../src/agent/source/checkout.ts";
+import { SourceError } from "../../../src/core/base/errors.ts";
+import { Memos } from "../../../src/core/base/memoize.ts";
+import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import type { ClockPort } from "../../../src/ports/clock-port.ts";
+import { FakeLedger } from "../../support/agent/fake-ledger.ts";
+import { FakeSource } from "../../support/agent/fake-source.ts";
+import { PLAIN_RENDERERS } from "../../support/agent/plain-renderers.ts";
+import { digest } from "../../support/plan/look-builder.ts";
+import { CheckedPlanner } from "./checked-planner.ts";
+import type { Commit } from "./commit.ts";
+import type { SimObject } from "./sim-object.ts";
+import { Killed, type SimPort } from "./sim-port.ts";
+
+/** One process of the agent: the real code with the play around it. */
+export interface SimAgent {
+  readonly name: string;
+  readonly port: SimPort;
+  readonly stack: Reconciler;
+  /** When this pass last read each object, as the server counts. */
+  readonly reads: Map<SimObject, number>;
+  /** Whose ownership this pass has transferred. */
+  readonly transferred: Set<SimObject>;
+  readonly source: SimSource;
+  /** What it has in force. */
+  commit: Commit | undefined;
+  /** It has to look again because of what its last pass left. */
+  looksAgain: boolean;
+  lookAgainAtMs: number | undefined;
+}
+
+const CONFIG = `
+cluster: { name: sim, connect: kubeconfig }
+agent: { namespace: agents, concurrency: 4 }
+stacks:
+  - name: shop
+    source: { url: https://git.example/team/stack }
+    namespace: shop
+    apply: { preflight: false }
+`;
+
+type SetupInput = Parameters<typeof makeSetup>;
+
+function parseStack(): readonly [SetupInput[0], SetupInput[1]] {
+  const parsed = parseConfig(CONFIG, "agent.config.yaml");
+  const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
+  if (!parsed.ok || stack === undefined) throw new Error("no config");
+  return [parsed.value.config, stack];
+}
+
+const [config, stackConfig] = parseStack();
+
+/** The commits that a process has fetched, already parsed. */
+class SimSource extends FakeSource {
+  commits: readonly Commit[] = [];
+
+  override async readTree() {
+    return [];
+  }
+
+  override async readCommit() {
+    return { message: "change", author: "someone" };
+  }
+
+  checkOut(revision: string): CheckOut {
+    const desired = this.commits.find((each) => each.revision === revision)?.desired;
+    if (desired === undefined) throw new SourceError("lost-commit", `${revision} is lost`);
+    return { ok: true, value: { desired, lints: [], leftOut: [], unknownKinds: [] } };
+  }
+}
+
+/** A process that knows nothing yet. */
+export function startAgent(
+  process: Pick<SimAgent, "name" | "port" | "reads" | "transferred">,
+  clock: ClockPort,
+): SimAgent {
+  const source = new SimSource();
+  const setup = makeSetup(config, stackConfig, {
+    ports: portsOf({ port: process.port, source }, clock),
+    openRenderers: () => PLAIN_RENDERERS,
+    version: "0.0.0-test",
+    memos: new Memos(),
+    sha256: (text) => hash("sha256", text, "base64url"),
+    openSibling: () => source,
+  });
+  const planner = new CheckedPlanner(source);
+  const stack = new Reconciler(setup, new StackRegistry(), {
+    checkOut: async (commit) => source.checkOut(commit),
+    planner,
+    summarizer: planner,
+    readManifests: async (commit) => {
+      const result = source.checkOut(commit);
+      return result.ok ? result.value.desired.manifests : [];
+    },
+  });
+  stack.queue.requestPass = () => {
+    agent.looksAgain = true;
+  };
+  const agent: SimAgent = {
+    ...process,
+    stack,
+    source,
+    commit: undefined,
+    looksAgain: true,
+    lookAgainAtMs: undefined,
+  };
+  return agent;
+}
+
+function portsOf(
+  { port, source }: Pick<SimAgent, "port" | "source">,
+  clock: ClockPort,
+): StackPorts {
+  return {
+    cluster: port,
+    source,
+    ledger: new FakeLedger(),
+    external: { ask: async () => ({ kind: "unpolled" }) },
+    clock,
+    log: { debug: nothing, info: nothing, warn: nothing, error: nothing },
+    metrics: {
+      passStarted: nothing,
+      passEnded: nothing,
+      written: nothing,
+      driftFound: nothing,
+      phases: nothing,
+      contested: nothing,
+    },
+    contentKeys,
+    digest,
+  };
+}
+
+function nothing(): void {
+  // Nobody listens.
+}
+
+/** The agent sees the branch's tip, and every commit before it as in a clone. */
+export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
+  const tip = commits.at(-1);
+  if (tip === undefined) return;
+  agent.source.commits = [...commits];
+  agent.commit = tip;
+  agent.source.tip = tip.revision;
+  agent.stack.source.observeTip(tip.revision);
+}
+
+/** One whole pass of the real code. @returns `undefined` when the process was killed in it. */
+export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined> {
+  agent.port.deliver();
+  agent.looksAgain = false;
+  try {
+    const outcome = await agent.stack.pass();
+    agent.looksAgain ||= outcome.requeues;
+    agent.lookAgainAtMs = outcome.requeueAtMs;
+    return outcome;
+  } catch (error) {
+    if (!(error instanceof Killed)) throw error;
+    return undefined;
+  }
+}
+
+/** Something rings in the real loop. */
+export function isTriggered(agent: SimAgent, nowMs: number): boolean {
+  agent.port.deliver();
+  const { looksAgain, lookAgainAtMs } = agent;
+  return looksAgain || (lookAgainAtMs !== undefined && lookAgainAtMs <= nowMs);
+}
+
+/** By its own words everything is rolled out, and nothing is left to do. */
+export function isAtRest({ looksAgain, stack }: SimAgent): boolean {
+  return (
+    !looksAgain &&
+    stack.status.orphans.length === 0 &&
+    stack.status.objects.every(({ phase, blockers }) => phase === "Ready" && blockers.length === 0)
+  );
+}

@@ -1,0 +1,44 @@
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+  valueAt,
+} from "../../../src/core/object/json.ts";
+import { type KubeClient, targetOf } from "../cluster/kube-client.ts";
+import { eventually } from "../runner/eventually.ts";
+import { readElasticCrds } from "./install-elastic-crds.ts";
+
+const CRD = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
+const NO_FINALIZERS = { merge: { metadata: { finalizers: null } } };
+const KEPT = new Set((await readElasticCrds()).map((crd) => targetOf(crd).name));
+
+/**
+ * Deletes the CRDs that tests have created, with their resources. The next test file may define the same kind differently,
+ * and every new stack lists every kind that the server has.
+ */
+export async function deleteLeftoverCrds(admin: KubeClient): Promise<void> {
+  await eventually("the leftover CRDs are deleted", async () => {
+    const leftovers = (await admin.list(CRD)).filter((crd) => !KEPT.has(targetOf(crd).name));
+    await Promise.all(leftovers.map(async (crd) => deleteCrd(admin, crd)));
+    return leftovers.length === 0;
+  }).catch((error: unknown) => {
+    // The file's tests have passed, and most later files are not affected.
+    process.stderr.write(`${String(error)}\n`);
+  });
+}
+
+async function deleteCrd(admin: KubeClient, crd: JsonObject): Promise<void> {
+  const version = listAt(crd, "spec", "versions").find((each) => valueAt(each, "served") === true);
+  const apiVersion = `${textAt(crd, "spec", "group")}/${textAt(version, "name")}`;
+  const path = `/apis/${apiVersion}/${textAt(crd, "spec", "names", "plural")}`;
+  const { status, body } = await admin.request({ method: "GET", path });
+  const resources = listAt(body, "items").filter(isJsonObject);
+  const blocked = resources.filter((each) => listAt(each, "metadata", "finalizers").length > 0);
+  await Promise.all(blocked.map(async (each) => admin.patch(targetOf(each), NO_FINALIZERS)));
+  const target = { ...CRD, name: targetOf(crd).name };
+  await admin.delete(target);
+  // Without its finalizer, a CRD that still has resources would leave them in etcd.
+  const isEmpty = status === 404 || (status === 200 && resources.length === 0);
+  if (isEmpty) await admin.patch(target, NO_FINALIZERS);
+}

@@ -1,0 +1,42 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { parseArgs } from "node:util";
+import { readAddress } from "../cluster/read-address.ts";
+import { holdTalk } from "../kubectl/hold-talk.ts";
+import { findKubectls } from "../kubectl/kubectl-programs.ts";
+import { joinOutputs, parseTalk, renderTalk } from "../kubectl/kubectl-talk.ts";
+import { type TalkFile, talksAbout } from "../kubectl/talk-file.ts";
+
+// Holds talks of `simulator/test/fixtures/kubectl-transcripts` with a real cluster (`npm run testbed`) and writes down what it printed.
+
+const { values, positionals } = parseArgs({
+  options: { kubeconfig: { type: "string" } },
+  allowPositionals: true,
+});
+const cluster = await readAddress(values.kubeconfig ?? "");
+for (const talk of positionals.flatMap(talksIn)) {
+  await record(talk);
+}
+
+/** `reads` is a whole theme, `reads/get` one talk. */
+function talksIn(written: string): readonly TalkFile[] {
+  const [theme = "", name] = written.split("/");
+  return talksAbout(theme).filter((each) => name === undefined || each.name === name);
+}
+
+async function record({ name, path }: TalkFile): Promise<void> {
+  const turns = parseTalk(await readFile(path, "utf8"));
+  const namespace = `talk-${name}`;
+  const names = new Map([["fake", "NODE"]]);
+  const said = new Map<string, readonly (readonly string[])[]>();
+  const ended = parseTalk(`$ kubectl delete namespace ${namespace} --ignore-not-found`);
+  for (const program of findKubectls()) {
+    const parties = { program, cluster, namespace, names };
+    await holdTalk(ended, { ...parties, namespace: "default" });
+    said.set(program.version, await holdTalk(turns, parties));
+  }
+  const recorded = turns.map((turn, at) =>
+    turn.prompt === "%" ? turn : { ...turn, output: joinOutputs(said, at) },
+  );
+  await writeFile(path, renderTalk(recorded));
+  process.stdout.write(`${name}: ${turns.length} commands\n`);
+}

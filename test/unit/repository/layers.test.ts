@@ -1,0 +1,225 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { expect, test } from "vitest";
+
+/** The architecture: which folder of `src` may import which. `main.ts` joins them all. */
+const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
+  core: [],
+  ports: ["core"],
+  adapters: ["core", "ports"],
+  agent: ["core", "ports"],
+  cli: ["core", "ports", "agent"],
+  web: ["core", "ports", "agent"],
+  simulator: ["core"],
+};
+
+/** What the simulator may know of the core: words and syntax, nothing that decides. The real API server judges it. */
+const SIMULATOR_CORE = ["core/base", "core/object", "core/manifest", "core/ownership"];
+
+/** Which folder of the simulator may import which. `root` stands for the files that wire them together. */
+const SIMULATOR_PARTS: Readonly<Record<string, readonly string[]>> = {
+  base: [],
+  store: ["base"],
+  schema: ["base"],
+  ownership: ["base", "schema"],
+  tables: ["base", "schema"],
+  kinds: ["base", "store", "schema", "tables"],
+  requests: ["base", "store", "schema", "ownership", "tables", "kinds"],
+  api: ["base", "store", "schema", "tables", "kinds", "requests"],
+  controllers: ["base", "store", "kinds", "requests"],
+  root: ["base", "store", "kinds", "requests", "api", "controllers"],
+};
+
+/** What the core may take from npm: pure libraries that neither read nor write anything. */
+const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-patch", "diff"];
+
+/** The memos that remain at module level. Give a new one an owner instead of adding it here. */
+const MODULE_MEMOS = [
+  "core/documents/status-predicates.ts: withoutReady",
+  "core/messages/objects.ts: findKinds",
+  "core/ownership/fields/manager-entry.ts: readManagerEntries",
+  "core/ownership/fields/path.ts: parseOtherOnce",
+];
+
+const ROOT = join(import.meta.dirname, "../../..");
+const SRC = join(ROOT, "src");
+const SIMULATOR = join(ROOT, "simulator/src");
+const IMPORTED = /^(?:import|export)\s(?:[^;"']*?\sfrom\s)?"([^"]+)"|\bimport\("([^"]+)"\)/gm;
+
+function layerOf(file: string): string {
+  if (file.startsWith(SIMULATOR)) return "simulator";
+  return relative(SRC, file).split("/")[0] ?? "";
+}
+
+/** Which part of the simulator a file belongs to. */
+function partOf(file: string): string {
+  const [folder = "", ...below] = relative(SIMULATOR, file).split("/");
+  return below.length > 0 ? folder : "root";
+}
+
+function importsOf(file: string): string[] {
+  return [...readFileSync(file, "utf8").matchAll(IMPORTED)].map(
+    ([, path, lazy = ""]) => path ?? lazy,
+  );
+}
+
+function relativeImportsOf(file: string): string[] {
+  return importsOf(file)
+    .filter((path) => path.startsWith("."))
+    .map((path) => join(dirname(file), path));
+}
+
+function filesBelow(folder: string): string[] {
+  return readdirSync(folder, { recursive: true, encoding: "utf8" }).map((path) =>
+    join(folder, path),
+  );
+}
+
+const files = [SRC, SIMULATOR].flatMap(filesBelow).filter((path) => path.endsWith(".ts"));
+const layered = files.filter((path) => !["bin.ts", "main.ts"].includes(relative(SRC, path)));
+
+test.each(layered.map((file) => relative(SRC, file)))(
+  "%s imports only what its layer may",
+  (path) => {
+    const layer = layerOf(join(SRC, path));
+    const allowed = [layer, ...(MAY_IMPORT[layer] ?? [])];
+    const foreign = relativeImportsOf(join(SRC, path)).filter(
+      (target) => !allowed.includes(layerOf(target)),
+    );
+    expect(foreign.map((target) => relative(SRC, target))).toEqual([]);
+  },
+);
+
+test("folders import each other in no cycle, not even for types", () => {
+  const imports = new Map<string, Map<string, string>>();
+  for (const file of files) {
+    const targets = imports.get(dirname(file)) ?? new Map<string, string>();
+    for (const target of relativeImportsOf(file)) {
+      targets.set(dirname(target), `${relative(SRC, file)} imports ${relative(SRC, target)}`);
+    }
+    targets.delete(dirname(file));
+    imports.set(dirname(file), targets);
+  }
+  const cycles: string[][] = [];
+  const visited = new Set<string>();
+  function visit(folder: string, path: readonly string[], reasons: readonly string[]): void {
+    if (path.includes(folder)) cycles.push(reasons.slice(path.indexOf(folder)));
+    if (visited.has(folder)) return;
+    visited.add(folder);
+    for (const [target, reason] of imports.get(folder) ?? []) {
+      visit(target, [...path, folder], [...reasons, reason]);
+    }
+  }
+  for (const folder of imports.keys()) visit(folder, [], []);
+  expect(cycles).toEqual([]);
+});
+
+test("help and the version load no library but the argument parser", () => {
+  const loaded = new Set([join(SRC, "bin.ts")]);
+  const libraries = new Set<string>();
+  for (const file of loaded) {
+    for (const [statement, path] of readFileSync(file, "utf8").matchAll(IMPORTED)) {
+      if (path === undefined || statement.startsWith("import type ")) continue;
+      if (path.startsWith(".")) loaded.add(join(dirname(file), path));
+      else if (!path.startsWith("node:")) libraries.add(path);
+    }
+  }
+  expect([...libraries]).toEqual(["commander"]);
+});
+
+test("the core never reads the clock", () => {
+  const reading = files.filter(
+    (file) => layerOf(file) === "core" && /\bDate(\(\)|\.now)/.test(readFileSync(file, "utf8")),
+  );
+  expect(reading.map((file) => relative(SRC, file))).toEqual([]);
+});
+
+test("no module outside the simulator keeps a memo at module level", () => {
+  const found = files
+    .filter((file) => layerOf(file) !== "simulator")
+    .flatMap((file) =>
+      readFileSync(file, "utf8")
+        // The formatter indents everything but the first line and the closing brackets of a top-level statement.
+        .split(/^(?=[a-z])/m)
+        .filter((statement) => /\b(memoize\w*|new Memos)[(<]/.test(statement))
+        .flatMap((statement) => /^(?:export )?(?:const|let) (\w+)/.exec(statement)?.[1] ?? [])
+        .map((name) => `${relative(SRC, file)}: ${name}`),
+    );
+  expect(found.toSorted()).toEqual(MODULE_MEMOS);
+});
+
+test("the simulator takes from the core nothing that decides", () => {
+  const taken = files
+    .filter((file) => layerOf(file) === "simulator")
+    .flatMap(relativeImportsOf)
+    .filter((target) => layerOf(target) === "core")
+    .map((target) => relative(SRC, dirname(target)));
+  expect(
+    [...new Set(taken)].filter(
+      (folder) => !SIMULATOR_CORE.some((each) => `${folder}/`.startsWith(`${each}/`)),
+    ),
+  ).toEqual([]);
+});
+
+const simulator = files.filter((file) => layerOf(file) === "simulator");
+
+test.each(simulator.map((file) => relative(SRC, file)))(
+  "%s imports only what its part of the simulator may",
+  (path) => {
+    const part = partOf(join(SRC, path));
+    const allowed = [part, ...(SIMULATOR_PARTS[part] ?? [])];
+    const foreign = relativeImportsOf(join(SRC, path)).filter(
+      (target) => layerOf(target) === "simulator" && !allowed.includes(partOf(target)),
+    );
+    expect(foreign.map((target) => relative(SRC, target))).toEqual([]);
+  },
+);
+
+test("no part of the simulator may import one that stands above it", () => {
+  const parts = Object.keys(SIMULATOR_PARTS);
+  const upward = Object.entries(SIMULATOR_PARTS).flatMap(([part, allowed]) =>
+    allowed.filter((each) => !parts.slice(0, parts.indexOf(part)).includes(each)),
+  );
+  expect(upward).toEqual([]);
+});
+
+test("the observer of the stories on the real server shares nothing with what it judges", () => {
+  const observer = filesBelow(join(ROOT, "test/support/sample/observer"));
+  const outside = observer.flatMap(importsOf).filter((path) => !path.startsWith("./"));
+  expect([...new Set(outside)].filter((name) => !/^(node:|undici$|zod$)/.test(name))).toEqual([]);
+});
+
+test("every folder of src is in the table", () => {
+  expect([...new Set(layered.map(layerOf))].filter((layer) => !(layer in MAY_IMPORT))).toEqual([]);
+});
+
+test("the core imports pure libraries only", () => {
+  const imported = files
+    .filter((file) => layerOf(file) === "core")
+    .flatMap(importsOf)
+    .filter((path) => !path.startsWith("."));
+  expect([...new Set(imported)].filter((name) => !CORE_LIBRARIES.includes(name))).toEqual([]);
+});
+
+test("no folder or file is named after no noun", () => {
+  const shapeless = /(^|\/)(utils?|helpers?|common|shared|lib|services?|managers?)(\/|\.ts$)/;
+  expect(files.map((file) => relative(SRC, file)).filter((path) => shapeless.test(path))).toEqual(
+    [],
+  );
+});
+
+test("only bin.ts and main.ts touch process", () => {
+  const touching = layered.filter((file) =>
+    /\bprocess\.(env|exit|argv|on|std)/.test(readFileSync(file, "utf8")),
+  );
+  expect(touching.map((file) => relative(SRC, file))).toEqual([]);
+});
+
+test("ARCHITECTURE.md names every layer and subject folder", () => {
+  const text = readFileSync(join(ROOT, "ARCHITECTURE.md"), "utf8");
+  const folders = layered
+    .filter((file) => layerOf(file) !== "simulator")
+    .map((file) => relative(SRC, dirname(file)).split("/").slice(0, 2).join("/"));
+  const missing = folders.filter((folder) => !text.includes(`\`${folder}\``));
+  expect([...new Set(missing)]).toEqual([]);
+});
