@@ -38,13 +38,13 @@ test.each([
   ],
   [{ kind: "not-found", value: "x", detail: "" }, 'Not found: "x"'],
 ] as const satisfies readonly (readonly [Omit<Fault, "field">, string])[])(
-  "words %j as the server does",
+  "formats %j like the real server",
   (fault, text) => {
     expect(faultText({ ...fault, field: "spec" })).toBe(text);
   },
 );
 
-test("says a fault once that is found twice, and lists it twice", () => {
+test("a duplicate error appears once in the message and twice in the causes", () => {
   const fault: Fault = { kind: "required", field: "spec.a", detail: "" };
   const other: Fault = { kind: "forbidden", field: "spec.b", detail };
   const object = { group: "apps", kind: "Deployment", name: "web" };

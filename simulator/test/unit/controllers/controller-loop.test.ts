@@ -24,7 +24,7 @@ function configMap(name: string): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace: "shop" } };
 }
 
-/** A run of one controller that looks at the ConfigMap `one`. */
+/** Runs one controller that reconciles the ConfigMap `one`. */
 function runOne(
   world: ControllerWorld,
   decide: (live: JsonObject, look: number) => Decision,
@@ -51,7 +51,7 @@ function runOne(
   return { looks, defects, stop: () => run.stop() };
 }
 
-test("what is there at the start is looked at, and then each change, once for many", () => {
+test("reconciles existing objects at startup, and coalesces later changes", () => {
   const world = openControllerWorld();
   world.create(configMap("one"));
   const run = runOne(world, () => ({ writes: [] }));
@@ -67,7 +67,7 @@ test("what is there at the start is looked at, and then each change, once for ma
   expect(run.looks).toEqual([0, 1_000]);
 });
 
-test("a controller looks again when it said so", () => {
+test("requeues an object after the requested delay", () => {
   const world = openControllerWorld();
   world.create(configMap("one"));
   const run = runOne(world, (_, look) =>
@@ -77,7 +77,7 @@ test("a controller looks again when it said so", () => {
   expect(run.looks).toEqual([0, 500, 1_000]);
 });
 
-test("a refused write is tried again, less and less often", () => {
+test("retries a rejected write with exponential backoff", () => {
   const world = openControllerWorld();
   world.create(configMap("one"));
   const run = runOne(world, (live) => ({
@@ -88,7 +88,7 @@ test("a refused write is tried again, less and less often", () => {
   expect(run.defects).toEqual([]);
 });
 
-test("an exception is reported, tried again, and stops nothing else", () => {
+test("reports an exception and retries, without stopping other controllers", () => {
   const world = openControllerWorld();
   world.create(configMap("one"));
   const run = runOne(world, (_, look) => {
@@ -102,7 +102,7 @@ test("an exception is reported, tried again, and stops nothing else", () => {
   expect(briefPods(world, "web")).toBe("1 +");
 });
 
-test("a controller that changes its object each time is slowed down", () => {
+test("rate limits a controller that changes its object in every reconcile", () => {
   const world = openControllerWorld();
   world.create(configMap("one"));
   const run = runOne(world, (live, look) => ({
@@ -113,7 +113,7 @@ test("a controller that changes its object each time is slowed down", () => {
   expect(run.looks.length).toBeGreaterThan(200);
 });
 
-test("Events that say the same are counted, others are not", () => {
+test("merges identical Events into one with a count", () => {
   const world = openControllerWorld();
   world.create(configMap("one"));
   runOne(world, (live, look) => ({
@@ -142,7 +142,7 @@ test("Events are removed after an hour", () => {
   expect(told).toEqual(Array.from({ length: 60 }, () => "2"));
 });
 
-test("an Event of an object without a namespace lies in the default one", () => {
+test("records Events of cluster-scoped objects in the default namespace", () => {
   const world = openControllerWorld();
   world.create(configMap("one"));
   const [node = {}] = world.list(NODES);
@@ -153,7 +153,7 @@ test("an Event of an object without a namespace lies in the default one", () => 
   ]);
 });
 
-test("after a restart in the middle of a rollout it goes on where it was", () => {
+test("resumes a rollout after a restart", () => {
   const world = openControllerWorld();
   const web = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
   world.create(workload("Deployment", "web", { replicas: 3 }));
@@ -180,7 +180,7 @@ test("pods of different owners do not wait for each other", () => {
   expect([briefPods(world, "web"), briefPods(world, "api")]).toEqual(["1 ++", "1 ++"]);
 });
 
-test("pods that may not be made are told in the status, and made as soon as they may", () => {
+test("reports rejected pod creations in the status, and creates the pods once they are allowed", () => {
   const world = openControllerWorld();
   const web = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
   const spec = { replicas: 1, template: template("web", "1", { serviceAccountName: "robot" }) };
@@ -199,7 +199,7 @@ test("pods that may not be made are told in the status, and made as soon as they
   );
 });
 
-test("more pods than are made at once follow; long names are cut", () => {
+test("creates pods beyond the burst limit later, and truncates long names", () => {
   const world = openControllerWorld();
   const name = "a-name-that-is-much-too-long-for-a-host-name-and-yet-a-valid-one";
   const spec = { replicas: 51, selector: { matchLabels: { app: "web" } } };

@@ -12,7 +12,7 @@ import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections
 
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
 
-/** What a person sees of the Deployment second by second, until nothing changes. */
+/** Samples the Deployment's pods every second, and returns the samples that differ. */
 function watchSeconds(world: ControllerWorld, seconds: number): readonly string[] {
   const seen: string[] = [];
   for (let second = 1; second <= seconds; second += 1) {
@@ -79,7 +79,7 @@ test("a Deployment is rolled out, stalls, is rolled back, scaled and deleted", (
   expect(world.defects).toEqual([]);
 });
 
-test("a rollout goes on where it was, and time in which the cluster did not run makes it no later", () => {
+test("a rollout resumes after a restart, and downtime does not count towards its deadline", () => {
   const world = openControllerWorld();
   world.create(workload("Deployment", "web", { replicas: 1 }));
   world.timers.pass(10_000);
@@ -118,7 +118,7 @@ test.each([
   expect(watchSeconds(world, 8)).toEqual(history);
 });
 
-test("a paused Deployment makes no ReplicaSet, and says so", () => {
+test("a paused Deployment creates no ReplicaSet, and reports the pause in its status", () => {
   const world = openControllerWorld();
   world.create(workload("Deployment", "web", { replicas: 1 }));
   world.timers.pass(2_000);
@@ -134,7 +134,7 @@ test("a paused Deployment makes no ReplicaSet, and says so", () => {
   expect(watchSeconds(world, 4).at(-1)).toBe(" 3s 2 ++");
 });
 
-test("the history keeps as many old ReplicaSets as asked for", () => {
+test("keeps as many old ReplicaSets as revisionHistoryLimit allows", () => {
   const world = openControllerWorld();
   world.create(workload("Deployment", "web", { replicas: 1, revisionHistoryLimit: 1 }));
   for (const tag of ["2", "3", "4"]) {
@@ -148,7 +148,7 @@ test("the history keeps as many old ReplicaSets as asked for", () => {
   expect(revisions).toEqual(expect.arrayContaining(["3", "4"]));
 });
 
-test("a template that comes back is the old ReplicaSet with a new revision", () => {
+test("a rollback reuses the old ReplicaSet with a new revision", () => {
   const world = openControllerWorld();
   world.create(workload("Deployment", "web", { replicas: 1 }));
   world.timers.pass(3_000);
@@ -166,7 +166,7 @@ test("a template that comes back is the old ReplicaSet with a new revision", () 
   expect(marks.toSorted()).toEqual(["2 - 1 2", "3 1 1 2"]);
 });
 
-test("pods left behind by an orphaning delete are taken over by the next Deployment", () => {
+test("a new Deployment adopts the pods left by an orphaning delete", () => {
   const world = openControllerWorld();
   world.create(workload("Deployment", "web", { replicas: 2 }));
   world.timers.pass(3_000);
@@ -183,7 +183,7 @@ test("pods left behind by an orphaning delete are taken over by the next Deploym
   expect(world.list(REPLICA_SETS)).toHaveLength(1);
 });
 
-test("what happened is told in Events", () => {
+test("a rollout records Events", () => {
   const world = openControllerWorld();
   world.create(workload("Deployment", "web", { replicas: 1 }));
   world.timers.pass(2_000);

@@ -31,7 +31,7 @@ function elasticLine(world: ControllerWorld): string {
   return `${nodes} nodes, ${status.join(" ")}`;
 }
 
-test("Elasticsearch reports its new version when the last pod runs it; Kibana waits for it to be there", () => {
+test("Elasticsearch reports a new version once all pods run it, and Kibana waits for Elasticsearch", () => {
   const world = openControllerWorld();
   const elasticsearchRef = { name: "main" };
   world.create(
@@ -76,7 +76,7 @@ test("Elasticsearch reports its new version when the last pod runs it; Kibana wa
   expect(world.defects).toEqual([]);
 });
 
-test("a Deployment that Elastic's operator keeps goes back to what its object says", () => {
+test("the Elastic operator reverts changes to its Deployment", () => {
   const world = openControllerWorld();
   world.create(elastic("Kibana", "kibana", { count: 1 }));
   world.timers.pass(3_000);

@@ -106,7 +106,7 @@ test.each([
   expect(world.defects).toEqual([]);
 });
 
-test("a Job that is resumed runs; after its time to live it is gone with its pods", () => {
+test("a resumed Job runs, and is deleted with its pods after its TTL", () => {
   const world = openControllerWorld();
   world.create(job("1", { suspend: true, ttlSecondsAfterFinished: 5 }));
   world.timers.pass(2_000);
@@ -120,7 +120,7 @@ test("a Job that is resumed runs; after its time to live it is gone with its pod
   expect(world.list(PODS)).toEqual([]);
 });
 
-test("pods of a Job that was deleted are not kept by it", () => {
+test("the tracking finalizer does not keep the pods of a deleted Job", () => {
   const world = openControllerWorld();
   world.create(job("1", { parallelism: 2, completions: 2 }));
   world.timers.pass(500);
@@ -129,7 +129,7 @@ test("pods of a Job that was deleted are not kept by it", () => {
   expect(world.list(PODS)).toEqual([]);
 });
 
-test("a CronJob makes a Job each time, and keeps the last three", () => {
+test("a CronJob creates a Job on each schedule, and keeps the last three", () => {
   const world = openControllerWorld();
   world.create({
     apiVersion: "batch/v1",

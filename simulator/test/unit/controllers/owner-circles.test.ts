@@ -9,7 +9,7 @@ test.each([
   { members: ["a", "b"], propagationPolicy: "Foreground" },
   { members: ["a", "b", "c"], propagationPolicy: "Foreground" },
   { members: ["a", "b", "c"], propagationPolicy: "Background" },
-])("a circle of owners is deleted as one: $members, $propagationPolicy", (row) => {
+])("an ownership cycle is deleted completely: $members, $propagationPolicy", (row) => {
   const { members, propagationPolicy } = row;
   const world = openControllerWorld();
   for (const name of members) {

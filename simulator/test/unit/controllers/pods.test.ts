@@ -121,7 +121,7 @@ test.each([
   expect(world.defects).toEqual([]);
 });
 
-test("a node that is cordoned gets no pods, and says why", () => {
+test("a cordoned node gets no pods, and an Event explains why", () => {
   const world = openControllerWorld();
   const node = { apiVersion: "v1", kind: "Node", name: "embedded" };
   world.patch(node, { spec: { unschedulable: true } });

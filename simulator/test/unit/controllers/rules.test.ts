@@ -21,7 +21,7 @@ test.each([
   { replicas: 2, rolling: { maxSurge: 2, maxUnavailable: 5 }, outcome: [2, 2] },
   { replicas: 0, rolling: { maxSurge: "25%", maxUnavailable: "25%" }, outcome: [0, 0] },
 ])(
-  "surge and unavailable of $replicas with $rolling are $outcome",
+  "maxSurge and maxUnavailable for $replicas replicas with $rolling are $outcome",
   ({ replicas, rolling, outcome }) => {
     const spec = { replicas, strategy: { type: "RollingUpdate", rollingUpdate: rolling } };
     const { maxSurge, maxUnavailable } = deploymentSpecOf({ spec });
@@ -98,7 +98,7 @@ test("a schedule follows its time zone", () => {
 });
 
 test.each(["", "* * * *", "60 * * * *", "a * * * *", "*/0 * * * *", "5-1 * * * *"])(
-  "'%s' is no schedule",
+  "'%s' is not a valid schedule",
   (text) => {
     expect(parseCronSchedule(text, "UTC")).toBeUndefined();
   },
@@ -116,11 +116,11 @@ test.each([
   ["Web:1", "invalid"],
   ["web:a b", "invalid"],
   ["", "invalid"],
-])("an image %s %s", (image, outcome) => {
+])("the image %s is classified as %s", (image, outcome) => {
   expect(imageVerdict(image)).toBe(outcome);
 });
 
-/** A pod as `name node? phase readySince? restarts`. */
+/** A scheduled pod with these extra fields. */
 function candidate(name: string, more: JsonObject = {}): JsonObject {
   return {
     metadata: { name, creationTimestamp: "2026-01-01T00:00:00Z" },
@@ -141,7 +141,7 @@ function ready(since: string, restartCount = 0): JsonObject {
   };
 }
 
-test("pods are given up in the order of their worth", () => {
+test("scaling down deletes the least valuable pods first", () => {
   const pods = [
     candidate("ready longest", ready("1")),
     candidate("ready later", ready("5")),
@@ -169,7 +169,7 @@ test("pods are given up in the order of their worth", () => {
   ]);
 });
 
-test("equal templates have equal hashes, others and collisions do not", () => {
+test("the template hash depends only on the template's content and the collision count", () => {
   const one = { spec: { a: 1, b: [2] } };
   expect(templateHash(one, 0)).toBe(templateHash({ spec: { b: [2], a: 1 } }, 0));
   expect(templateHash(one, 0)).not.toBe(templateHash({ spec: { a: 1, b: [3] } }, 0));

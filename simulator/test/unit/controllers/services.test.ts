@@ -59,7 +59,7 @@ function slices(world: ControllerWorld): string {
     .join(" ");
 }
 
-test("a Service has the addresses of its pods, by the port's name on each", () => {
+test("a Service's endpoints have its pods' addresses, with named ports resolved for each pod", () => {
   const world = openControllerWorld();
   world.create(service({}));
   world.timers.pass(1_000);
@@ -83,7 +83,7 @@ test("a Service has the addresses of its pods, by the port's name on each", () =
   expect(world.defects).toEqual([]);
 });
 
-test("a pod that is not ready is told apart, unless the Service does not care", () => {
+test("an unready pod is listed as not ready, unless publishNotReadyAddresses is set", () => {
   const world = openControllerWorld();
   world.create(service({ ports: [{ port: 80 }] }));
   world.create(pod("web", { containers: [{ name: "c", image: "web:crash-1" }] }));
@@ -116,7 +116,7 @@ test("endpoints of a Service without a selector are left alone", () => {
   expect(endpoints(world)).toBe("1/0:80");
 });
 
-test("the address of a load balancer is there after a moment, and stays when the Service is edited", () => {
+test("a LoadBalancer Service gets an address after a delay, and keeps it when edited", () => {
   const world = openControllerWorld();
   world.create(service({ type: "LoadBalancer" }));
   world.timers.pass(3_000);

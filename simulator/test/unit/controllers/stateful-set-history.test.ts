@@ -41,7 +41,7 @@ function revisions(world: ControllerWorld): string {
   return `current ${current} update ${update}, ${counts.join(" ")}`;
 }
 
-test("pods start in order, are updated from the top, and a rollback counts the old revision anew", () => {
+test("pods start in order and update in reverse order, and a rollback renumbers the old revision", () => {
   const world = open({ replicas: 3 });
   expect(watch(world, 4)).toEqual(["1 +.", "1 ++.", "1 +++", "1 +++"]);
   expect(revisions(world)).toBe("current 1 update 1, 3 3 3 3");
@@ -133,7 +133,7 @@ test.each([
   expect(watch(world, history.length)).toEqual(history);
 });
 
-test("each pod has its own claim, which stays when the pod goes", () => {
+test("each pod has its own claim, which outlives the pod", () => {
   const world = open({
     replicas: 2,
     volumeClaimTemplates: [

@@ -33,7 +33,7 @@ function reference(world: ControllerWorld, name: string, more: JsonObject = {}):
   return { apiVersion: "v1", kind: "ConfigMap", name, uid, ...more };
 }
 
-/** ConfigMaps of the namespace, but for the one that each namespace has; `†` for one that is being deleted. */
+/** Lists the namespace's ConfigMaps except `kube-root-ca.crt`. `†` marks a terminating one. */
 function left(world: ControllerWorld): string {
   return world
     .list(CONFIG_MAPS)
@@ -85,7 +85,7 @@ test.each([
   { name: "its owner was never there", owners: ["nobody"], outcome: "a b" },
   { name: "one of two owners is there", owners: ["nobody", "a"], outcome: "a b child<a" },
   { name: "both are there", owners: ["a", "b"], outcome: "a b child<a+b" },
-])("a new object stays or goes: $name", ({ owners, outcome }) => {
+])("a new object is kept or collected: $name", ({ owners, outcome }) => {
   const world = openControllerWorld();
   world.create(configMap("a"), configMap("b"));
   world.create(
@@ -98,7 +98,7 @@ test.each([
   expect(left(world)).toBe(outcome);
 });
 
-test("an owner of the same name with another uid is no owner", () => {
+test("an owner with the same name but another uid counts as missing", () => {
   const world = openControllerWorld();
   world.create(configMap("a"));
   world.create(configMap("child", [{ ...reference(world, "a"), uid: "of-an-earlier-one" }]));
@@ -114,7 +114,7 @@ test("an owner in another namespace counts as missing", () => {
   expect(world.get({ ...target("child"), namespace: "default" })).toBeUndefined();
 });
 
-test("an owner whose kind is not known is waited for", () => {
+test("an object is kept while its owner's kind is unknown", () => {
   const world = openControllerWorld();
   world.create(
     configMap("child", [{ apiVersion: "example.org/v1", kind: "Thing", name: "x", uid: "y" }]),
@@ -123,7 +123,7 @@ test("an owner whose kind is not known is waited for", () => {
   expect(left(world)).toBe("child<x");
 });
 
-test("each namespace has its ServiceAccount and the cluster's certificate, and gets them back", () => {
+test("each namespace gets the default ServiceAccount and CA ConfigMap, which are recreated if deleted", () => {
   const world = openControllerWorld();
   const root = { ...target("kube-root-ca.crt"), namespace: "default" };
   expect(world.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
@@ -135,7 +135,7 @@ test("each namespace has its ServiceAccount and the cluster's certificate, and g
   ).toBeDefined();
 });
 
-test("a namespace that is deleted takes everything with it", () => {
+test("deleting a namespace deletes its content", () => {
   const world = openControllerWorld();
   const shop = { apiVersion: "v1", kind: "Namespace", name: "shop" };
   world.create(workload("Deployment", "web", { replicas: 2 }), workload("StatefulSet", "db"));
@@ -152,7 +152,7 @@ test("a namespace that is deleted takes everything with it", () => {
   expect(world.defects).toEqual([]);
 });
 
-test("a finalizer holds a namespace, which says so", () => {
+test("a finalizer blocks a namespace's deletion, and its conditions report that", () => {
   const world = openControllerWorld();
   const shop = { apiVersion: "v1", kind: "Namespace", name: "shop" };
   world.create(configMap("held"));
@@ -217,7 +217,7 @@ test("a CRD whose names are taken waits until they are free", () => {
   );
 });
 
-test("a CRD that is deleted takes its objects with it, and waits for those that are held", () => {
+test("deleting a CRD deletes its objects, and waits for their finalizers", () => {
   const world = openControllerWorld();
   world.create(crd("foos"));
   world.timers.pass(1_000);
@@ -240,7 +240,7 @@ test("a CRD that is deleted takes its objects with it, and waits for those that 
   expect(world.defects).toEqual([]);
 });
 
-test("alone with an API server only CRDs are looked after", () => {
+test("with the api-server scope, only the CRD controller runs", () => {
   const world = openControllerWorld({ scope: "api-server" });
   world.create(crd("foos"), pod("one"));
   world.timers.pass(5_000);

@@ -9,7 +9,7 @@ import { WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import type { StatusError } from "../../../src/base/status-error.ts";
 
 describe("conflicts", () => {
-  test("one", () => {
+  test("a single conflict is reported on one line", () => {
     const refusal = refusalOf(updated("u", { title: "1" }), applied("a", { title: "2" }));
     expect(refusal?.code).toBe(409);
     expect(refusal?.message).toBe(
@@ -20,7 +20,7 @@ describe("conflicts", () => {
     ]);
   });
 
-  test("several of several managers, members of one level before what is below them", () => {
+  test("several conflicts are grouped by manager, with each level before its children", () => {
     const refusal = refusalOf(
       applied("a", { items: [{ name: "a", value: "1" }], title: "1" }),
       applied("b", { title: "1" }),
@@ -44,7 +44,7 @@ describe("conflicts", () => {
     ]);
   });
 
-  test("none about what goes, and none with oneself as an applier", () => {
+  test("removing a shared field, or changing one's own, is not a conflict", () => {
     expect(
       refusalOf(
         applied("a", { title: "1", list: ["a"] }),
@@ -54,7 +54,7 @@ describe("conflicts", () => {
     ).toBeUndefined();
   });
 
-  test("with an item that is live twice", () => {
+  test("a duplicate live item conflicts as a whole", () => {
     const refusal = refusalOf(
       updated("u", { items: [{ name: "a", value: "1" }, { name: "a" }] }),
       applied("a", { items: [{ name: "a", value: "1" }] }),

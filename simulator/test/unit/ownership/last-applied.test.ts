@@ -5,7 +5,7 @@ import { ownersOf, WIDGET, widget } from "../../../../test/support/ownership/tra
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-describe("what kubectl applied by itself before", () => {
+describe("the last client-side apply", () => {
   const config = widget({ title: "1", list: ["a"] });
   const annotations = { [LAST_APPLIED]: JSON.stringify(config) };
   const before: Write = {
@@ -13,7 +13,7 @@ describe("what kubectl applied by itself before", () => {
     update: { spec: config["spec"] ?? {}, metadata: { annotations } },
   };
 
-  test("may be taken by kubectl without force, and the annotation follows", () => {
+  test("can be taken over by kubectl without force, which updates the annotation", () => {
     const { object, refusal } = playWrites(WIDGET, [before, applied("kubectl", { title: "<2>" })]);
     expect(refusal).toBeUndefined();
     expect(objectAt(object, "metadata", "annotations")).toEqual({
@@ -22,7 +22,7 @@ describe("what kubectl applied by itself before", () => {
     expect(ownersOf(object)[0]).toBe("kubectl/Apply@2 .title");
   });
 
-  test("is a conflict for anybody else, and where it was changed since", () => {
+  test("conflicts for other managers, and for fields that have changed since", () => {
     const other = playWrites(WIDGET, [before, applied("flux", { title: "2" })]);
     expect(other.refusal?.code).toBe(409);
     const changed = playWrites(WIDGET, [
@@ -40,7 +40,7 @@ describe("what kubectl applied by itself before", () => {
     ["no object", "[]"],
     ["another version", JSON.stringify({ ...config, apiVersion: "test.dev/v2" })],
     ["something else", JSON.stringify(widget({ zoo: 1 }))],
-  ])("is nothing when it is %s", (_, text) => {
+  ])("is ignored when it is %s", (_, text) => {
     const write = {
       ...before,
       update: { ...before.update, metadata: { annotations: { [LAST_APPLIED]: text } } },
@@ -53,7 +53,7 @@ describe("what kubectl applied by itself before", () => {
     expect(objectAt(object, "metadata", "annotations")).toBeUndefined();
   });
 
-  test("is dropped when the annotations would become too long", () => {
+  test("is dropped when the annotations would become too large", () => {
     const long = "x".repeat(256 * 1024);
     const { object } = playWrites(WIDGET, [before, applied("kubectl", { title: long })]);
     expect(objectAt(object, "metadata", "annotations")).toEqual({});

@@ -30,7 +30,7 @@ describe("the order of a merged list", () => {
     ["A A b x A y", "b A n m", "b x A y n m"],
     ["A A b x A y", "A n m", "A n b x m y"],
     ["A A x", "n", "A A x n"],
-  ])("live with an item that stands twice %j, applied %j: %j", (live, config, merged) => {
+  ])("live with a duplicate item %j, applied %j: %j", (live, config, merged) => {
     expect(mergeSpecs(itemsOf(live), itemsOf(config))).toEqual(itemsOf(merged));
   });
 });

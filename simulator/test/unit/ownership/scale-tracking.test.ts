@@ -5,7 +5,7 @@ import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownershi
 
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { replicas: ["spec", "replicas"] });
 
-describe("a scale", () => {
+describe("a write through scale", () => {
   const two = updated("u", { replicas: 2 });
 
   test.each<{
@@ -71,7 +71,7 @@ describe("a scale", () => {
     );
   });
 
-  test("an applied one that would change a custom object fails, as on the server", () => {
+  test("an apply that would change a custom resource fails, as on the real server", () => {
     const { refusal } = playWrites(WIDGET, [applied("a", { replicas: 2 }), forced("b", 3)]);
     expect(refusal?.message).toBe(
       "failed to convert new object (/w; autoscaling/v1, Kind=Scale) to proper version: request to convert CR to an invalid group/version: autoscaling/v1",

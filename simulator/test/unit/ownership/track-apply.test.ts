@@ -175,7 +175,7 @@ function ownedAt(apiVersion: string): JsonObject {
   };
 }
 
-describe("a configuration that is refused", () => {
+describe("an invalid apply", () => {
   test.each<{ config: JsonObject; out: string }>([
     {
       config: widget({ zoo: 1 }),
@@ -194,11 +194,11 @@ describe("a configuration that is refused", () => {
     expect(refusalText(config, undefined)).toBe(out);
   });
 
-  test("null managedFields are none", () => {
+  test("null managedFields count as absent", () => {
     expect(refusalText(widget({}, { managedFields: null }), undefined)).toBe("none");
   });
 
-  test("because of the live object", () => {
+  test("fails if the live object does not match the schema or has an unknown version", () => {
     expect(refusalText(widget({}), widget({ title: 1 }))).toBe(
       "500 failed to create typed live object (/w; test.dev/v1, Kind=Widget): .spec.title: expected string, got &value.valueUnstructured{Value:1}",
     );

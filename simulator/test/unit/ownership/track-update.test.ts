@@ -37,7 +37,7 @@ function entry(manager: string, fieldsV1: JsonObject, more: JsonObject = {}): Js
 const created: Write = { by: "u", update: { spec: { title: "1" } } };
 
 describe("an update", () => {
-  test("of a new custom object owns each container that comes", () => {
+  test("that creates a custom resource owns every container in it", () => {
     const metadata = { labels: { a: "1" }, uid: "u", generateName: "w-", resourceVersion: "1" };
     const write = { by: "u", update: { ...specOf({ items: [{ name: "a" }], map: {} }), metadata } };
     expect(ownersAfter(write)).toEqual([
@@ -45,7 +45,7 @@ describe("an update", () => {
     ]);
   });
 
-  test("of a new built-in object does not own the structs that Go always has", () => {
+  test("that creates a built-in object does not own the structs that always exist in Go", () => {
     const spec = {
       selector: { matchLabels: { a: "b" } },
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1 } },
@@ -65,7 +65,7 @@ describe("an update", () => {
     ]);
   });
 
-  test("takes what it changes from everybody, and what goes is nobody's", () => {
+  test("takes changed fields from all managers, and leaves removed fields unowned", () => {
     expect(
       ownersAfter(
         { by: "u", update: specOf({ title: "1", flag: true, map: { a: "1", b: "1" } }) },
@@ -75,7 +75,7 @@ describe("an update", () => {
     ).toEqual(["a/Apply@- .map.b", "u/Update@1 .spec .map .map.b", "v/Update@3 .title"]);
   });
 
-  test("that changes nothing keeps its time; one that takes more refreshes it", () => {
+  test("changes its entry's time only if it changes a field", () => {
     const first = { by: "u", update: specOf({ title: "1" }) };
     expect(ownersAfter(first, first)).toEqual(["u/Update@1 .spec .title"]);
     expect(ownersAfter(first, { by: "u", update: specOf({ title: "2" }) })).toEqual([
@@ -84,13 +84,13 @@ describe("an update", () => {
     expect(ownersAfter(first, { by: "v", update: specOf({}) })).toEqual(["u/Update@1 .spec"]);
   });
 
-  test("of a manager without a name is of unknown", () => {
+  test("without a manager name is recorded as unknown", () => {
     expect(ownersAfter({ by: "", update: specOf({ title: "1" }) })).toEqual([
       "unknown/Update@1 .spec .title",
     ]);
   });
 
-  test("does not own a status but through its subresource, which owns no spec", () => {
+  test("owns status only through the status subresource, which cannot own spec", () => {
     const both = { ...specOf({ title: "1" }), status: { phase: "a" } };
     expect(ownersAfter({ by: "u", update: both })).toEqual(["u/Update@1 .spec .title"]);
     const through = { by: "s", update: both, subresource: "status" };
@@ -100,7 +100,7 @@ describe("an update", () => {
     ]);
   });
 
-  test("through the status of a Deployment owns annotations and no labels", () => {
+  test("through a Deployment's status owns annotations but not labels", () => {
     const metadata = { labels: { l: "1" }, annotations: { a: "1" } };
     const { object } = playWrites(DEPLOYMENT, [
       { by: "u", update: specOf({ replicas: 1 }) },
@@ -116,7 +116,7 @@ describe("managedFields in the body of an update", () => {
   const live = ["u/Update@1 .spec .title"];
   const title = { "f:spec": { "f:title": {} } };
 
-  test("are used: ownership moves, and the one who moves it gets none", () => {
+  test("replace the stored ones, without an entry for the updater", () => {
     expect(
       given([entry("x", title, { operation: "Apply", time: "1970-01-01T01:00:02+01:00" })]),
     ).toEqual(["x/Apply@2 .title"]);
@@ -125,7 +125,7 @@ describe("managedFields in the body of an update", () => {
     ]);
   });
 
-  test("of a custom object in a version that its CRD does not name leave it without owners", () => {
+  test("leave a custom resource without owners if they have a version that its CRD lacks", () => {
     expect(given([entry("x", title, { apiVersion: "test.dev/v2" })])).toEqual([
       "x/Update/test.dev/v2@1 .title",
     ]);
@@ -134,7 +134,7 @@ describe("managedFields in the body of an update", () => {
     );
   });
 
-  test("are passed over when they are missing or cannot be read", () => {
+  test("are ignored when they are missing or invalid", () => {
     expect(given(null)).toEqual(live);
     expect(given([{}, {}])).toEqual(live);
     expect(given([entry("x", title, { operation: "Replace" })])).toEqual(live);
@@ -155,7 +155,7 @@ describe("managedFields in the body of an update", () => {
     expect(objectAt(object, "metadata")).toEqual({ name: "w" });
   });
 
-  test("after a reset updates are not tracked, until somebody applies", () => {
+  test("stop tracking updates after a reset, until the next apply", () => {
     const reset: Write = { by: "u", update: { metadata: { managedFields: [{}] } } };
     const update: Write = { by: "v", update: specOf({ title: "2" }) };
     expect(ownersAfter(created, reset, update)).toEqual([]);
@@ -182,7 +182,7 @@ describe("managedFields in the body of an update", () => {
     expect(ownersOf(object)).toEqual(["y/Update@1 .data.a"]);
   });
 
-  test("of what has become atomic are of the whole", () => {
+  test("own a whole value once it has become atomic", () => {
     const set = {
       "f:spec": { "f:whole": { "f:a": {} }, "f:list": { 'v:"x"': {} }, "f:map": { "f:a": {} } },
     };
@@ -200,7 +200,7 @@ describe("more than ten updaters", () => {
     expect(owners[1]).toBe("m3/Update@4 .open.f3");
   });
 
-  test("that come at once are merged one after another", () => {
+  test("are merged in order when they arrive in one request", () => {
     const managedFields = Array.from({ length: 13 }, (_, index) =>
       entry(`g${String(index).padStart(2, "0")}`, { "f:spec": { [`f:x${index}`]: {} } }),
     );
@@ -212,7 +212,7 @@ describe("more than ten updaters", () => {
     expect(owners).toHaveLength(10);
   });
 
-  test("the first of another version stays alone, and appliers do not count", () => {
+  test("the only entry of another version is not merged, and Apply entries do not count", () => {
     const old = { apiVersion: "test.dev/v2" };
     const { object } = playWrites(WIDGET, crowd(...names.slice(0, 9)));
     const next = {

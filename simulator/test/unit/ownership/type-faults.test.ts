@@ -5,7 +5,7 @@ import { findTypeFaults } from "../../../src/ownership/values/type-faults.ts";
 
 const { schema } = WIDGET;
 
-describe("findTypeFaults", () => {
+describe("findTypeErrors", () => {
   const noKey = "associative list with keys has an element that omits all key fields";
   const noDefault = "(and doesn't have default values for any key fields)";
   test.each<{ spec: JsonObject | string; out: readonly string[] }>([
@@ -87,7 +87,7 @@ describe("findTypeFaults", () => {
     expect(findTypeFaults(widget(spec), schema, { isLive: false })).toEqual(out);
   });
 
-  test("duplicates and unknown fields that are live are tolerated", () => {
+  test("tolerates duplicates and unknown fields in a live object", () => {
     const live = widget({ tags: ["a", "a"], foo: 1 });
     expect(findTypeFaults(live, schema, { isLive: true })).toEqual([]);
   });

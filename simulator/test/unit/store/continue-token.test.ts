@@ -12,8 +12,8 @@ function token(value: unknown): string {
   return Buffer.from(JSON.stringify(value)).toString("base64url");
 }
 
-// Tokens and sentences of kube-apiserver 1.34.
-test("tokens are those of the real server", () => {
+// The tokens and messages were recorded from kube-apiserver 1.34.
+test("tokens match those of the real server", () => {
   const last = { within: "", namespace: "h1-a", name: "a" };
   const position = positionAfter(1138, last);
   const text = "eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6MTEzOCwic3RhcnQiOiIvaDEtYS9hXHUwMDAwIn0";
@@ -37,7 +37,7 @@ test.each([
     { within: "", namespace: "", name: "b" },
     "b: no, b-: yes, b.c: yes, c: yes, a: no",
   ],
-])("the next page of a list %s begins behind the last object", (_, last, expected) => {
+])("the next page of a list %s starts after the last object", (_, last, expected) => {
   const position = positionAfter(7, last);
   const said = ["b", "b-", "b.c", "c", "a"].map(
     (name) => `${name}: ${isFrom(position, { ...last, name }) ? "yes" : "no"}`,
@@ -61,7 +61,7 @@ test.each([
     "encoded start key empty (version meta.k8s.io/v1)",
   ],
   [token({ v: "meta.k8s.io/v1", rv: 5, start: "../x" }), "../x"],
-])("the token %s is refused", (text, why) => {
+])("the token %s is rejected", (text, why) => {
   expect(() => decodeContinueToken(text)).toThrow(
     expect.objectContaining({
       code: 400,
@@ -71,7 +71,7 @@ test.each([
   );
 });
 
-test("an expired token comes back as one that goes on with what there is now", () => {
+test("the error for an expired token has a new token that continues from the latest state", () => {
   const status = statusOf(expiredToken({ revision: 1, start: "/default\0" }));
   expect(status).toMatchObject({ code: 410, reason: "Expired" });
   const text = "eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6LTEsInN0YXJ0IjoiL2RlZmF1bHRcdTAwMDAifQ";

@@ -14,7 +14,7 @@ function owner(name: string): FieldOwner {
   return { group: group.join("."), kind, isNamespaced, isCustom, selectableFields };
 }
 
-// Sentences of kube-apiserver 1.34.
+// The messages were recorded from kube-apiserver 1.34.
 test.each([
   [
     "ConfigMap",
@@ -53,7 +53,7 @@ test.each([
   ["Namespace", "name=x", "field label not supported: name"],
   ["Color.h3.example.com", "spec.x=1", "field label not supported: spec.x"],
   ["Plain.h3.example.com", "metadata.namespace=1", "field label not supported: metadata.namespace"],
-])("the field selector of %s %s is refused", (kind, text, message) => {
+])("for %s, the field selector %s is rejected", (kind, text, message) => {
   expect(() => parseFieldSelector(text, owner(kind))).toThrow(
     expect.objectContaining({ code: 400, reason: "BadRequest", message }),
   );
@@ -102,6 +102,6 @@ test.each<[string, JsonObject, string, boolean]>([
   ["Color.h3.example.com", {}, "spec.color=", true],
   ["Color.h3.example.com", { spec: { color: "a,b" } }, "spec.color=a\\,b", true],
   ["ConfigMap", { metadata: { name: "a" } }, "metadata.name=a\\\\", false],
-])("of %s %j the field selector %s says %s", (...[kind, object, text, expected]) => {
+])("%s %j matches the field selector %s: %s", (...[kind, object, text, expected]) => {
   expect(matchesFields(parseFieldSelector(text, owner(kind)), object)).toBe(expected);
 });

@@ -20,7 +20,7 @@ function deadPid(): number {
   return spawnSync(process.execPath, ["-e", ""]).pid;
 }
 
-test("a folder is locked until it is given free", () => {
+test("a folder stays locked until it is unlocked", () => {
   const folder = newFolder();
   const unlock = lockFolder(folder);
   expect(refusalOf(() => lockFolder(folder))).toBe(
@@ -39,7 +39,7 @@ test("the lock of a process that died is taken over", () => {
   expect(filesOf(folder)).toBe("");
 });
 
-test("the lock of a dead process whose pid another one has now is taken over", () => {
+test("the lock of a dead process is taken over even if its pid was reused", () => {
   const folder = folderWithLock(
     JSON.stringify({ pid: process.pid, birth: "long ago", token: "x" }),
   );
@@ -47,15 +47,15 @@ test("the lock of a dead process whose pid another one has now is taken over", (
   expect(filesOf(folder)).toBe("");
 });
 
-test("a lock that is being written is not taken over, one that was never finished is", () => {
+test("an incomplete lock is respected while it is new, and taken over once it is old", () => {
   expect(() => lockFolder(folderWithLock(""))).toThrow("in use by another process");
   lockFolder(folderWithLock("", { ageSeconds: 10 }))();
   lockFolder(folderWithLock('{"pid":', { ageSeconds: 10 }))();
-  // The clock was set back since.
+  // A time in the future means that the clock was set back.
   lockFolder(folderWithLock("", { ageSeconds: -3600 }))();
 });
 
-test("whoever lost the folder does not remove the lock of its new holder", () => {
+test("a process that lost the lock does not remove that of the new holder", () => {
   const folder = newFolder();
   const unlock = lockFolder(folder);
   writeFileSync(join(folder, "lock"), "of another");

@@ -9,7 +9,7 @@ const SUBDOMAIN =
   "prefix part a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
 const LONG = "x".repeat(64);
 
-// Sentences of kube-apiserver 1.34.
+// The messages were recorded from kube-apiserver 1.34.
 test.each([
   ["a in (b", "unable to parse requirement: found '', expected: ',' or ')'"],
   ["a=b=c", "found '=', expected: ',' or 'end of string'"],
@@ -60,7 +60,7 @@ test.each([
     "a in (-c,-b)",
     `unable to parse requirement: [values[0][a]: Invalid value: "-b": ${VALUE}, values[1][a]: Invalid value: "-c": ${VALUE}]`,
   ],
-])("the selector %s is refused", (text, message) => {
+])("the selector %s is rejected", (text, message) => {
   expect(() => parseLabelSelector(text)).toThrow(
     expect.objectContaining({ code: 400, reason: "BadRequest", message }),
   );

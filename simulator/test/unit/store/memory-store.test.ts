@@ -48,7 +48,7 @@ test("collections do not mix", () => {
   expect(store.get({ ...place("shop/a"), group: "x" })).toBe(undefined);
 });
 
-test("an earlier list shows what there was, as long as the changes since are kept", () => {
+test("lists an earlier revision while its later changes are still kept", () => {
   const store = openTestStore({ historyMax: 3 });
   put(store, "a/x", "1");
   put(store, "b/y", "1");
@@ -68,7 +68,7 @@ test("an earlier list shows what there was, as long as the changes since are kep
   expect(briefList(store.listAt(place("a", "secrets"), { namespace: "", revision: 1 }))).toBe("");
 });
 
-test("changes are told from a revision on, bounded in number and in bytes", () => {
+test("keeps a change history that is limited by count and by size", () => {
   const store = openTestStore({ historyMax: 2 });
   put(store, "a/x", "1");
   put(store, "a/x", "2");
@@ -89,14 +89,14 @@ test("changes are told from a revision on, bounded in number and in bytes", () =
   expect(small.changesSince(CONFIG_MAPS, 4)).toHaveLength(1);
 });
 
-test("a change larger than the history is told to followers and asks watchers to list anew", () => {
+test("a change larger than the history limit forces watchers to relist", () => {
   const store = openTestStore({ limits: { historyBytesMax: 10 } });
   put(store, "a/x");
   expect(store.changesSince(CONFIG_MAPS, 1)).toBe(undefined);
   expect(store.changesSince(CONFIG_MAPS, 2)).toEqual([]);
 });
 
-test("followers hear changes in order, also those that a follower makes", () => {
+test("watchers receive changes in order, including those that a watcher makes", () => {
   const store = openTestStore();
   const heard: string[] = [];
   const stopFirst = store.follow((change) => {
@@ -117,7 +117,7 @@ test("followers hear changes in order, also those that a follower makes", () => 
   ]);
 });
 
-test("who follows during a change hears only later ones, and who stops hears none", () => {
+test("a watcher added during a change gets only later ones, and a stopped one gets none", () => {
   const store = openTestStore();
   const heard: string[] = [];
   function late(change: Change): void {
@@ -135,7 +135,7 @@ test("who follows during a change hears only later ones, and who stops hears non
   expect(heard).toEqual(["late: modified a/x=@3"]);
 });
 
-test("a follower that throws does not make the store deaf", () => {
+test("a watcher that throws does not block later changes", () => {
   const store = openTestStore();
   const heard: string[] = [];
   const stop = store.follow(() => {
@@ -161,7 +161,7 @@ test.each([
     { bytesMax: 300 },
     "507: the embedded cluster does not store more than 300 bytes: delete some objects first",
   ],
-])("too many %s are refused, and nothing has changed", (_, limits, refusal) => {
+])("a write that exceeds the limit of %s is rejected and changes nothing", (_, limits, refusal) => {
   const store = openTestStore({ limits });
   put(store, "a/x");
   put(store, "a/y");
@@ -175,7 +175,7 @@ test.each([
   expect(briefList(store.list(CONFIG_MAPS))).toBe("a/x=1@4 a/z=1@6");
 });
 
-test("a second start goes on where the first one was, without its history", () => {
+test("a reopened store has the saved objects but no history", () => {
   const folder = newFolder();
   const first = openTestStore({ folder });
   put(first, "a/x", "1");
@@ -193,7 +193,7 @@ test("a second start goes on where the first one was, without its history", () =
   store.close();
 });
 
-test("a closed store writes nothing any more", () => {
+test("a closed store rejects writes", () => {
   const store = openTestStore({ folder: newFolder() });
   store.close();
   store.close();

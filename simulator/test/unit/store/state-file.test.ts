@@ -48,7 +48,7 @@ function readStateBytes(bytes: Buffer): ReadState {
   return readStateOf(bytes, "/state.jsonl");
 }
 
-/** What a store shows that is opened in the folder: revision, list and what it mended. */
+/** Opens a store in the folder, and summarizes its revision, objects and repairs. */
 function reopen(folder: string): string {
   const told: string[] = [];
   const store = openTestStore({ folder, report: (message) => told.push(message) });
@@ -63,7 +63,7 @@ function reopen(folder: string): string {
 
 const STATES = ["1: ", "2: a/x=1@2", "3: a/x=1@2 a/y=ü@3", "4: a/y=ü@3"];
 
-/** Where bytes between two places can be cut or damaged, on disk: at both ends, within a checksum, at the text behind it, within the text. */
+/** Sample offsets at which to cut or corrupt a line: both ends, the checksum and the JSON. */
 function somePlaces(from: number, to: number): readonly number[] {
   const middle = Math.floor((from + to) / 2);
   return [from, from + 4, from + 8, from + 9, from + 10, middle, to - 2, to - 1];
@@ -79,7 +79,7 @@ function damagedAt(bytes: Buffer, at: number): Buffer {
   return damaged;
 }
 
-test("a file that a kill cut off anywhere after its first line is read up to the cut write", () => {
+test("a file truncated anywhere after its header is read up to the interrupted write", () => {
   const { bytes, ends } = threeChanges();
   for (let length = ends[0] ?? 0; length <= bytes.length; length += 1) {
     const whole = ends.findLastIndex((end) => end <= length);
@@ -88,7 +88,7 @@ test("a file that a kill cut off anywhere after its first line is read up to the
   }
 });
 
-test("a store on a file that a kill cut off has the state before the cut write", () => {
+test("a store opened on a truncated file has the state before the interrupted write", () => {
   const { bytes, ends } = threeChanges();
   for (const [whole, start] of ends.entries()) {
     const end = ends[whole + 1];
@@ -101,7 +101,7 @@ test("a store on a file that a kill cut off has the state before the cut write",
   }
 });
 
-test("a last line with any damaged byte is left out, and cut off on disk", () => {
+test("a last line with any corrupt byte is dropped and truncated on disk", () => {
   const { bytes, ends } = threeChanges();
   const start = ends[2] ?? 0;
   for (let at = start; at < bytes.length; at += 1) {
@@ -113,14 +113,14 @@ test("a last line with any damaged byte is left out, and cut off on disk", () =>
   }
 });
 
-test("all damaged lines at the end are left out", () => {
+test("all corrupt lines at the end are dropped", () => {
   const { bytes, ends } = threeChanges();
   const [, first = 0, second = 0] = ends;
   const { revision, intactBytes } = readStateBytes(damagedAt(damagedAt(bytes, first), second));
   expect([revision, intactBytes]).toEqual([2, first]);
 });
 
-test("bytes of nothing at the end, as after a power cut, are cut off, once", () => {
+test("trailing zero bytes, as after a power cut, are truncated once", () => {
   const { bytes } = threeChanges();
   expect(reopen(folderWith(Buffer.concat([bytes, Buffer.alloc(500)])))).toBe(
     `4: a/y=ü@3${cutMessage(500)}`,
@@ -130,9 +130,9 @@ test("bytes of nothing at the end, as after a power cut, are cut off, once", () 
 const DAMAGED =
   /^state-damaged: .* state file .*state\.jsonl is corrupt at byte \d+: remove it to start/;
 
-test("damage in the middle is an error that names the file and what to do", () => {
+test("corruption in the middle is an error that names the file and the next step", () => {
   const { bytes, ends } = threeChanges();
-  // Without its end, the line before the last one is a part of the last one.
+  // Corrupting the line break before the last line would merge the two into one last line.
   const end = (ends[2] ?? 0) - 1;
   for (let at = 0; at < end; at += 1) {
     expect(refusalOf(() => readStateBytes(damagedAt(bytes, at)))).toMatch(DAMAGED);
@@ -144,7 +144,7 @@ test("damage in the middle is an error that names the file and what to do", () =
   }
 });
 
-test("a missing line in the middle is damage", () => {
+test("a missing line in the middle is corruption", () => {
   const { bytes, ends } = threeChanges();
   const without = Buffer.concat([bytes.subarray(0, ends[1]), bytes.subarray(ends[2])]);
   expect(() => reopen(folderWith(without))).toThrow("is corrupt at byte");
@@ -169,13 +169,13 @@ test.each([
     encodeStateLine({ format: "lockstep-embedded-state", version: 1, revision: 5, objects: 1 }),
     "state-damaged",
   ],
-])("a state file that is %s is refused: %s", (...[, bytes, code]) => {
+])("a state file that is %s is rejected: %s", (...[, bytes, code]) => {
   const refusal = refusalOf(() => reopen(folderWith(bytes)));
   expect(refusal.split(":")[0]).toBe(code);
   expect(refusal).toContain("remove it to start with an empty cluster");
 });
 
-test("the file is written anew when the changes outgrow the snapshot, and stays small", () => {
+test("the file is compacted when the log outgrows the snapshot", () => {
   const folder = newFolder();
   const store = openTestStore({ folder, logBytesMin: 2000 });
   put(store, "a/y", "kept");
@@ -187,7 +187,7 @@ test("the file is written anew when the changes outgrow the snapshot, and stays 
   expect(reopen(folder)).toBe("202: a/x=199@202 a/y=kept@2");
 });
 
-test("a snapshot that was being written when the process was killed does no harm", () => {
+test("a partial snapshot left by a crash is harmless", () => {
   const { bytes } = threeChanges();
   const folder = folderWith(bytes);
   writeFileSync(`${stateFile(folder)}.new`, "half a snap");
@@ -210,7 +210,7 @@ test.each([
   ["below a file", "state/embedded"],
   ["a link to itself", "loop"],
   ["of a name that is too long", "x".repeat(300)],
-])("a folder that is %s is refused", (_, path) => {
+])("a folder that is %s is rejected", (_, path) => {
   const above = newFolder();
   writeFileSync(join(above, "state"), "");
   symlinkSync(join(above, "loop"), join(above, "loop"));
@@ -221,17 +221,17 @@ test.each([
 });
 
 // Root may write everywhere.
-test.skipIf(process.getuid?.() === 0)("a folder without write permission is refused", () => {
+test.skipIf(process.getuid?.() === 0)("a folder without write permission is rejected", () => {
   const folder = newFolder();
   chmodSync(folder, 0o500);
   expect(refusalOf(() => openTestStore({ folder }))).toContain("folder-not-writable: ");
 });
 
-test("changes still come through while no snapshot can be written, but not for ever", () => {
+test("writes succeed for a limited time while compaction fails", () => {
   const folder = newFolder();
   const store = openTestStore({ folder, logBytesMin: 1000 });
   put(store, "a/x", "1");
-  // A folder of that name cannot be replaced by the snapshot.
+  // A non-empty folder at the temporary path makes compaction fail.
   mkdirSync(join(`${stateFile(folder)}.new`, "in the way"), { recursive: true });
   let writes = 0;
   const refusal = refusalOf(() => {
@@ -261,19 +261,19 @@ test.each([
       truncateSync(path, 3 * 2 ** 30);
     },
   ],
-])("%s in place of the state file is a refusal at once, and no defect", (_, make) => {
+])("%s in place of the state file is rejected without blocking", (_, make) => {
   const folder = newFolder();
   mkdirSync(folder, { recursive: true });
   make(stateFile(folder));
   expect(refusalOf(() => openTestStore({ folder }))).toMatch(
     /^state-damaged: .*state\.jsonl is not a regular file of at most 1024 MiB: remove it/,
   );
-  // The lock is gone again.
+  // The failed open released the lock.
   rmSync(stateFile(folder), { recursive: true });
   openTestStore({ folder }).close();
 });
 
-test("a pipe in place of the lock is a refusal at once", () => {
+test("a pipe in place of the lock is rejected without blocking", () => {
   const folder = newFolder();
   mkdirSync(folder, { recursive: true });
   makePipe(join(folder, "lock"));

@@ -5,7 +5,7 @@ import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 const FILE = "shop/all.yaml";
 const HEAD = "apiVersion: example.dev/v1\nkind: Gadget\n";
 
-test("a hundred values of one large file: all of them, read back together", () => {
+test("adopts a hundred values in one large file as a single batch", () => {
   const text = Array.from({ length: 430 }, (_, document) => {
     const lines = Array.from({ length: 20 }, (__, index) => `  k${index}: "value ${index}"\n`);
     return `---\n${HEAD}metadata: {name: a${document}}\nm:\n${lines.join("")}`;

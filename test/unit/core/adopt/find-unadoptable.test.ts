@@ -19,7 +19,7 @@ function manifestIn(file: string): Manifest {
 interface Row {
   readonly what: string;
   readonly drift?: Partial<AdoptableDrift>;
-  /** `null`: Git has no such object. */
+  /** `null` means that Git has no such object. */
   readonly file?: string | null;
   readonly includesRights?: true;
   readonly reason: string | undefined;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { adopt, type Change } from "../../../support/adopt/adopt-text.ts";
 
-describe("the only member or item goes, and comments of people stay", () => {
+describe("removing the only member or item keeps the comments around it", () => {
   test.each<readonly [string, Change, string]>([
     ["m:\n  # why\n  a: 1\nz: 1\n", ["/m/a", undefined], "m: {}\n  # why\nz: 1\n"],
     [

@@ -40,7 +40,7 @@ describe("a scalar", () => {
   });
 });
 
-describe("a text of several lines", () => {
+describe("a multi-line string", () => {
   test.each<readonly [string, string, string]>([
     ["a: |\n  one\n  two\nb: 1\n", "one\n2\n", "a: |\n  one\n  2\nb: 1\n"],
     ["a: |\n    one\nb: 1\n", "two\n", "a: |\n    two\nb: 1\n"],
@@ -57,7 +57,7 @@ describe("a text of several lines", () => {
   });
 });
 
-describe("what is added or goes", () => {
+describe("added and removed keys", () => {
   test.each<readonly [string, Change, string]>([
     ["m:\n  a: 1 # c\n# end\n", ["/m/b", "x"], "m:\n  a: 1 # c\n  b: x\n# end\n"],
     ["m:\n    a: 1", ["/m/b/c", "x"], "m:\n    a: 1\n    b:\n        c: x"],
@@ -76,7 +76,7 @@ describe("what is added or goes", () => {
   });
 });
 
-describe("items of lists", () => {
+describe("list items", () => {
   const LIST = "l:\n  - name: a # one\n    v: 1\n  # two\n  - name: b\n    v: 2\n";
   test.each<readonly [string, Change, string]>([
     [LIST, ["/l/[name=b]/v", 3], LIST.replace("v: 2", "v: 3")],
@@ -121,7 +121,7 @@ describe("anchors and merges", () => {
     expect(adopt(body, change)).toBe(expected);
   });
 
-  test("one change of an anchor fulfils all that read it, when all of them changed alike", () => {
+  test("changes the anchor once if all its aliases changed to the same value", () => {
     const both: readonly Change[] = [
       ["/a", "new"],
       ["/b", "new"],
@@ -129,7 +129,7 @@ describe("anchors and merges", () => {
     expect(adopt("a: &x old\nb: *x\n", ...both)).toBe("a: &x new\nb: *x\n");
   });
 
-  test("an anchor is changed once nobody else reads it any more", () => {
+  test("changes an anchor after its last alias was replaced", () => {
     const each: readonly Change[] = [
       ["/a", "one"],
       ["/b", "two"],
@@ -176,7 +176,7 @@ test("an item of a List and the second of several documents are found", () => {
   expect(plan.edited).toEqual([{ drift, file: FILE, line: 10 }]);
 });
 
-describe("what is refused", () => {
+describe("drifts that cannot be adopted", () => {
   const text = `${HEAD}m: 1\n`;
   const [manifest] = manifestsOf(text);
   const id = manifest?.id ?? { group: "", kind: "", namespace: "", name: "" };

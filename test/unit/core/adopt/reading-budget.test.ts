@@ -5,11 +5,11 @@ import { READING_MAX } from "../../../../src/core/adopt/reading-budget.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
 import { FILE, HEAD, manifestsOf } from "../../../support/adopt/adopt-text.ts";
 
-/** Which of the objects, a member of its `m` (all of it without one), and what it is to say. */
+/** The object's index, a key of its `m` (or all of `m`), and the live value. */
 type Asked = readonly [object: number, name: string | undefined, live: Json];
 
 interface Edited extends EditedParts {
-  /** Characters. */
+  /** The characters that were parsed. */
   readonly read: number;
   readonly count: number;
 }
@@ -45,7 +45,7 @@ const MANY = times(500, (at) => `---\n${HEAD.replace("name: a", `name: a${at}`)}
 );
 const PIECES = `${HEAD}m:\n${lines(50, (at) => `k${at}: {v: 1} # why`)}fill:\n${lines(4_000, (at) => `f${at}: ${FILL}`)}`;
 
-describe("what is read of a large file", () => {
+describe("the parsing cost of editing a large file", () => {
   test.each<{ name: string; text: string; asked: readonly Asked[]; most: number }>([
     { name: "one of many documents: once", text: MANY, asked: [[400, "a", 2]], most: 1 },
     {
@@ -79,13 +79,13 @@ describe("what is read of a large file", () => {
     expect(Math.round(read / text.length)).toBeLessThanOrEqual(most);
   });
 
-  test("a value that others read too is tried once", () => {
+  test("tries a value with a shared anchor only once", () => {
     const { read, outcomes } = edit(ANCHORED, [[0, "a7", "y"]]);
     expect(outcomes.map(({ outcome }) => outcome)).toEqual(["shared-anchor"]);
     expect(Math.round(read / ANCHORED.length)).toBe(2);
   });
 
-  test("where each has to be tried by itself there is an end, and what is left is too large", () => {
+  test("reports the remaining edits as too large once one-by-one edits exhaust the budget", () => {
     const most = 20 * ANCHORED.length;
     const { read, count, outcomes } = edit(
       ANCHORED,
@@ -98,7 +98,7 @@ describe("what is read of a large file", () => {
   });
 });
 
-test("what several files may cost together is spent by each of them", () => {
+test("charges every file to the shared parse budget", () => {
   const text = `${HEAD}a: old\n`;
   const [manifest] = manifestsOf(text);
   if (manifest === undefined) throw new Error("a manifest");

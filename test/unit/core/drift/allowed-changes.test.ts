@@ -33,7 +33,7 @@ function fields(path: string) {
   return path.split(".").map((name) => ({ kind: "field", name }) as const);
 }
 
-describe("an addition that no rule names", () => {
+describe("an addition that no rule covers", () => {
   const spec = { region: "north", auth: { users: [] }, podSelector: {}, peers: [{}] };
   test.each([
     ["spec.region", "operator", "status", true, BUCKET],

@@ -6,7 +6,7 @@ import { managed, rawEntry } from "../../../support/ownership/managed-object.ts"
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-/** The paths of those additions of one manager that are certain, where no clean object can be had. */
+/** The paths of one manager's additions that are certain without a dry-run create. */
 function certain(manager: string, lastApplied: string | undefined): readonly string[] {
   const annotations: JsonObject = lastApplied === undefined ? {} : { [LAST_APPLIED]: lastApplied };
   const live = managed(

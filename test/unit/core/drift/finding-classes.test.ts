@@ -9,7 +9,7 @@ import {
 } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
-describe("findDrift, one class after the other", () => {
+describe("findDrift for each drift class", () => {
   const own = { "f:data": { "f:a": {} } };
   const intent = body({ a: "1" });
   const ours = rawEntry("lockstep/Apply", own);
@@ -205,7 +205,7 @@ describe("findDrift, one class after the other", () => {
     expect(driftLines(given)).toEqual(out);
   });
 
-  test("an addition asks for a probe until there is one", () => {
+  test("an addition needs a probe until a dry-run create is available", () => {
     const given = {
       live: live({ a: "1", b: "2" }, ours, rawEntry("x", { "f:data": { "f:b": {} } })),
       intent,

@@ -9,7 +9,7 @@ import {
 } from "../../../support/drift/drift-finding.ts";
 import { foreignDeployment } from "../../../support/ownership/foreign-deployment.ts";
 
-describe("findDrift on a Deployment that others wrote to (from kube-apiserver 1.34)", () => {
+describe("findDrift on a Deployment with foreign changes, recorded from kube-apiserver 1.34", () => {
   const web = {
     id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
     live: foreignDeployment("live"),
@@ -38,15 +38,15 @@ describe("findDrift on a Deployment that others wrote to (from kube-apiserver 1.
     `added /spec/template/spec/volumes/[name=cfg] - → {"name":"cfg","configMap":{"name":"c","defaultMode":420}} by kubectl-edit/Update (recorded) !`,
   ];
 
-  test("with the server's judgement: each change once, at the place that a person would name", () => {
+  test("with a dry run, reports each change once at its most natural path", () => {
     expect(driftLines({ ...web, applied: foreignDeployment("applied") })).toEqual(all);
   });
 
-  test("without it (dry run refused) the same, from ownership and raw values", () => {
+  test("without a dry run, finds the same drift from ownership and raw values", () => {
     expect(driftLines(web)).toEqual(all);
   });
 
-  test("an item moves with its container lists, the restart mark stays with who wrote it", () => {
+  test("transfers an added item with its parent lists, but not the restart annotation", () => {
     const added = findGivenDrift(web).found.filter(({ drift }) => drift.class === "added");
     const moved = movedPaths(added);
     expect(moved).toContain("/spec/template/spec/volumes");
@@ -55,14 +55,14 @@ describe("findDrift on a Deployment that others wrote to (from kube-apiserver 1.
     expect(moved).not.toContain("/spec/template/metadata/annotations");
   });
 
-  test("what the user lists under revert is taken back: the restart mark", () => {
+  test("reverts the restart annotation if ownership.revert lists it", () => {
     const revert = ["/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt"];
     expect(driftLines({ ...web, neverTouched: { revert, labels: [] } })).toContain(
       `added ${revert[0]} - → "2026" by kubectl-edit/Update (recorded) !`,
     );
   });
 
-  test("what an allow rule or a release covers is no drift; a value of Git's that it covers is listed apart", () => {
+  test("allowed and unmanaged paths are not drift, and allowed changes are listed separately", () => {
     const found = findGivenDrift({
       ...web,
       applied: foreignDeployment("applied"),

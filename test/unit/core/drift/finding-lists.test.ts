@@ -18,7 +18,7 @@ describe("findDrift in keyed lists", () => {
   };
   const selector = rawEntry("lockstep/Apply", { "f:spec": { "f:selector": {} } });
 
-  test("F11: a changed merge key is one item removed and one added, also when the dry run is refused", () => {
+  test("a changed merge key is one removed and one added item, even without a dry run", () => {
     const port = { name: "http", protocol: "TCP", port: 81, targetPort: 80 };
     const live = managed({ spec: { selector: { a: "b" }, clusterIP: "10.0.0.1", ports: [port] } }, [
       selector,
@@ -30,7 +30,7 @@ describe("findDrift in keyed lists", () => {
     ]);
   });
 
-  test("a port that somebody added goes with its nodePort; the nodePort of a port in Git stays", () => {
+  test("an added port is removed with its nodePort, and a port in Git keeps its nodePort", () => {
     const ports = [
       { port: 80, protocol: "TCP", name: "http", nodePort: 30080 },
       { port: 81, protocol: "TCP", name: "x", nodePort: 30081 },
@@ -56,7 +56,7 @@ describe("findDrift in keyed lists", () => {
     ]);
   });
 
-  test("an added item goes as a whole, also with what an allowed manager wrote in it; one that it owns itself stays", () => {
+  test("an added item is removed whole, unless an allowed manager owns the item itself", () => {
     const ports = [
       { port: 80, name: "http" },
       { port: 81, name: "x", appProtocol: "h2" },
@@ -86,7 +86,7 @@ describe("findDrift in keyed lists", () => {
     expect(movedPaths(found)).toEqual(["/spec/ports/[port=81,protocol=TCP]/name"]);
   });
 
-  test("another order of Git's items is a change of the list; items of others may stand anywhere", () => {
+  test("reordering Git's items is drift, but the position of other items is not", () => {
     const ours = rawEntry("lockstep/Apply", items("a", "b"));
     expect(
       driftLines({
@@ -106,7 +106,7 @@ describe("findDrift in keyed lists", () => {
     expect(driftLines({ ...given, rules: ownershipRules(allowing("op")) })).toEqual([]);
   });
 
-  test("a list that is owned as a whole is reported as a whole", () => {
+  test("an atomic list is reported whole", () => {
     const live = managed({ spec: { args: ["c"] } }, [
       rawEntry("lockstep/Apply", { "f:spec": { "f:x": {} } }),
       rawEntry("team/Apply", { "f:spec": { "f:args": {} } }),
@@ -119,7 +119,7 @@ describe("findDrift in keyed lists", () => {
     ]);
   });
 
-  test("a map that is owned as a whole is reported as a whole", () => {
+  test("an atomic map is reported whole", () => {
     const live = managed({ spec: { selector: { a: "x", b: "2" } } }, [
       rawEntry("lockstep/Apply", { "f:spec": { "f:x": {} } }),
       rawEntry("team/Apply", { "f:spec": { "f:selector": {} } }),
@@ -130,7 +130,7 @@ describe("findDrift in keyed lists", () => {
     ]);
   });
 
-  test("in a sub-object that a clean object has, or in which an allowed manager owns a part, only the fields are additions", () => {
+  test("additions are reported by field if their parent is a default or partly owned by an allowed manager", () => {
     const live = managed({ spec: { security: { user: 1 }, probe: { port: 1, period: 2 } } }, [
       rawEntry("x", {
         "f:spec": {
@@ -150,11 +150,11 @@ describe("findDrift in keyed lists", () => {
       `added /spec/probe/port - → 1 by x/Update (recorded) !`,
       `added /spec/security/user - → 1 by x/Update (recorded) !`,
     ]);
-    // Without a schema the server would take the map away with what the allowed manager owns in it.
+    // Without a schema, removing the map would also remove the allowed manager's field.
     expect(movedPaths(found)).toEqual(["/spec/probe/port", "/spec/security/user"]);
   });
 
-  test("what a webhook does to an added item in the dry run is not a second drift", () => {
+  test("a webhook's change to an added item in the dry run is not a second drift", () => {
     const live = managed(names(["a", "b"]), [
       rawEntry("lockstep/Apply", items("a")),
       rawEntry("x", items("b")),

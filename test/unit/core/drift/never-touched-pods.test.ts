@@ -11,7 +11,7 @@ function pod(spec: JsonObject): JsonObject {
   return { apiVersion: "v1", kind: "Pod", metadata: { name: "web", labels }, spec };
 }
 
-/** With what admission gives each Pod anew, under another name. */
+/** Adds the token volume that admission gives each Pod under a random name. */
 function withToken(suffix: string, more: JsonObject = {}): JsonObject {
   const name = `kube-api-access-${suffix}`;
   return pod({
@@ -25,7 +25,7 @@ const INTENT = pod({ containers: [{ name: "web", image: "web:1" }] });
 const LIVE = withToken("abcde", { nodeName: "n1", ephemeralContainers: [{ name: "debugger" }] });
 const CLEAN = withToken("fghij");
 
-test("of a Pod whose ownership was lost nothing is claimed that the server gave it", () => {
+test("server-injected fields of a Pod are not claimed after its ownership was lost", () => {
   const kubelet = rawEntry("kubelet", { "f:status": { "f:phase": {} } }, { subresource: "status" });
   const live = managed(LIVE, [kubelet]);
   expect(driftLines({ id: ID, live, intent: INTENT, clean: CLEAN })).toEqual([
@@ -33,7 +33,7 @@ test("of a Pod whose ownership was lost nothing is claimed that the server gave 
   ]);
 });
 
-test("of what before-first-apply owns of a Pod nothing is an addition that the server gave it", () => {
+test("server-injected fields of a Pod are not additions when before-first-apply owns them", () => {
   const token = `k:${JSON.stringify({ mountPath: TOKEN })}`;
   const all = {
     "f:spec": {

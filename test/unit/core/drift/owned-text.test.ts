@@ -57,7 +57,7 @@ describe("ownedText", () => {
       body: { ...base, spec: { ...base.spec, items: [{ name: "x" }] } },
       isSame: false,
     },
-  ])("another look that differs in $what: same text is $isSame", ({ body, isSame }) => {
+  ])("with a difference in $what, the text stays the same: $isSame", ({ body, isSame }) => {
     expect(text(body) === text(base)).toBe(isSame);
   });
 });

@@ -7,7 +7,7 @@ import {
 } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
-describe("findDrift, faults of ownership", () => {
+describe("findDrift for ownership drift", () => {
   const own = { "f:data": { "f:a": {} } };
   const intent = body({ a: "1" });
   const ours = rawEntry("lockstep/Apply", own);
@@ -110,7 +110,7 @@ describe("findDrift, faults of ownership", () => {
     expect(driftLines(given)).toEqual(out);
   });
 
-  test("our label without our entry: ownership was lost, and what nobody owns is claimed unless a clean object has it", () => {
+  test("after Lockstep's entry is lost, unowned fields are claimed unless they are defaults", () => {
     const given = {
       live: managed(labelled({ a: "1", b: "2", d: "default" }), [
         rawEntry("x", { "f:data": { "f:c": {} } }),

@@ -30,7 +30,7 @@ function brief(edits: readonly SeenEdit[]): readonly string[] {
   );
 }
 
-describe("whose write took a field away, or put it there", () => {
+describe("recording which write removed or set a field", () => {
   test.each<{ what: string; after: JsonObject; seen: readonly string[] }>([
     {
       what: "it wrote something else at once and has a new entry",
@@ -97,7 +97,7 @@ describe("whose write took a field away, or put it there", () => {
     expect(brief(noteEdits([], before, after))).toEqual(seen);
   });
 
-  test("what another write did at the same place counts from then on", () => {
+  test("a later write to the same path replaces the earlier edit", () => {
     const known: readonly SeenEdit[] = [
       {
         path: "/data/a",
@@ -120,7 +120,7 @@ describe("whose write took a field away, or put it there", () => {
     ]);
   });
 
-  test("little is kept, and nothing large", () => {
+  test("keeps at most 16 edits, and none with a large value", () => {
     const many = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]));
     expect(noteEdits([], live({ ...many, a: "1" }, ours), live({ a: "1" }, ours))).toHaveLength(16);
     const large = live({ a: "1", b: "x".repeat(5000) }, ours);
@@ -141,7 +141,7 @@ const REMOVED: Drift = {
   sharedWith: [],
 };
 
-describe("naming who removed it", () => {
+describe("attributing a removal", () => {
   const held = { x: "1", list: [{ y: 1, isDefault: true }], more: "2" };
   const k9s = { manager: "k9s", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{
@@ -176,7 +176,7 @@ describe("naming who removed it", () => {
   });
 });
 
-describe("naming whose apply wrote it", () => {
+describe("attributing a value that an apply set", () => {
   const held: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
   const helm = { manager: "helm", operation: "Apply", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{ what: string; seen?: Partial<SeenEdit>; drift?: Partial<Drift>; named: string }>([

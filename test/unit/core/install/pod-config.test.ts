@@ -42,7 +42,7 @@ test.each([
     ["a pod cannot use your SSH setup"],
   ],
   [{ url: "git@git.example:shop", sshKeyFile: "key", knownHostsFile: "hosts" }, "in-cluster", []],
-])("%j with connect: %s has the problems %j", (source, connect, problems) => {
+])("%j with connect: %s has the errors %j", (source, connect, problems) => {
   const [, config] = configOf([{ name: "a", source }], connect);
   expect(findPodProblems(config).map(({ what }) => what)).toEqual(problems);
 });

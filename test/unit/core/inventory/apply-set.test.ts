@@ -31,11 +31,11 @@ describe("applySetId", () => {
     { parent: "ConfigMap/agents/lockstep-shop", text: "lockstep-shop.agents.ConfigMap." },
     { parent: "Boat.sea.example/harbour/a", text: "a.harbour.Boat.sea.example" },
     { parent: "Namespace/shop", text: "shop..Namespace." },
-  ])("$parent is digested as $text", ({ parent, text }) => {
+  ])("$parent is hashed as $text", ({ parent, text }) => {
     expect(applySetId(idFrom(parent), (digested) => digested)).toBe(`applyset-${text}-v1`);
   });
 
-  test("an id is a label value: 55 characters", () => {
+  test("an id is a valid label value of 55 characters", () => {
     expect(applySetId(idFrom("ConfigMap/agents/lockstep-shop"), sha256)).toMatch(
       /^[A-Za-z0-9][A-Za-z0-9_.-]{53}[A-Za-z0-9]$/,
     );
@@ -45,7 +45,7 @@ describe("applySetId", () => {
 describe("scopes", () => {
   const scope: ApplySetScope = { kinds: ["ConfigMap", "Deployment.apps"], namespaces: ["shop"] };
 
-  test("kinds and namespaces are sorted, each once; the parent's own namespace is not named", () => {
+  test("kinds and namespaces are sorted and unique, without the state ConfigMap's namespace", () => {
     const ids = [
       "Service/shop/a",
       "Deployment.apps/shop/a",
@@ -59,7 +59,7 @@ describe("scopes", () => {
     });
   });
 
-  test("two scopes together are sorted, each part once", () => {
+  test("the union of two scopes is sorted and has no duplicates", () => {
     const other = {
       kinds: ["ClusterRole.rbac.authorization.k8s.io", "ConfigMap"],
       namespaces: ["a"],
@@ -76,7 +76,7 @@ describe("scopes", () => {
     { part: { kinds: ["ConfigMap"], namespaces: [] }, isWithin: true },
     { part: { kinds: ["Secret"], namespaces: [] }, isWithin: false },
     { part: { kinds: [], namespaces: ["bar"] }, isWithin: false },
-  ])("$part within the scope? $isWithin", ({ part, isWithin }) => {
+  ])("$part is within the scope: $isWithin", ({ part, isWithin }) => {
     expect(isWithinScope(part, scope)).toBe(isWithin);
   });
 });

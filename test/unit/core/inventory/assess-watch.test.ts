@@ -64,7 +64,7 @@ test.each<readonly [string, Sighting, string]>([
   expect(`${state} by ${holder} as of ${asOf}`).toBe(told);
 });
 
-test("of a parent that shows no owner nothing is known", () => {
+test("the time is unknown if the state ConfigMap is missing or has no entry of Lockstep's", () => {
   const signs = { lease: { kind: "absent" }, manager: "lockstep", nowMs: 0 } as const;
   expect(assessWatch({ ...signs, parent: {} }).asOf).toBe("");
   expect(assessWatch({ ...signs, parent: undefined }).asOf).toBe("");

@@ -7,8 +7,8 @@ import { every, HOUR_MS, playFight } from "../../../support/drift/play-fight.ts"
 const ID = "ConfigMap/shop/a";
 const { fights } = playFight(every(15_000, HOUR_MS), HOUR_MS);
 
-describe("fights in the stack's parent", () => {
-  test("what was written is read back, but for when it was last seen", () => {
+describe("fights in the state ConfigMap", () => {
+  test("survive a round trip, except for the time when they were last seen", () => {
     const read = readFights(renderFights(new Map([[ID, fights]]))).get(ID);
     expect(read?.paths.get("/data/x")).toEqual({
       ...fights.paths.get("/data/x"),
@@ -19,12 +19,12 @@ describe("fights in the stack's parent", () => {
     );
   });
 
-  test("nobody fights: nothing is written", () => {
+  test("are stored as empty text if there are none", () => {
     expect(renderFights(new Map())).toBe("");
     expect(readFights("")).toEqual(new Map());
   });
 
-  test("the order in which objects are looked at does not show", () => {
+  test("give the same text in any object order", () => {
     const both: (readonly [string, ObjectFights])[] = [
       ["ConfigMap/shop/b", fights],
       [ID, fights],
@@ -32,7 +32,7 @@ describe("fights in the stack's parent", () => {
     expect(renderFights(new Map(both))).toBe(renderFights(new Map(both.toReversed())));
   });
 
-  test("however many fight, it stays small, and the newest are kept", () => {
+  test("stay within the size limit and keep the newest objects", () => {
     const many = Array.from({ length: 500 }, (_, index) => {
       const moves = every(15_000, HOUR_MS, (move) => ({
         path: `/data/${"é".repeat(200)}${move}`,
@@ -53,7 +53,7 @@ describe("fights in the stack's parent", () => {
     expect(Math.max(...kept)).toBeGreaterThanOrEqual(newest.whole?.lastMs ?? 0);
   });
 
-  test("an object with long names of paths and managers keeps what it has room for, and takes none of another's", () => {
+  test("limit an object with long path and manager names, so that it does not crowd out others", () => {
     const [first] = fights.paths.values();
     if (first === undefined) throw new Error("nobody fights");
     const managers = Array.from({ length: 10 }, (_, index) => '"'.repeat(118 + index));
@@ -85,7 +85,7 @@ describe("fights in the stack's parent", () => {
       renderFights(new Map([[ID, fights]])).replace(/"count":\d+/, '"count":-1'),
     ],
     ["nested deep", `${"[".repeat(20_000)}${"]".repeat(20_000)}`],
-  ])("somebody wrote %s there: it counts as none", (_title, text) => {
+  ])("are read as none from %s", (_title, text) => {
     expect(readFights(text)).toEqual(new Map());
   });
 });

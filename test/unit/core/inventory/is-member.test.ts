@@ -58,7 +58,7 @@ test.each([
   },
   { title: "labelled, without any ownership", live: labelled, is: false },
   { title: "with a status of its controller", live: withStatus(appliedAt(a, NEW), {}), is: true },
-])("$title: a member? $is", ({ live, is }) => {
+])("$title: is a member: $is", ({ live, is }) => {
   expect(
     isMember(live, {
       applySetId: "applyset-shop-v1",

@@ -18,7 +18,7 @@ function parentWith(metadata: string): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: yaml(metadata) };
 }
 
-describe("the stack's parent", () => {
+describe("the state ConfigMap", () => {
   test("is a ConfigMap in the agent's namespace with the keys that kubectl writes", () => {
     const parent: StackParent = {
       scope: { kinds: ["ConfigMap", "Deployment.apps"], namespaces: ["bar", "shop"] },
@@ -52,7 +52,7 @@ describe("the stack's parent", () => {
     );
   });
 
-  test("what was rendered is read back", () => {
+  test("survives a round trip", () => {
     const words = fc.array(fc.stringMatching(/^[a-z][a-z.-]{0,9}$/), { maxLength: 4 });
     const parents = fc.record({
       scope: fc.record({ kinds: words, namespaces: words }),
@@ -116,7 +116,7 @@ describe("the stack's parent", () => {
     },
     { metadata: "{labels: {applyset.kubernetes.io/id: applyset-x-v1}}", isForeign: false },
     { metadata: "{labels: {applyset.kubernetes.io/id: applyset-y-v1}}", isForeign: true },
-  ])("$metadata is another's? $isForeign", ({ metadata, isForeign }) => {
+  ])("$metadata belongs to another ApplySet: $isForeign", ({ metadata, isForeign }) => {
     expect(isForeignParent(parentWith(metadata), "applyset-x-v1")).toBe(isForeign);
   });
 });

@@ -12,7 +12,10 @@ import {
   stackStatus,
 } from "../../../support/documents/status-builder.ts";
 
-/** What the API server allows of a ConfigMap in all. https://kubernetes.io/docs/concepts/configuration/configmap/ */
+/**
+ * The API server's size limit for a ConfigMap.
+ * @see https://kubernetes.io/docs/concepts/configuration/configmap/
+ */
 const CONFIG_MAP_BYTES = 1024 * 1024;
 
 const held = objectStatus("Deployment.apps/shop/web", {
@@ -34,13 +37,13 @@ function many(count: number, phase: "Ready" | "Stalled", message: string): Stack
   );
 }
 
-describe("the status as the parent keeps it", () => {
-  test("is read back as it was", () => {
+describe("the stored status", () => {
+  test("survives a round trip", () => {
     const status = stackStatus({ objects: [held], drift: [driftStatus("ConfigMap/shop/a")] });
     expect(readBack(status)).toEqual(status);
   });
 
-  test("another count of writes alone is no news: an agent that restarts in a quiet cluster writes nothing", () => {
+  test("ignores the write count, so a restart in a quiet cluster writes nothing", () => {
     const before = renderStatusText(stackStatus({ objects: [held], writes: 13 }));
     const counted = renderStatusText(stackStatus({ objects: [held], writes: 0 }));
     const moved = renderStatusText(stackStatus({ objects: [], writes: 13 }));
@@ -50,17 +53,17 @@ describe("the status as the parent keeps it", () => {
     ]);
   });
 
-  test("too long: what is settled goes first, what is held keeps its times", () => {
+  test("drops ready objects first when it is too large, and keeps held ones", () => {
     const status = stackStatus({ objects: [...many(5_000, "Ready", ""), held] });
     expect(readBack(status)?.objects).toEqual([held]);
   });
 
-  test("still too long: the lists go, the rest stays", () => {
+  test("drops whole lists when it is still too large", () => {
     const status = stackStatus({ objects: many(5_000, "Stalled", "x".repeat(200)), writes: 7 });
     expect(readBack(status)).toMatchObject({ objects: [], writes: 7, revision: status.revision });
   });
 
-  test("too long without any list: nothing is kept", () => {
+  test("is empty when it is too large even without its lists", () => {
     const problem = { where: "a", what: "x".repeat(700_000), expected: "" };
     expect(renderStatusText(stackStatus({ problems: [problem] }))).toBe("");
   });
@@ -77,7 +80,7 @@ describe("the status as the parent keeps it", () => {
     { title: "no document", json: 7 },
     { title: "an empty list", json: { stacks: [] } },
     { title: "a status with parts missing", json: { stacks: [{ name: "shop" }] } },
-  ])("$title is no status", ({ json }) => {
+  ])("$title is read as no status", ({ json }) => {
     expect(readStatus(JSON.stringify(json))).toBeUndefined();
   });
 });

@@ -90,7 +90,7 @@ test.each<[string, Json]>([
   expect(holdsCredential(path, value)).toBe(false);
 });
 
-test("the other lines of a configuration file stay", () => {
+test("masking a configuration file keeps its other lines", () => {
   expect(maskValue(FILE, `db:\n  password: ${X}\n  host: db\nlevel: info\n`)).toBe(
     "db:\n  password: (secret)\n  host: db\nlevel: info\n",
   );
@@ -104,7 +104,7 @@ test.each([
   [`denied: --password=${X} is weak`, "denied: --password=(secret) is weak"],
   [`EnvVar{Name:"TOKEN", Value:"${X}"}`, 'EnvVar{Name:"TOKEN", Value:"(secret)"}'],
   ["cannot read the token: no such file", "cannot read the token: no such file"],
-])("the message %s", (message, expected) => {
+])("masks any credentials in the message %s", (message, expected) => {
   expect(maskCredentials(message)).toBe(expected);
 });
 
@@ -113,7 +113,7 @@ test.each([
   [`/spec/flags/[="--token=${X}"]`, '/spec/flags/[="--token=(secret)"]'],
   ["/spec/env/[name=TOKEN]/value", "/spec/env/[name=TOKEN]/value"],
   ["/spec/spread/[topologyKey=zone]", "/spec/spread/[topologyKey=zone]"],
-])("the path %s", (path, expected) => {
+])("masks any credentials in the path %s", (path, expected) => {
   expect(showPath(path)).toBe(expected);
 });
 

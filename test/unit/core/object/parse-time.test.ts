@@ -11,7 +11,7 @@ test.each([
   "1969-12-31T23:59:59.999Z",
   "0004-03-01T00:00:00Z",
   "2030-12-31T23:59:59.1234567Z",
-])("%s is what the engine takes it for", (text) => {
+])("parses %s like Date.parse", (text) => {
   expect(parseTime(text)).toBe(Date.parse(text));
 });
 
@@ -40,6 +40,6 @@ test.each([
   "2030-01-31T18:00:00+25:00",
   "2030-01-31T18:00:00Z ",
   "1893520800000",
-])("%j is no time", (text) => {
+])("%j is not a valid time", (text) => {
   expect(parseTime(text)).toBeUndefined();
 });

@@ -20,7 +20,7 @@ test.each([
   ["/data/name=web", 'data["name=web"]'],
   ["/data/a]b", 'data["a]b"]'],
   ["no pointer", '["no pointer"]'],
-])("%j reads %j", (pointer, text) => {
+])("%j is displayed as %j", (pointer, text) => {
   expect(readablePath(pointer)).toBe(text);
 });
 

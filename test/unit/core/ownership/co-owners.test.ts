@@ -28,7 +28,7 @@ describe("findRemovedPaths and findCoOwners", () => {
     ],
   };
 
-  test("co-owners of a removed item are moved with all that they own in it, allowed ones stay and are named", () => {
+  test("transfers a removed item from foreign co-owners, and reports allowed ones as remaining", () => {
     const live = managed({}, [
       applied,
       rawEntry("kubectl-edit", {
@@ -63,7 +63,7 @@ describe("findRemovedPaths and findCoOwners", () => {
     ]);
   });
 
-  test("what an allowed manager owns in an item goes with the item when nobody who stays owns that", () => {
+  test("removes an allowed manager's fields with their item if no allowed manager owns the item", () => {
     const live = managed({}, [
       applied,
       rawEntry("operator", { "f:spec": { "f:volumes": { [item]: { "f:emptyDir": {} } } } }),
@@ -136,7 +136,7 @@ describe("findRemovedPaths and findCoOwners", () => {
     expect(formatFieldSet(found.releases)).toEqual(releases);
   });
 
-  test("nothing is removed by an intent that sets all of it, or where we own nothing", () => {
+  test("removes nothing if the desired object sets every owned path, or none is owned", () => {
     const full: JsonObject = { spec: { paused: true, volumes: [{ name: "cfg", emptyDir: {} }] } };
     const entry = entryOf(managed({}, [applied]), "lockstep/Apply");
     expect(isEmptySet(findRemovedPaths(entry.fields, full))).toBe(true);

@@ -27,7 +27,7 @@ const MARKED = settings(
   },
 );
 const BARE = settings("a", { a: "1" });
-/** With what is known of its sources. */
+/** Has the labels and annotations that record its Secrets and ConfigMaps. */
 const NOTED = settings(
   "a",
   { a: "1" },
@@ -37,7 +37,7 @@ const NOTED = settings(
   },
 );
 
-/** What goes, and who is left: `-label -annotation | manager manager | resourceVersion`. */
+/** Summarizes the patch as `-removed key | remaining managers | resourceVersion`. */
 function brief(live: JsonObject): string {
   const patch = planLetGo({ live, managers: ["lockstep", "keel"], time: TIME });
   return patch
@@ -53,7 +53,7 @@ function brief(live: JsonObject): string {
 
 const MARKS = "-lockstep.dev~1stack | -applyset.kubernetes.io~1part-of | -lockstep.dev~1revision";
 
-describe("planLetGo", () => {
+describe("planObjectRelease", () => {
   test.each([
     { live: managed(MARKED, [OWN]), plan: `${MARKS} | lockstep-released Update | at "7"` },
     {
@@ -79,7 +79,7 @@ describe("planLetGo", () => {
     expect(brief(live)).toBe(plan);
   });
 
-  test("others' entries are sent back as they were read, and the mark owns nothing that is there", () => {
+  test("keeps other entries unchanged, and adds a marker that owns no existing field", () => {
     const live = managed(MARKED, [OWN, PERSON]);
     const patch = planLetGo({ live, managers: ["lockstep"], time: TIME });
     const list = patch.find(({ path }) => path === "/metadata/managedFields")?.value ?? null;

@@ -19,7 +19,7 @@ test.each([
     taken: ["/data/a", "/data/b"],
   },
   { what: "but what is left alone", left: "/data/a", taken: ["/data/b"] },
-])("$what; never what came through scale, nor an addition", ({ left, taken }) => {
+])("$what, excluding scale writes and additions", ({ left, taken }) => {
   const found = findTakenPaths(
     readManagerEntries(LIVE).entries,
     INTENT,

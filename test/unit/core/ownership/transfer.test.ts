@@ -23,7 +23,10 @@ const body: JsonObject = {
   data: { a: "1", b: "2", c: "3" },
 };
 
-/** `manager/Operation fields` for each entry of the patched list; entries of others as they are counted by identity. */
+/**
+ * Returns `manager/Operation fields` for each entry of the patched list, and marks unchanged
+ * entries.
+ */
 function brief(plan: TransferPlan, before: JsonObject): readonly string[] {
   const raws = readManagerEntries(before).entries.map((entry) => entry.raw);
   const list = plan.patch[0]?.value;
@@ -114,14 +117,14 @@ describe("planTransfer", () => {
   test.each([
     { what: "an entry at another version", entries: [own, { ...edit, apiVersion: "v1beta1" }] },
     { what: "an entry of a subresource", entries: [own, { ...edit, subresource: "status" }] },
-  ])("$what is left", ({ entries }) => {
+  ])("$what is skipped", ({ entries }) => {
     const plan = transfer(managed(body, entries), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect([plan.patch.length, plan.left.length]).toEqual([0, 1]);
   });
 
-  test("what came through scale is a field of the main resource: it moves", () => {
+  test("transfers a field that was written through scale", () => {
     const live = managed(body, [own, { ...edit, subresource: "scale" }]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
     expect(brief(plan, live)).toEqual([
@@ -130,7 +133,7 @@ describe("planTransfer", () => {
     ]);
   });
 
-  test("from an entry at another version only what reads the same at both versions moves; the rest is left", () => {
+  test("from another API version, transfers only paths that are equal in both versions", () => {
     const live = managed(body, [own, { ...edit, apiVersion: "v1beta1" }]);
     const readings = new Map<string, JsonObject>([
       ["v1", live],
@@ -148,7 +151,7 @@ describe("planTransfer", () => {
     expect(planTransfer(input).patch).toEqual([]);
   });
 
-  test("what is released leaves our entry, also when it was just moved there", () => {
+  test("removes disowned paths from Lockstep's entry, even those that were just transferred", () => {
     const live = managed(body, [own, edit]);
     const moves = [
       {
@@ -164,7 +167,7 @@ describe("planTransfer", () => {
     ]);
   });
 
-  test("an entry that is gone by now is left", () => {
+  test("skips an entry that no longer exists", () => {
     const move = {
       entry: entryOf(managed(body, [edit]), "kubectl-edit/Update"),
       paths: set({ "f:data": {} }),
@@ -178,7 +181,7 @@ describe("planTransfer", () => {
     expect([plan.patch.length, plan.left.length]).toEqual([0, 1]);
   });
 
-  test("our entry at another version than we apply now keeps it, and takes from entries of that version only", () => {
+  test("an entry of Lockstep's at an older API version keeps it, and takes only paths of that version", () => {
     const old = { ...own, apiVersion: "v1beta1" };
     const live = managed(body, [old, { ...edit, apiVersion: "v1beta1" }, peer]);
     const plan = transfer(live, [
@@ -189,13 +192,13 @@ describe("planTransfer", () => {
     expect(brief(plan, live)[0]).toBe(`lockstep/Apply {"f:data":{"f:a":{},"f:c":{}}}`);
   });
 
-  test("a subresource entry of the same manager is no victim", () => {
+  test("does not change a subresource entry of the same manager", () => {
     const live = managed(body, [own, edit, status]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
     expect(brief(plan, live)[2]).toBe(`kubectl-edit/Update {"f:data":{"f:b":{}}} (as read)`);
   });
 
-  test("entries that cannot be read are sent back as they are; beside such a one no second entry of ours is made", () => {
+  test("keeps unparsable entries, and does not create Lockstep's entry beside one", () => {
     const strange = rawEntry("strange", { "v:9007199254740993": {} });
     const plan = transfer(managed(body, [own, strange, edit]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
@@ -207,7 +210,7 @@ describe("planTransfer", () => {
     expect([blocked.patch.length, blocked.left.length]).toEqual([0, 1]);
   });
 
-  test("paths that nobody owns are claimed, but never on an object without any entry", () => {
+  test("claims unowned paths, except on an object without any entry", () => {
     const claims = set({ "f:data": { "f:z": {} } });
     const input = { manager: "lockstep", apiVersion: "v1", moves: [], claims };
     const live = managed(body, [peer]);

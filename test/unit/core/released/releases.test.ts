@@ -37,7 +37,7 @@ function lines(
 const REPLICAS = ["pattern /spec/replicas by ignore"];
 const SCALED = ["place /spec/replicas by controller"];
 
-describe("findReleased", () => {
+describe("findUnmanagedPaths", () => {
   test.each([
     { what: "every kind and name", more: {}, is: REPLICAS },
     { what: "its kind", more: { kinds: ["Deployment.apps"] }, is: REPLICAS },
@@ -50,7 +50,7 @@ describe("findReleased", () => {
     expect(lines({ ignore: [rule(more)] })).toEqual(is);
   });
 
-  test("a rule with a manager is for what it owns: values with all below them, items by themselves", () => {
+  test("a rule with a manager covers its leaves with everything below them, and its items without their children", () => {
     const tool = rawEntry("tool", {
       "f:spec": { "f:items": { 'k:{"name":"a"}': { ".": {}, "f:name": {}, "f:value": {} } } },
     });
@@ -65,7 +65,7 @@ describe("findReleased", () => {
     ]);
   });
 
-  test("inside of what is owned as a whole nothing is released", () => {
+  test("a path inside an atomic value stays managed", () => {
     const own = rawEntry("lockstep/Apply", { "f:spec": { "f:args": {}, "f:replicas": {} } });
     expect(lines({ ignore: [rule({ path: "/spec/args/0" }), rule({})] }, [own])).toEqual([
       ...REPLICAS,
@@ -77,13 +77,16 @@ describe("findReleased", () => {
     { who: "kube-controller-manager", more: SCALE, is: SCALED },
     { who: "kubectl", more: SCALE, is: [] },
     { who: "kube-controller-manager", more: {}, is: [] },
-  ])("where autoscalers cannot be listed, replicas of $who count: $is", ({ who, more, is }) => {
-    const unlisted = new Map([["shop", "forbidden"]]);
-    const entry = rawEntry(who, { "f:spec": { "f:replicas": {} } }, more);
-    expect([lines({ unlisted }, [entry]), lines({}, [entry])]).toEqual([is, []]);
-  });
+  ])(
+    "if autoscalers cannot be listed, a write by $who makes these paths unmanaged: $is",
+    ({ who, more, is }) => {
+      const unlisted = new Map([["shop", "forbidden"]]);
+      const entry = rawEntry(who, { "f:spec": { "f:replicas": {} } }, more);
+      expect([lines({ unlisted }, [entry]), lines({}, [entry])]).toEqual([is, []]);
+    },
+  );
 
-  test("the replicas of an autoscaler's target are released, once for each autoscaler", () => {
+  test("the replicas of an autoscaler's target are unmanaged", () => {
     const holder = objectKey(idFrom("HorizontalPodAutoscaler.autoscaling/shop/web"));
     expect(lines({ autoscalers: new Map([[objectKey(ID), [holder]]]) })).toEqual(SCALED);
   });
@@ -94,7 +97,7 @@ describe("findReleased", () => {
       is: ["pattern /webhooks/*/clientConfig/caBundle by controller"],
     },
     { asks: "cert-manager.io/other", is: [] },
-  ])("a webhook that says $asks", ({ asks, is }) => {
+  ])("the CA bundle of a webhook with the annotation $asks", ({ asks, is }) => {
     const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
     const body = yaml(`metadata: {annotations: {${asks}: a/b}}`);
     const grounds = { autoscalers: new Map(), unlisted: new Map(), ignore: [], nowMs: 0 };

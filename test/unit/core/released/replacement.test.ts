@@ -18,7 +18,10 @@ spec:
   containers: [{name: web, image: "web:1"}, {name: side, image: "side:1"}]
   args: [x, y]`);
 
-/** What managers show: containers by name, ports by port and protocol; args as a whole. */
+/**
+ * The shape from `managedFields`: containers keyed by name, ports by port and protocol, and atomic
+ * args.
+ */
 const PARSED = parseFieldSet({
   "f:spec": {
     "f:containers": { 'k:{"name":"web"}': { "f:image": {} } },
@@ -65,7 +68,7 @@ test.each<{
     places: ["/spec/ports/[port=80,protocol=UDP]"],
     left: '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
-])("left out: $places", ({ paths, places, left }) => {
+])("omits $places", ({ paths, places, left }) => {
   const { body, places: found } = replaceReleased(BODY, {
     released: paths,
     shape: SHAPE,
@@ -75,7 +78,7 @@ test.each<{
   expect(JSON.stringify(body["spec"])).toBe(left);
 });
 
-test("a list that no manager shows is known by the keys that the path names", () => {
+test("a list without known merge keys is matched by the keys in the path", () => {
   const { body } = replaceReleased(BODY, {
     released: [pattern("/spec/containers/[name=side]")],
     shape: undefined,
@@ -84,7 +87,7 @@ test("a list that no manager shows is known by the keys that the path names", ()
   expect(JSON.stringify(body)).not.toContain("side");
 });
 
-test("another value can stand in the place; labels that make an object ours are never given up", () => {
+test("replaces an unmanaged value, but never Lockstep's own labels", () => {
   const ours = yaml('metadata: {labels: {lockstep.dev/stack: shop, a: "1"}}');
   const { body } = replaceReleased(ours, {
     released: [pattern("/metadata/labels/*")],

@@ -14,7 +14,7 @@ import {
 import type { ContentKeys } from "../../../../src/core/restart/source-view.ts";
 import { digest } from "../../../support/plan/look-builder.ts";
 
-/** Digests that can be read: `k2.<text>`. Only `k1` and `k2` are known. */
+/** Readable digests such as `k2.<content>`. Only the keys `k1` and `k2` exist. */
 const KEYS: ContentKeys = {
   digest: (object) => `k2.${contentOf(object)}`,
   isSame(object, written) {
@@ -51,14 +51,14 @@ interface Row {
   readonly state: SourceState;
   readonly isOptional?: boolean;
   readonly recorded: string;
-  /** Left out: the same, and nothing restarts. */
+  /** The default is the same as `recorded`, which means no restart. */
   readonly restarted?: string;
 }
 
 const GIVEN = { baseline: "k2.one", content: "k2.one" };
 const BARE = { baseline: "k2.one", content: undefined };
 
-describe("what a live workload carries about one source", () => {
+describe("the mark of a live workload for one source", () => {
   test.each<Row>([
     { what: "first sight", state: present("one"), recorded: "k2.one" },
     { what: "the same content", mark: GIVEN, state: present("one"), recorded: "k2.one k2.one" },
@@ -148,10 +148,10 @@ describe("what a live workload carries about one source", () => {
   });
 });
 
-describe("marks beside one source", () => {
+describe("the marks of a whole workload", () => {
   const grounds = { keys: KEYS, isTemplateChanging: false };
 
-  test("a workload that is created gets the contents at once", () => {
+  test("a new workload gets the digests on its pod template at once", () => {
     const { recorded, restarted, changed } = decideMarks([source(present("one", "u1"))], {
       ...grounds,
       present: undefined,
@@ -167,14 +167,14 @@ describe("marks beside one source", () => {
     [false, "none k2.one"],
     [true, ""],
   ])(
-    "what Git does not name any more goes with the template alone (%s)",
+    "the mark of an unreferenced source is removed only when the template changes (%s)",
     (isTemplateChanging, expected) => {
       const decided = decideMarks([], { ...grounds, isTemplateChanging, present: carrying(GIVEN) });
       expect(text(decided.recorded)).toBe(expected);
     },
   );
 
-  test("without keys all stays as it is", () => {
+  test("marks are kept while the digest keys are unavailable", () => {
     const { recorded, changed } = decideMarks([source(present("two"))], {
       ...grounds,
       keys: undefined,
@@ -183,7 +183,7 @@ describe("marks beside one source", () => {
     expect([text(recorded), changed]).toEqual(["k2.one k2.one", []]);
   });
 
-  test("labels name the sources that are there; while one cannot be read, none goes", () => {
+  test("uid labels follow the existing sources, but none is removed while a source is unreadable", () => {
     const before = carrying(BARE, ["old"]);
     const seen = decideMarks([source(present("one", "new"))], { ...grounds, present: before });
     const unseen = decideMarks([source({ kind: "unknown" })], { ...grounds, present: before });

@@ -22,7 +22,7 @@ test.each([
   expect(findWaveOwners(owned(owner)).map(({ uid }) => uid)).toEqual(uids);
 });
 
-test("only these go, all others stay in their order, under the version that was read", () => {
+test("removes only the given owners, keeps the order of the rest, and guards by resourceVersion", () => {
   const [other, twin] = [
     WAVE.replaceAll("u1", "u2"),
     WAVE.replace("controller: false", "controller: true"),
@@ -38,7 +38,7 @@ test("only these go, all others stay in their order, under the version that was 
   ]);
 });
 
-test("with the last one the list goes", () => {
+test("removes the list with its last owner", () => {
   expect(planDisown(owned(WAVE), new Set(["u1"]))[0]).toEqual({
     op: "remove",
     path: "/metadata/ownerReferences",

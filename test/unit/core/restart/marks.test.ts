@@ -9,7 +9,7 @@ function entry(manager: string, operation: "Apply" | "Update"): JsonObject {
   return { manager, operation, apiVersion: "apps/v1", fieldsType: "FieldsV1", fieldsV1 };
 }
 
-describe("whose marks a workload carries", () => {
+describe("which marks count as Lockstep's", () => {
   test.each([
     { what: "we applied it", owners: [entry("lockstep", "Apply")], isOurs: true },
     { what: "we did under an earlier name", owners: [entry("oldstep", "Apply")], isOurs: true },

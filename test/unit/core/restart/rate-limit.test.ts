@@ -15,7 +15,7 @@ const RULES = paceRules({ budget: 3 }, { windowMs: 10 * MINUTE_MS });
 const DB = keyFrom("Secret/shop/db");
 const LOGIN = keyFrom("Secret/shop/login");
 
-/** Restarts for the Secret at these minutes; each change was seen just before. */
+/** The history after restarts for the Secret at these minutes. */
 function restartedAt(...minutes: readonly number[]): RestartPace {
   return minutes.reduce<RestartPace>((pace, minute) => {
     const at = { rules: RULES, nowMs: minute * MINUTE_MS };
@@ -41,7 +41,7 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     expect(putOff === undefined ? undefined : putOff / MINUTE_MS).toBe(next);
   });
 
-  test("another source that changed takes all along at once", () => {
+  test("a change to another source allows an immediate restart for both", () => {
     const at = { rules: RULES, nowMs: 2 * MINUTE_MS };
     expect(findPutOff(restartedAt(0, 1, 2), [DB, LOGIN], at)).toBeUndefined();
   });
@@ -56,7 +56,7 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     ]);
   });
 
-  test("what is slowed is told with its count until it was quiet for a window, and forgotten then", () => {
+  test("a slowed source is reported with its count until a quiet window has passed", () => {
     const pace = restartedAt(0, 1, 2);
     const told = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
     expect(listSlowed(pace, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([told]);
@@ -65,7 +65,7 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     expect(noteChanged(pace, [], later)).toBe(NO_FIGHTS);
   });
 
-  test("a look that finds nothing new leaves it as it is: memory that is the same stays the same", () => {
+  test("a check that finds nothing new returns the same history object", () => {
     const at = { rules: RULES, nowMs: 3 * MINUTE_MS };
     const pace = noteChanged(restartedAt(0, 1, 2), [], at);
     expect(noteChanged(pace, [], at)).toBe(pace);

@@ -12,7 +12,7 @@ import {
   playFight,
 } from "../../../../support/drift/play-fight.ts";
 
-/** `0:15` is a quarter of a minute. */
+/** Formats a time as `minutes:seconds`. */
 function clockText(ms: number): string {
   if (ms === Number.POSITIVE_INFINITY) return "end";
   return `${Math.floor(ms / MINUTE_MS)}:${String(Math.floor((ms % MINUTE_MS) / 1000)).padStart(2, "0")}`;
@@ -25,7 +25,7 @@ function briefPlay({ reverts, contested }: Played): string {
 
 const STOP: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
 
-describe("reverts at the real numbers: five at once, then after 1, 2 and every 5 minutes", () => {
+describe("with the default rules, five reverts are immediate and later ones wait 1, 2 and 5 minutes", () => {
   test.each<{
     readonly opponent: string;
     readonly moves: readonly Move[];
@@ -110,7 +110,7 @@ describe("reverts at the real numbers: five at once, then after 1, 2 and every 5
     { stepMs: 60_000, name: "every 60 s" },
     { stepMs: 1_000, name: "every second" },
   ])(
-    "six hours against somebody who takes it $name: 5, then 2, then one in 5 minutes",
+    "six hours of changes $name cause five quick reverts, two slower ones, then one every 5 minutes",
     ({ stepMs }) => {
       const { reverts, fights } = playFight(every(stepMs, 6 * HOUR_MS), 6 * HOUR_MS);
       expect(reverts.length).toBeGreaterThanOrEqual(7 + 70);
@@ -121,7 +121,7 @@ describe("reverts at the real numbers: five at once, then after 1, 2 and every 5
     },
   );
 
-  test("other paths each time: the object's own budget of 20 holds, and reverts go on", () => {
+  test("changing a new path each time uses up the object's budget of 20, and reverts continue", () => {
     const moves = every(15_000, HOUR_MS, (index) => ({ path: `/data/x${index}` }));
     const { reverts, fights } = playFight(moves, HOUR_MS);
     expect(reverts.filter((at) => at <= 5 * MINUTE_MS)).toHaveLength(20);
@@ -144,7 +144,7 @@ describe("reverts at the real numbers: five at once, then after 1, 2 and every 5
     expect(row).toMatchObject({ path: "", count: 32, managers: ["k9s"], isContested: true });
   });
 
-  test("paths in one list, and names, change together: the same", () => {
+  test("changing both the list item and the manager name each time does not evade the budget", () => {
     const moves = every(5_000, HOUR_MS, (index) => ({
       path: `/spec/ports/[port=${index},protocol=TCP]`,
       managers: [`m${index}`],
@@ -154,13 +154,13 @@ describe("reverts at the real numbers: five at once, then after 1, 2 and every 5
     expect(playFight(moves, HOUR_MS, STOP).reverts).toEqual(playFight(moves, HOUR_MS).reverts);
   });
 
-  test("many paths by one write are one revert of the object: one edit is no fight", () => {
+  test("one write to many paths counts as one revert and is not a fight", () => {
     const moves = Array.from({ length: 30 }, (_, index) => ({ atMs: 0, path: `/data/x${index}` }));
     const { reverts, contested } = playFight(moves, HOUR_MS);
     expect([reverts, contested]).toEqual([[0], []]);
   });
 
-  test("another path beside a contested one is taken back at once, and takes that with it", () => {
+  test("a change to another path is reverted at once, together with the contested path", () => {
     const moves = [...every(15_000, 4 * MINUTE_MS), { atMs: 95_000, path: "/data/y" }];
     const { reverts, places, fights } = playFight(moves, 4 * MINUTE_MS);
     expect(reverts.map(clockText)).toEqual([
@@ -178,7 +178,7 @@ describe("reverts at the real numbers: five at once, then after 1, 2 and every 5
   });
 });
 
-test("where every path is stopped nobody is promised a next revert, though the object's own budget is spent as well", () => {
+test("no next revert is reported when every path is stopped, even if the object's budget is spent", () => {
   const moves = every(5_000, 5 * MINUTE_MS, (index) => ({ path: `/data/x${index % 4}` }));
   const { reverts, fights } = playFight(moves, HOUR_MS, STOP);
   expect(reverts).toHaveLength(20);
@@ -190,7 +190,7 @@ test("where every path is stopped nobody is promised a next revert, though the o
   );
 });
 
-test("a clock that was set back does not put the next revert off for longer than the pace", () => {
+test("a clock that was set back does not delay the next revert beyond its normal interval", () => {
   const nowMs = 7 * HOUR_MS;
   const { fights } = playFight(every(15_000, 90_000).map(later(9 * HOUR_MS)), 10 * HOUR_MS);
   const taking = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
@@ -199,7 +199,7 @@ test("a clock that was set back does not put the next revert off for longer than
   expect(atMs).toBeLessThanOrEqual(nowMs + 2 * MINUTE_MS);
 });
 
-test("a look that finds nothing new is the same fights as before: an object at rest costs nothing", () => {
+test("a check that finds nothing new returns the same history object", () => {
   const { fights } = playFight(every(15_000, 30_000), HOUR_MS);
   const at = { rules: FIGHT_RULES, nowMs: 2 * HOUR_MS };
   const seen = noteTaken(fights, [], at);

@@ -9,7 +9,7 @@ const taking = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
 
 test.each<{
   readonly what: string;
-  /** How often somebody takes it, every 15 s. */
+  /** How many times the path is changed, at 15 s intervals. */
   readonly times: number;
   readonly atMinute: number;
   readonly rules?: FightRules;
@@ -55,7 +55,7 @@ test.each<{
   expect(listFights(fights, at).map(briefRow)).toEqual(rows);
 });
 
-test("contested, quiet, and taken again: within a new budget, and that it was contested stays", () => {
+test("a path that changes again after a quiet window gets a new budget and keeps its history", () => {
   const { fights } = playFight(every(15_000, 75_000), 2 * MINUTE_MS);
   const at = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
   const after = noteReverts(noteTaken(fights, [taking], at), [taking], at);

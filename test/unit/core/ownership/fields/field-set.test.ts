@@ -128,7 +128,7 @@ describe("parseFieldSet, then formatFieldSet", () => {
     expect(brief(json)).toBe(out);
   });
 
-  test("text nested without end is refused, not followed", () => {
+  test("rejects extremely deep nesting without overflowing the stack", () => {
     let json: Json = {};
     for (let depth = 0; depth < 50_000; depth += 1) json = { "f:a": json };
     expect(brief(json)).toBe("refused: nested deeper than 200");
@@ -149,7 +149,7 @@ describe("sets", () => {
     { what: "difference", set: differenceSets(a, b), out: { "f:x": { ".": {}, "f:z": {} } } },
     { what: "difference with the container", set: differenceSets(b, a), out: { "f:w": {} } },
     { what: "intersection", set: intersectSets(a, b), out: { "f:x": { "f:y": {} } } },
-  ])("$what counts a container and its contents one by one", ({ set, out }) => {
+  ])("$what treats a container and its children as separate members", ({ set, out }) => {
     expect(formatFieldSet(set)).toEqual(out);
   });
 

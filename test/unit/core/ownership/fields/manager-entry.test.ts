@@ -6,7 +6,7 @@ import { rawEntry } from "../../../../support/ownership/managed-object.ts";
 const edit = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
 
 describe("readManagerEntries", () => {
-  test("counts what is malformed and goes on", () => {
+  test("counts malformed entries and parses the rest", () => {
     const list: readonly Json[] = [
       edit,
       null,

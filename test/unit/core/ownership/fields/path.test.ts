@@ -63,7 +63,7 @@ describe("matchesPattern", () => {
     expect(matchesPattern(pattern, path)).toBe(is);
   });
 
-  test("a pattern of many stars is read in one go", () => {
+  test("a pattern with many wildcards does not backtrack", () => {
     expect(matchesPattern(`/${"a*".repeat(5_000)}b`, `/${"a".repeat(20_000)}`)).toBe(false);
   });
 });

@@ -36,7 +36,7 @@ function id(text: string): NonNullable<ReturnType<typeof parseObjectId>> {
   return parsed;
 }
 
-describe("standingOf", () => {
+describe("managerRoleOf", () => {
   test.each([
     { who: "lockstep/Apply", standing: "own" },
     { who: "lockstep/Update", standing: "other" },
@@ -124,7 +124,7 @@ describe("isAllowed", () => {
     );
   });
 
-  test("a rule for one kind does not count for the same kind of another group", () => {
+  test("a rule for a kind does not apply to a kind of the same name in another group", () => {
     const where = { id: id("Deployment.example.org/shop/web"), path: resources };
     expect(isAllowed(entry("vpa/Apply"), where, rules([narrow]))).toBe(false);
   });
@@ -215,7 +215,7 @@ describe("isNeverTouched", () => {
     expect(isNeverTouched(id(`${kind}/x`), path, options)).toBe(is);
   });
 
-  test("the user may name a path that is reverted nevertheless", () => {
+  test("ownership.revert overrides the list", () => {
     const path = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
     expect(isNeverTouched(id("Deployment.apps/web"), path, { revert: [path], labels: [] })).toBe(
       false,
