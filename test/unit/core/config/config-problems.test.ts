@@ -58,7 +58,7 @@ stacks:
       ["2:9 stacks is empty -> at least one stack"],
     ],
     [
-      "a kubeconfig that nobody reads",
+      "a kubeconfig that connect ignores",
       MINIMAL_CONFIG.replace("connect: kubeconfig", "connect: in-cluster, kubeconfig: x"),
       [
         "1:57 cluster.kubeconfig has no effect with connect: in-cluster -> the key to be removed, or connect: kubeconfig",
@@ -85,7 +85,7 @@ stacks:
       ],
     ],
     [
-      "an embedded cluster that other machines reach",
+      "an embedded cluster on a non-loopback address",
       MINIMAL_CONFIG.replace(
         "connect: kubeconfig",
         'connect: embedded, embedded: { listen: "0.0.0.0:0" }',

@@ -29,12 +29,12 @@ describe("health", () => {
 
   test.each([
     [
-      "a condition that cannot be read, with its place in the file and in itself",
+      "an invalid expression, with its position in the file and in the expression",
       `health:\n  - kind: A.b.c\n    ready: status.phase = "Ready"`,
       [`7:16 stacks[0].health[0].ready uses = instead of == at character 14 -> ${CONDITION}`],
     ],
     [
-      "both conditions at once, and a value is not repeated",
+      "two invalid expressions, without quoting them",
       `health:\n  - kind: A.b.c\n    ready: hunter2 hunter2\n    failed: "status.a ; hunter2"`,
       [
         `7:16 stacks[0].health[0].ready has an unexpected token at character 9 -> ${CONDITION}`,
@@ -42,12 +42,12 @@ describe("health", () => {
       ],
     ],
     [
-      "something else than a text",
+      "a value that is not a string",
       `health: [{ kind: A.b.c, ready: true }]`,
       [`5:36 stacks[0].health[0].ready has the wrong type -> ${CONDITION}`],
     ],
     [
-      "a path that is none",
+      "an invalid path",
       `health:\n  - kind: A.b.c\n    version: { declared: "spec..tag", running: status.a == 1 }`,
       [
         "7:30 stacks[0].health[0].version.declared is missing a field name at character 6 -> a path such as spec.image.tag",
@@ -55,7 +55,7 @@ describe("health", () => {
       ],
     ],
     [
-      "half of a version",
+      "an incomplete version",
       `health:\n  - kind: A.b.c\n    version: { running: status.tag }`,
       ["7:9 stacks[0].health[0].version.declared is missing -> a path such as spec.image.tag"],
     ],
@@ -65,7 +65,7 @@ describe("health", () => {
       ["7:17 stacks[0].health[1].kind is already used by health[0] -> one entry for each kind"],
     ],
     [
-      "an entry that says nothing",
+      "an entry without any check",
       `health: [{ kind: A.b.c }]`,
       ["5:14 stacks[0].health[0] defines no health check -> ready, failed or version"],
     ],

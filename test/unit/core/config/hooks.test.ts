@@ -49,7 +49,7 @@ test.each([
     "2:45 agent.hooks sets both secretFile and secretEnv -> only one of them",
   ],
   [
-    "a secret in the file, which is not repeated",
+    "an inline secret, without quoting it",
     "{ secretFile: a, secret: hunter2 }",
     '2:34 unknown key "secret" in agent.hooks -> secretFile or secretEnv instead: secrets do not belong in the configuration file',
   ],
@@ -64,11 +64,15 @@ test.each([
     "2:42 agent.hooks.listen and agent.probes have the same port -> different ports",
   ],
   [
-    "no address",
+    "an invalid address",
     "{ secretFile: a, listen: 8082 }",
     "2:42 agent.hooks.listen has the wrong type -> host:port, such as 127.0.0.1:8080 or [::1]:8080",
   ],
-  ["no mapping", "yes please", "2:17 agent.hooks has the wrong type -> a mapping"],
+  [
+    "a value that is not a mapping",
+    "yes please",
+    "2:17 agent.hooks has the wrong type -> a mapping",
+  ],
 ])("rejects %s", (_, hooks, problem) => {
   expect(briefConfig(withHooks(hooks))).toEqual([problem]);
 });

@@ -152,7 +152,7 @@ describe("a valid configuration", () => {
       expected: "off",
     },
     {
-      title: "what a fight may cost",
+      title: "the fight budget",
       line: "fights: { budget: 3, window: 10s, onBudget: stop }",
       select: (stack) => stack.fights,
       expected: { budget: 3, windowMs: 10_000, onBudget: "stop" },
@@ -164,13 +164,13 @@ describe("a valid configuration", () => {
       expected: "a/b",
     },
     {
-      title: "the branch gets the names",
+      title: "the branch's placeholders are filled in",
       line: 'reports: { branch: "r/{stack}-{cluster}" }',
       select: (stack) => stack.reports.branch,
       expected: "r/shop-demo",
     },
     {
-      title: "an interval is milliseconds",
+      title: "an interval is converted to milliseconds",
       line: "reports: { every: 1h30m }",
       select: (stack) => stack.reports.everyMs,
       expected: 5_400_000,

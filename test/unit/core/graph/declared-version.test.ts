@@ -46,7 +46,7 @@ describe("declaredVersion of a pod template: annotation, then label, then image"
       "3.0.0",
     ],
     [
-      "an empty label says nothing",
+      "an empty label is ignored",
       `{metadata: {labels: {app.kubernetes.io/version: ""}}, ${containers}}`,
       "1.0.0",
     ],

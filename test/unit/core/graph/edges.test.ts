@@ -25,7 +25,7 @@ describe("findLiveEdges", () => {
       [edge],
     ],
     ["not when Git switches it off", [manifest("Kibana/n/kb", { after: `${ES}@none` })], []],
-    ["not when Git turns it round", [manifest("Elasticsearch/n/es", { after: KB })], []],
+    ["not when Git reverses it", [manifest("Elasticsearch/n/es", { after: KB })], []],
   ])("%s", (_, manifests, edges) => {
     expect(liveEdges(manifests)).toEqual(edges);
   });

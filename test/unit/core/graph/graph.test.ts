@@ -152,12 +152,7 @@ describe("lockstep.dev/after combined with other edges", () => {
       [`Kibana/n/kb → Elasticsearch/n/es [ready] ${AFTER}`],
     ],
     ["switches it off", `${ES}@none`, "", []],
-    [
-      "turns it round",
-      "",
-      `${KB}@lockstep`,
-      [`Elasticsearch/n/es → Kibana/n/kb [lockstep] ${AFTER}`],
-    ],
+    ["reverses it", "", `${KB}@lockstep`, [`Elasticsearch/n/es → Kibana/n/kb [lockstep] ${AFTER}`]],
     [
       "switches off only its own direction",
       "",

@@ -20,7 +20,7 @@ test.each([
   ["a value in a URL", "?q=from%2Fa%2Fsops%2Ffile", true],
   ["the password of a URL", "inside-a-url", true],
   ["the host of that URL", "db.svc.cluster.local", false],
-  ["a switch", "true", false],
+  ["a boolean", "true", false],
 ])("%s, pasted as %s, is withheld: %s", (_, live, isWithheld) => {
   expect(secrets.isPasted({ list: [live] }, undefined)).toBe(isWithheld);
 });

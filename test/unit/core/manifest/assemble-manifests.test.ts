@@ -54,12 +54,12 @@ describe("assembleManifests, namespaces", () => {
       ['ConfigMap/b/a {"name":"a","namespace":"b"}'],
     ],
     [
-      "null is none",
+      "null counts as unset",
       object("ConfigMap", "name: a, namespace: null"),
       ['ConfigMap/shop/a {"name":"a","namespace":"shop"}'],
     ],
     [
-      "none for a kind of the cluster",
+      "none for a cluster-scoped kind",
       object("Namespace", "name: a"),
       ['Namespace/a {"name":"a"}'],
     ],
@@ -69,14 +69,14 @@ describe("assembleManifests, namespaces", () => {
       ['Namespace/a {"name":"a"}'],
     ],
     [
-      "a superfluous one is told",
+      "a superfluous one gives a warning",
       object("Namespace", "name: a, namespace: b"),
       [
         'Namespace/a {"name":"a"}',
         'lint f0.yaml:1:1 Namespace/a is cluster-scoped; namespace "b" is ignored',
       ],
     ],
-    ["what the cluster serves", object("Served", "name: a"), ['Served/a {"name":"a"}']],
+    ["the scope from discovery", object("Served", "name: a"), ['Served/a {"name":"a"}']],
     [
       "an unknown kind has one",
       object("Unknown", "name: a"),
@@ -165,7 +165,7 @@ describe("assembleManifests, errors", () => {
       "{containers: [{name: c, ports: [{containerPort: 53}, {containerPort: 53, protocol: UDP}]}]}",
     ],
     ["items without their key", "{containers: [{image: a}, {image: a}]}"],
-    ["a list that is none", "{containers: {name: c}, volumes: [1, 1]}"],
+    ["a list field of another type", "{containers: {name: c}, volumes: [1, 1]}"],
   ])("accepts %s", (_, podSpec) => {
     expect(brief(deployment(podSpec))).toEqual([
       'Deployment.apps/shop/d {"name":"d","namespace":"shop"}',

@@ -30,12 +30,12 @@ describe("findIneffectiveKeys", () => {
 
   test.each<[string, JsonObject, string]>([
     [
-      "a key that is nearly one of ours",
+      "a misspelt Lockstep key",
       { metadata: { annotations: { "lockstep.dev/mdoe": "observe" } } },
       'metadata.annotations: annotation "lockstep.dev/mdoe" has no effect here; did you mean lockstep.dev/mode?',
     ],
     [
-      "a key that is far from all of ours",
+      "an unknown Lockstep key",
       { metadata: { labels: { "lockstep.dev/team": "a" } } },
       'metadata.labels: label "lockstep.dev/team" has no effect here',
     ],

@@ -98,7 +98,7 @@ describe("parseFile, errors", () => {
       ],
     ],
     [
-      "an object that is no YAML",
+      "an object with invalid YAML",
       "apiVersion: v1\nkind: 'A\n",
       ["f.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space"],
     ],
@@ -197,7 +197,7 @@ describe("parseFile, misspelt keys", () => {
       ],
     ],
     [
-      "and no YAML",
+      "with invalid YAML",
       "Kind: 'A\n",
       ["f.yaml:2:1: not valid YAML: a missing quote, bracket, comma, colon or space"],
     ],

@@ -69,12 +69,12 @@ describe("parseFile, objects", () => {
       ["AllowList.x.io/a at 1:1"],
     ],
     [
-      "items that are no list",
+      "items that are not a list",
       "{apiVersion: v1, kind: List, items: {}}",
       ["f.yaml:1:30 items is not a list"],
     ],
     [
-      "an item that is no object",
+      "an item that is not an object",
       "apiVersion: v1\nkind: List\nitems:\n- 1\n",
       ["f.yaml:4:3 a list item is not an object"],
     ],
@@ -106,10 +106,10 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
     ["a kustomization without apiVersion", "resources: [a.yaml]\n"],
     ["foreign tags", "a: !Ref metadata\n"],
     ["Metadata alone, which CloudFormation has", "Metadata: {a: 1}\nResources: {}\n"],
-    ["words near to kind", "king: a\nfind: b\nbind: c\n"],
-    ["a version, and what is near to kind", "version: '3'\nkinds: []\n"],
+    ["keys that resemble kind", "king: a\nfind: b\nbind: c\n"],
+    ["version with a key that resembles kind", "version: '3'\nkinds: []\n"],
     ["two documents", "a: 1\n---\nb: 2\n"],
-    ["a long text that is no YAML", `${"# comment\n".repeat(30_000)}a: [\n`],
+    ["a long file of invalid YAML", `${"# comment\n".repeat(30_000)}a: [\n`],
   ])("%s", (_, text) => {
     expect(leftOut(text)).toEqual(["f.yaml"]);
   });
@@ -123,7 +123,7 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
       "f.yaml:1:3 not valid YAML: an indented map or list inside brackets",
     ],
     [
-      "a fault after a document",
+      "an error after a document",
       "a: 1\n---\nb: [\n",
       "f.yaml:4:1 not valid YAML: wrong indentation",
     ],

@@ -44,7 +44,7 @@ describe("parseYaml, values", () => {
     ["several documents", "a: 1\n---\nb: 2\n---\n", '{"a":1} | {"b":2} | null'],
     ["documents after `...` and `---`", "a: 1\n...\n---\nb: 2", '{"a":1} | {"b":2}'],
     ["a comment after `...`", "a: 1\n...\n# end", '{"a":1}'],
-    ["an end after an end", "a: 1\n...\n...\n", '{"a":1} | null'],
+    ["two document end markers", "a: 1\n...\n...\n", '{"a":1} | null'],
     ["a byte order mark", "\u{FEFF}a: 1", '{"a":1}'],
     ["a harmless directive", "%YAML 1.1\n---\na: y", '{"a":true}'],
     ["a dangerous key", "__proto__: {a: 1}", '{"__proto__":{"a":1}}'],

@@ -82,7 +82,7 @@ describe("selectFiles, plain files", () => {
       want: "a/x.json",
     },
     {
-      title: "a submodule is told",
+      title: "a submodule is reported",
       lines: ["sub @", "x.yaml"],
       want: "x.yaml | unread sub: Git submodules are not supported",
     },
@@ -127,7 +127,7 @@ describe("selectFiles, .lockstepignore", () => {
       "b.yaml",
     ],
     [
-      "a deeper file knows only its folder",
+      "a deeper file applies only to its folder",
       ["a/.lockstepignore: /x.yaml", "a/x.yaml", "a/b/x.yaml", "x.yaml"],
       "a/b/x.yaml | x.yaml",
     ],
@@ -186,7 +186,7 @@ describe("selectFiles, kustomizations", () => {
     ],
     ["in the root", ["kustomization.yaml: {}", "a/x.yaml"], "build ."],
     [
-      "a base is no root",
+      "a base is not built on its own",
       ["base/kustomization.yaml: {}", "prod/kustomization.yaml: {resources: [../base]}"],
       "build prod",
     ],
@@ -228,13 +228,13 @@ describe("selectFiles, kustomizations", () => {
       "build o/p | build o/q",
     ],
     [
-      "a circle is built, so that kustomize names it",
+      "a cycle is built, so that kustomize reports it",
       ["a/kustomization.yaml: {resources: [../b]}", "b/kustomization.yaml: {resources: [../a]}"],
       "build a | build b",
     ],
     ["itself", ["a/kustomization.yaml: {resources: [.]}"], "build a"],
     [
-      "one that is no YAML is built, so that kustomize says so",
+      "invalid YAML is built, so that kustomize reports it",
       ["a/kustomization.yaml: {{ x"],
       "build a",
     ],

@@ -54,7 +54,7 @@ describe("stripManifest", () => {
       '{"spec":{"status":1,"uid":"u"}}',
     ],
     [
-      "what people say on live objects",
+      "keys that are meant for live objects",
       {
         metadata: {
           labels: { "lockstep.dev/skip-reconciliation": "true" },
@@ -77,7 +77,7 @@ describe("stripManifest", () => {
         .join(" | ")}`,
     ],
     [
-      "a restart on a pod template, wherever a kind has one; an annotation of the object itself is none",
+      "a restart annotation on any pod template, but not on the object itself",
       {
         metadata: { annotations: { "lockstep.dev/content-1": "k1-a" } },
         spec: {
@@ -121,9 +121,13 @@ describe("stripManifest", () => {
       { stringData: { a: "hi", b: "" } },
       '{"data":{"a":"aGk=","b":""}}',
     ],
-    ["a null in stringData is an empty text", { stringData: { a: null } }, '{"data":{"a":""}}'],
     [
-      "stringData of nothing goes",
+      "a null in stringData becomes an empty string",
+      { stringData: { a: null } },
+      '{"data":{"a":""}}',
+    ],
+    [
+      "empty stringData is removed",
       { stringData: null, data: { a: "eA==" } },
       '{"data":{"a":"eA=="}}',
     ],

@@ -77,17 +77,21 @@ describe("argocd.argoproj.io/sync-wave", () => {
   }
   test.each<[string, Manifest[], string]>([
     [
-      "waves wait for the one before",
+      "each wave waits for the previous one",
       [wave("a", "-1"), config("b"), wave("c", "5"), wave("d", "5")],
       "b → a, c → b, d → b",
     ],
-    ["all of it", [wave("a", "-1"), wave("b", "-1"), config("c")], "c → a b"],
+    [
+      "a wave waits for every object of the previous one",
+      [wave("a", "-1"), wave("b", "-1"), config("c")],
+      "c → a b",
+    ],
     ["no annotation, no wave", [config("a"), config("b")], ""],
     ["one wave only", [wave("a", "0"), config("b")], ""],
-    ["a word refuses its object", [wave("a", "first"), config("b")], "! a"],
-    ["a number is no text", [wave("a", 1), config("b")], "! a"],
+    ["a non-numeric wave rejects its object", [wave("a", "first"), config("b")], "! a"],
+    ["an unquoted number is rejected", [wave("a", 1), config("b")], "! a"],
     [
-      "a Namespace goes with its earliest object",
+      "a Namespace moves to the earliest wave of its objects",
       [manifest("Namespace/n"), wave("a", "-1"), config("b")],
       "a → n, b → a n",
     ],
@@ -199,7 +203,7 @@ describe("lockstep.dev/after combined with other tools' annotations", () => {
   const dependsOnB = { [DEPENDS_ON]: "/namespaces/n/ConfigMap/b" };
   test.each<[string, Manifest[], string]>([
     [
-      "replaces theirs",
+      "it replaces their edge",
       [
         manifest("ConfigMap/n/a", { after: "ConfigMap/b@ready", annotations: dependsOnB }),
         manifest("ConfigMap/n/b", {}),
@@ -207,7 +211,7 @@ describe("lockstep.dev/after combined with other tools' annotations", () => {
       "ConfigMap/n/a → ConfigMap/n/b [ready] annotation:lockstep.dev/after",
     ],
     [
-      "switches theirs off",
+      "@none disables their edge",
       [
         manifest("ConfigMap/n/a", { after: "ConfigMap/b@none", annotations: dependsOnB }),
         manifest("ConfigMap/n/b", {}),

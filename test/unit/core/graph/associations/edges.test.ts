@@ -24,11 +24,11 @@ function readKibana(spec: string): { readonly edges: string[]; readonly problems
 
 describe("findAssociationEdges, targets", () => {
   const rows = parseTable(`
-    O1: its own namespace by default  | {elasticsearchRef: {name: es}}                         | Elasticsearch/shop/es [lockstep]
-    O1: empty namespace               | {elasticsearchRef: {name: es, namespace: ""}}          | Elasticsearch/shop/es [lockstep]
+    its own namespace by default      | {elasticsearchRef: {name: es}}                         | Elasticsearch/shop/es [lockstep]
+    empty namespace                   | {elasticsearchRef: {name: es, namespace: ""}}          | Elasticsearch/shop/es [lockstep]
     another namespace                 | {elasticsearchRef: {name: es, namespace: data}}        | Elasticsearch/data/es [lockstep]
     a Service of the target           | {elasticsearchRef: {name: es, serviceName: ingest}}    | Elasticsearch/shop/es [lockstep]
-    O1: secretName                    | {elasticsearchRef: {secretName: cloud}}                | Secret/shop/cloud [lockstep external]
+    secretName                        | {elasticsearchRef: {secretName: cloud}}                | Secret/shop/cloud [lockstep external]
     secretName for monitoring         | {monitoring: {logs: {elasticsearchRefs: [{secretName: cloud}]}}} | Secret/shop/cloud [lockstep informational external]
     a client certificate in Git       | {elasticsearchRef: {name: es, clientCertificateSecretName: cert}} | Elasticsearch/shop/es [lockstep], Secret/shop/cert [exists]
     a client certificate not in Git   | {elasticsearchRef: {name: es, clientCertificateSecretName: made}} | Elasticsearch/shop/es [lockstep]

@@ -14,24 +14,24 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
   const lowered = party(ES, { git: "8.19.2", spec: "9.1.0" });
   test.each<[string, Party, Party, string]>([
     [
-      "O17: dependent above",
+      "dependent above",
       lowered,
       party(KB, { git: "8.19.2", spec: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "O17: dependent lowered, its pods not yet",
+      "dependent lowered, its pods not yet",
       lowered,
       party(KB, { spec: "8.19.2", status: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "O17: dependent lowered, only its lowest pod is known",
+      "dependent lowered, only its lowest pod is known",
       lowered,
       party(KB, { spec: "8.19.2", more: RED }),
       "RollingOut, wants 8.19.2, has not rolled out, so its highest version is not known",
     ],
-    ["O17: dependent lowered everywhere", lowered, party(KB, { spec: "8.19.2" }), "open"],
+    ["dependent lowered everywhere", lowered, party(KB, { spec: "8.19.2" }), "open"],
     [
       "dependent raised by this pass",
       lowered,
@@ -81,7 +81,7 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
-    ["raising is free", party(ES, BUMPED), party(KB, { spec: "9.1.0" }), "open"],
+    ["an upgrade is not held", party(ES, BUMPED), party(KB, { spec: "9.1.0" }), "open"],
     [
       "the version stays",
       party(ES, { spec: "9.1.0" }, { change: "pending" }),
@@ -95,7 +95,7 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       "open",
     ],
     [
-      "spec known, status not: below it may be lower",
+      "spec known, status not: a lower version may be a downgrade",
       party(ES, { git: "8.19.2", spec: "9.1.0", status: "none" }),
       party(KB, { git: "8.19.2", spec: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",

@@ -20,7 +20,7 @@ describe("an object that is recreated", () => {
       anew: "open",
     },
     {
-      title: "a target at its version, dependent above by somebody else's hand",
+      title: "a target at its version, dependent upgraded manually",
       target: { spec: "9.1.0" },
       dependent: { spec: "9.2.0", git: "9.1.0" },
       changed: "open",
@@ -55,7 +55,7 @@ describe("an object that is recreated", () => {
       anew: "NotReady, wants 9.1.0, has health red",
     },
     {
-      title: "a dependent at its version, target lower by somebody else's hand",
+      title: "a dependent at its version, target downgraded manually",
       dependent: { spec: "9.1.0" },
       target: { spec: "9.1.0", status: "9.0.0" },
       changed: "VersionBehind, wants 9.1.0, has 9.0.0",

@@ -27,19 +27,19 @@ describe("assessRolledOut by the target's state", () => {
   const settled = reported("9.1.0");
   test.each<[string, Party, string]>([
     ["settled", partyOf(settled), "ok"],
-    ["O11: not ours, its status still counts", partyOf(settled, { intent: undefined }), "ok"],
+    ["unmanaged, its status still counts", partyOf(settled, { intent: undefined }), "ok"],
     [
-      "O10: neither there nor in Git",
+      "neither there nor in Git",
       absentParty(ES),
       "TargetNotFound: it is neither in the cluster nor in Git",
     ],
     [
-      "O18: in Git, not there yet",
+      "in Git, not there yet",
       absentParty(ES, { intent: settled.object, change: "pending" }),
       "TargetNotApplied: it is in Git and not in the cluster yet",
     ],
     [
-      "O18: created by this pass",
+      "created by this pass",
       absentParty(ES, { intent: settled.object, change: "sent" }),
       "RollingOut: applied just now; not observed yet",
     ],
@@ -60,7 +60,7 @@ describe("assessRolledOut by the target's state", () => {
       "RollingOut: applied just now; not observed yet",
     ],
     [
-      "changed by somebody",
+      "drifted",
       partyOf(settled, { isDrifted: true }),
       "TargetNotApplied: its live spec differs from what was applied",
     ],
@@ -70,11 +70,11 @@ describe("assessRolledOut by the target's state", () => {
       "TargetTerminating: it is being deleted",
     ],
     [
-      "O22: recreated, nothing reported",
+      "recreated, nothing reported",
       partyOf(reported(undefined, "{}"), { isRecreated: true }),
       "NotObserved: generation 2 of the Elasticsearch, observed none (recreated since it was applied)",
     ],
-    ["O22: recreated, and it has reported since", partyOf(settled, { isRecreated: true }), "ok"],
+    ["recreated, and it has reported since", partyOf(settled, { isRecreated: true }), "ok"],
   ])("%s", (_name, party, expected) => {
     expect(brief(party)).toBe(expected);
   });
@@ -82,24 +82,24 @@ describe("assessRolledOut by the target's state", () => {
 
 describe("assessRolledOut by versions", () => {
   test.each<[string, RolloutReading, string]>([
-    ["O6: observed and green, old version", reported("8.19.2"), "VersionBehind: 8.19.2"],
+    ["observed and green, old version", reported("8.19.2"), "VersionBehind: 8.19.2"],
     [
-      "O5: new version, old generation observed",
+      "new version, old generation observed",
       reported("9.1.0", "{observedGeneration: 1, health: green}"),
       "NotObserved: generation 2 of the Elasticsearch, observed 1",
     ],
     [
-      "O5: new version, nothing observed",
+      "new version, nothing observed",
       reported("9.1.0", "{health: green}"),
       "NotObserved: generation 2 of the Elasticsearch, observed none",
     ],
-    ["B1: lowered spec, still the new version", reported("9.2.0"), "VersionAhead: 9.2.0"],
-    ["O8: no version", reported(undefined), "VersionUnknown: status reports no version"],
-    ["O8: not a version", reported("unknown"), "VersionUnknown: unknown is not a valid version"],
+    ["lowered spec, still the new version", reported("9.2.0"), "VersionAhead: 9.2.0"],
+    ["no version", reported(undefined), "VersionUnknown: status reports no version"],
+    ["not a version", reported("unknown"), "VersionUnknown: unknown is not a valid version"],
     ["equal in another spelling", reported("v9.1"), "ok"],
     ["red", reported("9.1.0", "{observedGeneration: 2, health: red}"), "NotReady: health red"],
     [
-      "O15: count 0, status of long ago",
+      "count 0, outdated status",
       {
         ...reported("8.0.0"),
         object: { ...reported("8.0.0").object, spec: { version: "9.1.0", count: 0 } },

@@ -48,7 +48,7 @@ describe("observedGeneration is checked according to the kind's schema", () => {
       "NotObserved: generation 2 of the Thing, observed 1",
     ],
     [
-      "text that is no number",
+      "a non-numeric string",
       declares,
       `{status: {observedGeneration: 5cbd8b5f6d, ${ready}}}`,
       "NotObserved: generation 2 of the Thing, observed none",
@@ -67,7 +67,7 @@ describe("observedGeneration is checked according to the kind's schema", () => {
       "NotObserved: generation 2 of the Thing, observed 1",
     ],
     [
-      "without a status subresource it says nothing",
+      "ignored without a status subresource",
       none,
       `{status: {observedGeneration: 1, ${ready}}}`,
       "ok",

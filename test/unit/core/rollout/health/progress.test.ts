@@ -45,7 +45,7 @@ describe("fingerprintProgress", () => {
     ],
     ["observed", kibana("{observedGeneration: 1}"), kibana("{observedGeneration: 2}"), "moves"],
     ["health", kibana("{health: red}"), kibana("{health: green}"), "moves"],
-    ["a condition turns", condition(`status: "True"`), condition(`status: "False"`), "moves"],
+    ["a condition changes", condition(`status: "True"`), condition(`status: "False"`), "moves"],
     [
       "a condition's time and message",
       condition(`status: "True", lastUpdateTime: a, message: a`),

@@ -52,7 +52,7 @@ describe("the cause of a stall comes from the new revision", () => {
     ],
     // kstatus blames the Deployment for any pod of it that failed.
     [
-      "an old pod is not to blame",
+      "an old pod is ignored",
       [HEALTHY, { ...stuck("CrashLoopBackOff"), revision: "old" }],
       "none → RollingOut",
     ],

@@ -238,7 +238,7 @@ describe("DaemonSet health", () => {
       },
       "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
-    ["no node wants it", { pods: [], status: "{desiredNumberScheduled: 0}" }, "ok"],
+    ["no eligible nodes", { pods: [], status: "{desiredNumberScheduled: 0}" }, "ok"],
     [
       "not counted yet",
       { pods: [], status: "{desiredNumberScheduled: null}" },

@@ -73,7 +73,7 @@ describe("a workload's versions are those of all its live pods", () => {
     ["a pod without owner", { metadata: { ownerReferences: [] } }, newOnly],
     ["a pod of a DaemonSet with the same labels", owner("DaemonSet", "x"), newOnly],
     ["a pod of another Deployment's ReplicaSet", owner("ReplicaSet", "other"), newOnly],
-    ["a pod whose ReplicaSet is gone: by its name it is ours", owner("ReplicaSet", "x-gone"), all],
+    ["a pod whose ReplicaSet is deleted is matched by name", owner("ReplicaSet", "x-gone"), all],
   ])("%s", (_name, change, expected) => {
     const other = {
       ...liveObject("ReplicaSet.apps/shop/other"),
@@ -106,7 +106,7 @@ describe("a CronJob's pods count for version skew, but not as running versions",
     ["a Job that its status names", "by-hand", "8.19.2,9.1.0"],
     ["a Job that its status does not name yet", "x-29412345", "8.19.2,9.1.0"],
     ["a Job of another CronJob", "x-y-29412345", "9.1.0"],
-    ["somebody's Job with a name like it", "x-2", "9.1.0"],
+    ["an unrelated Job with a similar name", "x-2", "9.1.0"],
   ])("%s", (_name, job, all) => {
     const metadata = { ...objectAt(pod, "metadata"), ...ownerReferences("Job", job) };
     const ofJob = { ...pod, metadata };
