@@ -274,7 +274,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
         preview.adHoc === undefined
           ? openLedger(stack.source, { branch: stack.reports.branch, ...commits }, surroundings)
           : NO_REPORT_BRANCH,
-      offers: openOffers(stack, commits, {
+      proposals: openOffers(stack, commits, {
         ...surroundings,
         forgeToken: tokenOf(stack.reports.pullRequest),
       }),

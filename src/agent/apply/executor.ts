@@ -128,7 +128,7 @@ export class Executor {
     await source.inputs.record(steps.length > 0);
     const orphans = scopeOf(
       plan.orphans.map(({ ref }) => ref.id),
-      this.#setup.parent.namespace,
+      this.#setup.stateId.namespace,
     );
     const isRecorded = await state.writeAhead(
       {

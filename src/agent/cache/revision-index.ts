@@ -45,7 +45,7 @@ interface Reference {
   readonly isRequested: boolean;
 }
 
-type Setup = Pick<StackSetup, "rules" | "parent">;
+type Setup = Pick<StackSetup, "rules" | "stateId">;
 
 export function indexRevision({ manifests, graph }: Desired, setup: Setup): RevisionIndex {
   const index = indexManifests(manifests, setup);
@@ -68,7 +68,7 @@ export function haveSameIndex(a: Desired, b: Desired, setup: Setup): boolean {
 
 function indexManifests(
   manifests: readonly Manifest[],
-  { rules, parent }: Setup,
+  { rules, stateId }: Setup,
 ): Omit<RevisionIndex, "outerTargets" | "versionGated"> {
   const catalogue = resolveCatalogue(rules.associations);
   const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
@@ -77,7 +77,7 @@ function indexManifests(
     kinds: uniqueBy(kinds, ({ apiVersion, kind }) => `${apiVersion}/${kind}`),
     scope: scopeOf(
       manifests.map(({ id }) => id),
-      parent.namespace,
+      stateId.namespace,
     ),
     namespaces: namespacesOf(manifests.map(({ id }) => id)),
     podSelections: uniqueBy(

@@ -10,21 +10,21 @@ import { readStateObject } from "../state/store.ts";
  */
 export interface StackTraces {
   readonly name: string;
-  readonly parents: readonly ObjectId[];
+  readonly stateIds: readonly ObjectId[];
   readonly applySets: readonly string[];
   readonly ports: Pick<StackPorts, "cluster" | "ownCluster">;
 }
 
 export function tracesOf({
   config,
-  parent,
+  stateId,
   earlierParents,
   rules,
   ports,
 }: StackSetup): StackTraces {
   return {
     name: config.name,
-    parents: [parent, ...earlierParents],
+    stateIds: [stateId, ...earlierParents],
     applySets: [rules.applySetId, ...rules.earlierSets],
     ports,
   };
@@ -36,8 +36,8 @@ export function tracesOf({
  * @throws {ClusterError} `no-such-stack` unless the cluster has the state or a member of one of the stacks.
  */
 export async function requireStack(stacks: readonly StackTraces[]): Promise<void> {
-  for (const { parents, ports } of stacks) {
-    for (const id of parents) {
+  for (const { stateIds, ports } of stacks) {
+    for (const id of stateIds) {
       if ((await readStateObject(ports.ownCluster, id)) !== undefined) return;
     }
   }

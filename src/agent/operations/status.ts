@@ -14,7 +14,7 @@ export async function readWatchedStatus(stack: Reconciler): Promise<StackStatus 
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
   const { ports, rules } = stack.setup;
-  const lease = await ports.ownCluster.read(leaseRef(stack.setup.parent));
+  const lease = await ports.ownCluster.read(leaseRef(stack.setup.stateId));
   const parent = stack.state.current?.live;
   const { manager } = rules;
   const watch = assessWatch({ lease, parent, manager, nowMs: ports.clock.now() });

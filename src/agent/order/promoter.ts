@@ -158,7 +158,7 @@ export class Promoter {
       throw new SourceError("not-found", `the branch ${branch} does not exist; create it`);
     }
     if (isMerged) return { state: "promoted" };
-    const forge = setup.ports.offers?.forge;
+    const forge = setup.ports.proposals?.forge;
     // A pull request from the source branch would grow by commits that have not been tested.
     if (forge === undefined || !(await git.fastForward(head, commit, mayPush))) return undefined;
     return { state: "proposed", url: await this.#propose(forge, { ...target, head }, commit) };

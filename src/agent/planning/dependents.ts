@@ -88,7 +88,7 @@ async function findMemberSearches(
     return mayDeclareVersion(kind) || setup.rules.versionPaths.has(kind);
   }
   try {
-    const visible = setup.siblings.filter(({ config }) => maySee(setup.config, config));
+    const visible = setup.otherStacks.filter(({ config }) => maySee(setup.config, config));
     const { objects: states, isComplete } = await cluster.listPermitted({
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -133,8 +133,8 @@ async function findMemberSearches(
 }
 
 /** @throws {ClusterError} */
-async function readScope({ parent }: SiblingSetup, { ports }: StackSetup): Promise<ApplySetScope> {
-  const seen = await ports.ownCluster.read({ id: parent, apiVersion: "v1" });
+async function readScope({ stateId }: SiblingSetup, { ports }: StackSetup): Promise<ApplySetScope> {
+  const seen = await ports.ownCluster.read({ id: stateId, apiVersion: "v1" });
   return seen.kind === "present"
     ? readParent(seen.object).scope
     : { kinds: WORKLOAD_KINDS, namespaces: [] };

@@ -53,10 +53,10 @@ export class CommitStatusPublisher {
   /** Sends what differs from the status that the forge shows. */
   publish(): void {
     const { elector, errors, setup } = this.#context;
-    const { clock, offers } = setup.ports;
+    const { clock, proposals } = setup.ports;
     // Without the cluster the status is out of date.
     if (
-      offers === undefined ||
+      proposals === undefined ||
       this.#delivery !== undefined ||
       errors.has("cluster") ||
       !elector.isLeader
@@ -64,14 +64,14 @@ export class CommitStatusPublisher {
       return;
     }
     this.#timer.stop();
-    const [next] = this.#findUpdates(offers.forge).toSorted((a, b) => a.dueAtMs - b.dueAtMs);
+    const [next] = this.#findUpdates(proposals.forge).toSorted((a, b) => a.dueAtMs - b.dueAtMs);
     if (next === undefined) return;
     const waitMs = Math.max(next.dueAtMs, this.#rateLimitedUntilMs) - clock.now();
     if (waitMs > 0) {
       this.#timer.set(waitMs, () => this.publish());
       return;
     }
-    this.#delivery = this.#deliver(offers.forge, next).finally(() => {
+    this.#delivery = this.#deliver(proposals.forge, next).finally(() => {
       this.#delivery = undefined;
       this.publish();
     });

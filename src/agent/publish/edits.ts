@@ -30,7 +30,7 @@ export interface Proposal {
   book: KeptOffers["book"];
   notes: KeptOffers["notes"];
   /** The inputs of the last update. `undefined` if the forge has to be read again. */
-  told: OfferBase | undefined;
+  published: OfferBase | undefined;
   /** The open pull request. */
   pullRequest: PullRequestStatus | undefined;
   /** The pull request is not changed before this time. */
@@ -58,7 +58,7 @@ export interface ProposalContext
 export interface PlannedOffer extends NewestAdoption {
   /** The commit that the edits are based on. The stack's revision may change meanwhile. */
   readonly revision: string;
-  readonly told: Pick<OfferBase, "wanted" | "answered">;
+  readonly published: Pick<OfferBase, "wanted" | "answered">;
 }
 
 /**
@@ -94,7 +94,7 @@ export async function planOffer(context: ProposalContext): Promise<PlannedOffer 
     revision: desired.revision,
     adoption: { ...adoption, refused: adoption.refused.filter((each) => !answered.includes(each)) },
     later,
-    told: { wanted: wantedText(dropOffers(wanted, gone)), answered: gone },
+    published: { wanted: wantedText(dropOffers(wanted, gone)), answered: gone },
   };
 }
 
@@ -225,10 +225,14 @@ export interface OfferBase {
  * nothing.
  */
 export function isTold(context: ProposalContext): boolean {
-  const { told } = context.proposal;
-  if (told === undefined) return false;
-  const now = offerBaseOf(context, told.answered);
-  return told.revision === now.revision && told.report === now.report && told.wanted === now.wanted;
+  const { published } = context.proposal;
+  if (published === undefined) return false;
+  const now = offerBaseOf(context, published.answered);
+  return (
+    published.revision === now.revision &&
+    published.report === now.report &&
+    published.wanted === now.wanted
+  );
 }
 
 export function offerBaseOf(

@@ -45,15 +45,15 @@ const ROW_MS = 86_400_000;
  */
 export async function makeOffer(context: ProposalContext): Promise<OfferOutcome> {
   const { proposal, setup } = context;
-  const { offers } = setup.ports;
+  const ports = setup.ports.proposals;
   const { pullRequest } = setup.config.reports;
-  if (offers === undefined || pullRequest === undefined) return "same";
+  if (ports === undefined || pullRequest === undefined) return "same";
   const branches = { head: pullRequest.branch, base: setup.config.source.branch };
   const known = Math.max(0, ...proposal.book.map((each) => each.pullRequest));
-  const seen = await offers.forge.findPullRequest({ ...branches, known });
+  const seen = await ports.forge.findPullRequest({ ...branches, known });
   const isSame = !noteSeen(context, seen);
   if (isSame && setup.ports.clock.now() < proposal.dueAtMs) return "early";
-  return await remakeOffer({ context, offers, seen, branches });
+  return await remakeOffer({ context, ports, seen, branches });
 }
 
 async function remakeOffer(making: OfferMaking): Promise<OfferOutcome> {
@@ -66,7 +66,7 @@ async function remakeOffer(making: OfferMaking): Promise<OfferOutcome> {
   const base = offerBaseOf(context);
   const planned = await planOffer(context);
   const outcome = planned === undefined ? "same" : await tellForge(making, planned);
-  if (outcome !== "lost") proposal.told = { ...base, ...planned?.told };
+  if (outcome !== "lost") proposal.published = { ...base, ...planned?.published };
   return outcome;
 }
 
@@ -87,7 +87,7 @@ function leaveOffer(context: ProposalContext, { number, url, base }: PullRequest
   const { proposal } = context;
   const offered = proposal.book.filter((each) => each.pullRequest === number).length;
   showPullRequest(proposal, { number, url, offered, base });
-  proposal.told = offerBaseOf(context);
+  proposal.published = offerBaseOf(context);
   return "same";
 }
 
@@ -99,7 +99,7 @@ function showPullRequest(proposal: Proposal, shown: PullRequestStatus): void {
 }
 
 async function tellForge(making: OfferMaking, planned: PlannedOffer): Promise<OfferOutcome> {
-  const { context, offers, seen } = making;
+  const { context, ports, seen } = making;
   const reported = reportedBy(planned);
   const open = seen?.state === "open" ? seen.number : undefined;
   const hasReport = context.proposal.book.some(
@@ -107,7 +107,7 @@ async function tellForge(making: OfferMaking, planned: PlannedOffer): Promise<Of
       (reportedIn === undefined || reportedIn === open) && reported.has(identityOf(drift)),
   );
   if (planned.adoption.edited.length > 0 || hasReport) return await offerEdit(making, planned);
-  return await endOffer(context, offers.forge, seen);
+  return await endOffer(context, ports.forge, seen);
 }
 
 /** The drifts without an edit. A removed field that Git does not set either is not worth a pull request. */
@@ -151,23 +151,23 @@ function noteClose({ proposal, setup }: ProposalContext, number: number): void {
 /** The inputs of one update. */
 interface OfferMaking {
   readonly context: ProposalContext;
-  readonly offers: OfferPorts;
+  readonly ports: OfferPorts;
   readonly seen: PullRequest | undefined;
   readonly branches: { readonly head: string; readonly base: string };
 }
 
 async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<OfferOutcome> {
-  const { context, offers, seen } = making;
+  const { context, ports, seen } = making;
   const { proposal } = context;
   const { adoption, revision } = planned;
-  const rendered = await render(context, offers.forge, planned);
+  const rendered = await render(context, ports.forge, planned);
   const pushed = await pushEdit(making, {
     base: revision,
     files: new Map([...context.reports.files, ...adoption.files]),
     message: rendered.message,
   });
   if (pushed === "lost") return "lost";
-  if (pushed === "empty") return await endOffer(context, offers.forge, seen);
+  if (pushed === "empty") return await endOffer(context, ports.forge, seen);
   const offered = new Set(adoption.edited.map(({ drift }) => identityOf(drift)));
   if (seen?.state !== "open") {
     proposal.notes = { ...proposal.notes, newest: seen?.number ?? 0, isUnlabelled: true };
@@ -193,11 +193,11 @@ async function keepOffers(context: ProposalContext): Promise<void> {
 }
 
 async function pushEdit(
-  { context, offers, seen, branches }: OfferMaking,
+  { context, ports, seen, branches }: OfferMaking,
   edit: Omit<OfferChange, "expected">,
 ): Promise<RebuiltOffer["kind"]> {
   const { proposal } = context;
-  const tip = await offers.branch.findTip();
+  const tip = await ports.branch.findTip();
   const ends = [proposal.notes.pushed, seen?.state === "merged" ? seen.headCommit : ""];
   if (tip !== undefined && !tip.isOurs && !ends.includes(tip.commit)) {
     throw new SourceError(
@@ -205,7 +205,7 @@ async function pushEdit(
       `branch ${branches.head} has commits that Lockstep did not push and will not overwrite; merge or close its pull request and delete the branch to get a new one`,
     );
   }
-  const rebuilt = await offers.branch.rebuild({ ...edit, expected: tip?.commit });
+  const rebuilt = await ports.branch.rebuild({ ...edit, expected: tip?.commit });
   if ("commit" in rebuilt && rebuilt.commit !== proposal.notes.pushed) {
     proposal.notes = { ...proposal.notes, pushed: rebuilt.commit };
   }
@@ -220,10 +220,10 @@ async function pushEdit(
 const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 
 async function showEdit(
-  { offers, seen, branches }: OfferMaking,
+  { ports, seen, branches }: OfferMaking,
   { title, body }: RenderedOffer,
 ): Promise<{ readonly made: PullRequest; readonly isChanged: boolean }> {
-  const { forge } = offers;
+  const { forge } = ports;
   if (seen?.state !== "open") {
     return { made: await forge.createPullRequest({ ...branches, title, body }), isChanged: true };
   }
@@ -274,7 +274,7 @@ export async function labelOffer({ proposal, setup }: ProposalContext): Promise<
   const { number } = proposal.pullRequest ?? { number: 0 };
   if (!isUnlabelled || number <= newest) return;
   const { labels = [] } = setup.config.reports.pullRequest ?? {};
-  if (labels.length > 0) await setup.ports.offers?.forge.addLabels(number, labels);
+  if (labels.length > 0) await setup.ports.proposals?.forge.addLabels(number, labels);
   proposal.notes = { ...proposal.notes, isUnlabelled: false };
 }
 

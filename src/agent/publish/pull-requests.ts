@@ -32,7 +32,7 @@ export class PullRequestPublisher {
   readonly #proposal: Proposal = {
     book: [],
     notes: NO_NOTES,
-    told: undefined,
+    published: undefined,
     pullRequest: undefined,
     dueAtMs: 0,
     newest: "",
@@ -65,7 +65,7 @@ export class PullRequestPublisher {
 
   /** Continues from the stored proposals, if there is a state ConfigMap. */
   restore(text: string | undefined): void {
-    this.#proposal.told = undefined;
+    this.#proposal.published = undefined;
     if (text === undefined) return;
     const { book, notes } = readOffers(text);
     Object.assign(this.#proposal, { book, notes });
@@ -79,7 +79,7 @@ export class PullRequestPublisher {
 
   publish({ found, judged }: Omit<OfferLook, "nowMs">): void {
     const { offerRules, ports } = this.#context.setup;
-    if (ports.offers === undefined) return;
+    if (ports.proposals === undefined) return;
     if (this.#isRestored) this.#withholdRestored();
     const shown = found.map((each) => withholdValues(each, this.#findPrivate(each.drift)));
     this.#proposal.book = noteOffers(
@@ -94,8 +94,8 @@ export class PullRequestPublisher {
 
   /** After a webhook, the forge is read at once. Changes keep their rate limit. */
   refresh(): void {
-    if (this.#context.setup.ports.offers === undefined) return;
-    this.#proposal.told = undefined;
+    if (this.#context.setup.ports.proposals === undefined) return;
+    this.#proposal.published = undefined;
     this.#needsRead = true;
     this.#context.queue.requestPass();
   }
@@ -193,7 +193,7 @@ export class PullRequestPublisher {
   }
 
   #retry(delayMs: number): void {
-    this.#proposal.told = undefined;
+    this.#proposal.published = undefined;
     this.#schedule(delayMs);
   }
 

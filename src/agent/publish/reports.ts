@@ -89,7 +89,7 @@ export class ReportPublisher {
     const decision = this.#decide(drifts);
     this.#keep(decision);
     const isBranchKnown =
-      !this.isDelivering && !this.#context.errors.has("ledger") && this.#branch !== undefined;
+      !this.isDelivering && !this.#context.errors.has("reports") && this.#branch !== undefined;
     if (isBranchKnown && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
     this.#needsDelivery = true;
     this.#start();
@@ -134,11 +134,11 @@ export class ReportPublisher {
       this.#keep(decision);
       this.#scheduleIfWaiting(decision);
       if (decision.kind === "commit") await this.#commit(decision);
-      if (errors.clear("ledger")) queue.requestPass();
+      if (errors.clear("reports")) queue.requestPass();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       if (
-        errors.set("ledger", {
+        errors.set("reports", {
           code: error.code,
           message: `the drift report is queued: ${error.message}`,
         })
@@ -203,7 +203,7 @@ export class ReportPublisher {
     this.#queue = decision.queue;
     const isNew = decision.kind === "commit" || (decision.kind === "wait" && decision.hasNews);
     // Until the branch is read, keep what was stored and what no later pass could find again.
-    const isKnown = this.#branch !== undefined || this.#context.errors.has("ledger");
+    const isKnown = this.#branch !== undefined || this.#context.errors.has("reports");
     this.#hasUnsent = isKnown ? isNew : hadUnsent || holdsPast(decision.queue);
     // The next pass removes the queue from the state ConfigMap.
     if (hadUnsent && !this.#hasUnsent) this.#context.queue.requestPass();

@@ -322,8 +322,8 @@ export class Reconciler {
       ports.source,
       ports.ledger,
       ...(ports.receivers ?? []),
-      ports.offers?.forge,
-      ports.offers?.branch,
+      ports.proposals?.forge,
+      ports.proposals?.branch,
       this.otherStacks,
       ports.promotion,
     ];

@@ -155,7 +155,7 @@ export class Recorder {
       index.scope,
       scopeOf(
         plan.orphans.map(({ ref }) => ref.id),
-        setup.parent.namespace,
+        setup.stateId.namespace,
       ),
     );
     if (executor.slowKeys.length > 0) return uniteScopes(seen, before);

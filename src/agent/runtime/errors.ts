@@ -10,7 +10,7 @@ import type { StackSetup } from "./setup.ts";
 const SERVICES = {
   source: "repository",
   cluster: "cluster",
-  ledger: "reports",
+  reports: "reports",
   forge: "forge",
 } as const;
 

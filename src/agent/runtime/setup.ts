@@ -47,7 +47,7 @@ export interface StackPorts {
   readonly digest: Digest;
   readonly contentKeys: ContentKeysPort;
   /** Absent if the stack opens no pull requests. */
-  readonly offers?: OfferPorts | undefined;
+  readonly proposals?: OfferPorts | undefined;
   readonly promotion?: PromotionPort | undefined;
   readonly receivers?: readonly NotificationPort[];
 }
@@ -55,7 +55,7 @@ export interface StackPorts {
 /** Another stack of the configuration. */
 export interface SiblingSetup extends Pick<Sibling, "name" | "applySetId" | "earlierSets"> {
   readonly config: StackConfig;
-  readonly parent: ObjectId;
+  readonly stateId: ObjectId;
 }
 
 /** The ports and settings of a stack, which do not change while it runs. */
@@ -70,12 +70,12 @@ export interface StackSetup extends Omit<SetupOutside, "sha256" | "memos" | "por
   readonly agentNamespace: string;
   readonly concurrency: number;
   /** The state ConfigMap. */
-  readonly parent: ObjectId;
+  readonly stateId: ObjectId;
   /** The state ConfigMaps of the stack's earlier names. */
   readonly earlierParents: readonly ObjectId[];
   /** The ApplySet id for any stack name. */
   readonly setOf: (stack: string) => string;
-  readonly siblings: readonly SiblingSetup[];
+  readonly otherStacks: readonly SiblingSetup[];
   /** The other stacks that follow the same branch, including those of other tenants. */
   readonly stacksOnBranch: readonly StackConfig[];
   /** All stacks of the configuration. */
@@ -122,7 +122,7 @@ export function makeSetup(
   stack: StackConfig,
   outside: SetupOutside,
 ): StackSetup {
-  const parent = parentId(stack.name, config.agent.namespace);
+  const stateId = parentId(stack.name, config.agent.namespace);
   const earlierParents = stack.renamedFrom.map((name) => parentId(name, config.agent.namespace));
   function clusterFor(each: StackConfig): ScopedCluster {
     const cluster =
@@ -133,7 +133,7 @@ export function makeSetup(
     // its parent object.
     return new ScopedCluster(cluster, new AccessPolicy(config, each), [
       each.namespace,
-      parent.namespace,
+      stateId.namespace,
     ]);
   }
   return {
@@ -142,7 +142,7 @@ export function makeSetup(
     clusterFor,
     rules: {
       name: stack.name,
-      applySetId: applySetId(parent, outside.sha256),
+      applySetId: applySetId(stateId, outside.sha256),
       earlierSets: new Set(earlierParents.map((each) => applySetId(each, outside.sha256))),
       manager: config.agent.name,
       renamedFrom: config.agent.renamedFrom,
@@ -167,7 +167,7 @@ export function makeSetup(
       restarts: compileRestarts(stack.secrets),
       prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
     },
-    siblings: outside.memos
+    otherStacks: outside.memos
       .call(describeStacks, config, outside.sha256)
       .filter((other) => other.name !== stack.name && mayOverlap(stack, other.config)),
     stacks: config.stacks,
@@ -188,7 +188,7 @@ export function makeSetup(
     agentNamespace: config.agent.namespace,
     concurrency: config.agent.concurrency,
     version: outside.version,
-    parent,
+    stateId,
     earlierParents,
     setOf: (name) => applySetId(parentId(name, config.agent.namespace), outside.sha256),
     ports: { ...outside.ports, cluster: clusterFor(stack), ownCluster: outside.ports.cluster },
@@ -251,6 +251,6 @@ function describeStacks(
     applySetId: setOf(stack.name),
     earlierSets: new Set(stack.renamedFrom.map(setOf)),
     config: stack,
-    parent: parentId(stack.name, namespace),
+    stateId: parentId(stack.name, namespace),
   }));
 }

@@ -54,12 +54,12 @@ export class OtherStacks {
 
   /** What is known without a request. */
   describe(orphans: ReadonlySet<ObjectKey>): readonly Sibling[] {
-    return this.#setup.siblings.map((sibling) => this.#describe(sibling, orphans));
+    return this.#setup.otherStacks.map((sibling) => this.#describe(sibling, orphans));
   }
 
   /** Fetches their repositories: one commit may move an object to a stack that has not seen that commit yet. */
   async refresh(): Promise<void> {
-    await Promise.all(this.#setup.siblings.map(async (each) => this.#refresh(each)));
+    await Promise.all(this.#setup.otherStacks.map(async (each) => this.#refresh(each)));
   }
 
   /**
@@ -69,7 +69,7 @@ export class OtherStacks {
   async readSecrets(): Promise<void> {
     if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
       this.#hasReadSecrets = true;
-      const unread = this.#setup.siblings.filter(
+      const unread = this.#setup.otherStacks.filter(
         ({ name }) => this.#registry.get(name)?.cache.readings === undefined,
       );
       await Promise.all(unread.map(async (each) => this.#refresh(each)));

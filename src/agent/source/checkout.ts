@@ -155,10 +155,10 @@ function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
 export function describeCheckOut(
   {
     config,
-    parent,
+    stateId,
     renderers,
     policy,
-  }: Pick<StackSetup, "config" | "parent" | "renderers"> & Pick<CheckOutOptions, "policy">,
+  }: Pick<StackSetup, "config" | "stateId" | "renderers"> & Pick<CheckOutOptions, "policy">,
   {
     cluster,
     ...read
@@ -179,7 +179,7 @@ export function describeCheckOut(
     versionPaths: compileHealth(config.health).versionPaths,
     templates: compileTemplates(config.secrets),
     policy,
-    ownObjects: new Set([objectKey(parent)]),
+    ownObjects: new Set([objectKey(stateId)]),
     findScopes: async (written, targetKinds) =>
       findScopes(cluster, [...kindsOf(written), ...targetKinds.map(parseKind)]),
   };

@@ -52,7 +52,7 @@ export function isInputsSecret(secret: JsonObject): boolean {
   return labelOf(secret, LABEL) !== undefined;
 }
 
-export type InputsSetup = Pick<StackSetup, "config" | "parent" | "earlierParents" | "ports">;
+export type InputsSetup = Pick<StackSetup, "config" | "stateId" | "earlierParents" | "ports">;
 
 /** The inputs that a stack was applied with, newest first, and the key of its digests. Methods throw `ClusterError`. */
 export class InputHistory {
@@ -69,8 +69,8 @@ export class InputHistory {
 
   /** Reads the history. Without access to the Secret, it returns only what this process applied. */
   async read(): Promise<readonly Inputs[]> {
-    const { parent, earlierParents, ports } = this.#setup;
-    const id = inputsSecretId(parent);
+    const { stateId, earlierParents, ports } = this.#setup;
+    const id = inputsSecretId(stateId);
     const own = await ports.ownCluster.read({ id, apiVersion: "v1" });
     this.#secret = own.kind === "present" ? own.object : undefined;
     this.#unusable = undefined;
@@ -102,7 +102,7 @@ export class InputHistory {
     if (this.#unusable !== undefined) throw this.#unusable;
     const keys = this.#setup.ports.contentKeys.open({ data: { k1: this.#takeKey() } });
     if (keys === undefined) {
-      const name = objectKey(inputsSecretId(this.#setup.parent));
+      const name = objectKey(inputsSecretId(this.#setup.stateId));
       throw new ClusterError(
         "invalid",
         `${name}: the key k1 is shorter than 16 bytes; delete the Secret and restart the agent`,
@@ -127,9 +127,9 @@ export class InputHistory {
   }
 
   async #write(data: JsonObject): Promise<void> {
-    const { config, parent, ports } = this.#setup;
+    const { config, stateId, ports } = this.#setup;
     const cluster = ports.ownCluster;
-    const ref = { id: inputsSecretId(parent), apiVersion: "v1" };
+    const ref = { id: inputsSecretId(stateId), apiVersion: "v1" };
     const metadata = {
       name: ref.id.name,
       namespace: ref.id.namespace,

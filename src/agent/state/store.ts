@@ -57,7 +57,7 @@ export class StateStore {
   constructor(setup: StackSetup, onVanished: () => void) {
     this.#setup = setup;
     this.#onVanished = onVanished;
-    this.ref = { id: setup.parent, apiVersion: "v1" };
+    this.ref = { id: setup.stateId, apiVersion: "v1" };
     this.#hasEarlierNames = setup.earlierParents.length > 0;
   }
 
@@ -195,9 +195,9 @@ export class StateStore {
 
   /** Returns `undefined` if the caller must read the ConfigMap again and retry. */
   async #apply({ live, content }: SeenParent): Promise<JsonObject | undefined> {
-    const { config, parent, ports, rules, version } = this.#setup;
+    const { config, stateId, ports, rules, version } = this.#setup;
     const body = renderParent(content, {
-      id: parent,
+      id: stateId,
       stack: config.name,
       applySetId: rules.applySetId,
       version,
@@ -209,7 +209,7 @@ export class StateStore {
     } catch (error) {
       if (error instanceof ClusterError && error.code === "conflict") return undefined;
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
-      await createAgentNamespace(ports.ownCluster, parent.namespace);
+      await createAgentNamespace(ports.ownCluster, stateId.namespace);
       return undefined;
     }
   }

@@ -78,7 +78,7 @@ async function isNewAndUnreachable(
   { setup, source, errors }: Reconciler,
   timeoutMs: number,
 ): Promise<boolean> {
-  const read = setup.ports.ownCluster.read({ id: setup.parent, apiVersion: "v1" });
+  const read = setup.ports.ownCluster.read({ id: setup.stateId, apiVersion: "v1" });
   const state = await withTimeout(read, timeoutMs, setup);
   if (state.kind !== "absent") return false;
   await source.fetch();

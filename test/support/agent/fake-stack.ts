@@ -69,7 +69,7 @@ export function openFakeStack(
       log: logInto(warnings, infos),
       metrics: NO_METRICS,
       contentKeys,
-      offers: stackConfig.reports.pullRequest && { forge, branch: forge },
+      proposals: stackConfig.reports.pullRequest && { forge, branch: forge },
       digest,
       promotion: written.promotion,
     },

@@ -8,12 +8,12 @@ export function leavingStack(
   { stack: { setup }, lease }: TestStack,
   cluster: ClusterPort = setup.ports.ownCluster,
 ): LeavingStack {
-  const { config, parent, rules } = setup;
+  const { config, stateId, rules } = setup;
   return {
     name: config.name,
     applySetId: rules.applySetId,
     earlierSets: rules.earlierSets,
-    parent,
+    stateId,
     earlierNames: config.renamedFrom,
     manager: rules.manager,
     renamedFrom: rules.renamedFrom,

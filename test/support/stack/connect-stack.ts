@@ -111,7 +111,7 @@ export function connectStack(to: StackConnection): {
         source: openSource(stackConfig.source, surroundings),
         ledger: openLedger(stackConfig.source, { branch, ...commits }, surroundings),
         external: createExternal({ findServer }),
-        offers: openOffers(stackConfig, commits, { ...surroundings, forgeToken: undefined }),
+        proposals: openOffers(stackConfig, commits, { ...surroundings, forgeToken: undefined }),
         clock: to.clock,
         log: to.log,
         metrics: {

@@ -21,7 +21,7 @@ export interface LeavingStack {
   readonly name: string;
   readonly applySetId: string;
   readonly earlierSets: ReadonlySet<string>;
-  readonly parent: ObjectId;
+  readonly stateId: ObjectId;
   /** The stack's earlier names, whose state may still exist. */
   readonly earlierNames: readonly string[];
   readonly manager: string;
@@ -57,15 +57,15 @@ export async function readParents(stack: LeavingStack): Promise<SeenParents> {
   return { parents, unseen };
 }
 
-function earlierParents({ earlierNames, parent }: LeavingStack): readonly ObjectId[] {
-  return earlierNames.map((name) => parentId(name, parent.namespace));
+function earlierParents({ earlierNames, stateId }: LeavingStack): readonly ObjectId[] {
+  return earlierNames.map((name) => parentId(name, stateId.namespace));
 }
 
 /** @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool. */
 export async function readOwnParent(stack: LeavingStack): Promise<JsonObject | undefined> {
-  const live = await readConfigMap(stack, stack.parent);
+  const live = await readConfigMap(stack, stack.stateId);
   if (live !== undefined && isForeignParent(live, stack.applySetId)) {
-    const message = `${objectKey(stack.parent)}: this ConfigMap is the ApplySet parent of another tool`;
+    const message = `${objectKey(stack.stateId)}: this ConfigMap is the ApplySet parent of another tool`;
     throw new ClusterError("not-ours", message);
   }
   return live;
@@ -124,16 +124,16 @@ interface Removal {
  * be found and repeated.
  */
 function removals(stack: LeavingStack): readonly Removal[] {
-  const { parent, ports } = stack;
+  const { stateId, ports } = stack;
   const earlier = earlierParents(stack);
   function guarded(id: ObjectId, read: Reader): Removal {
     return { id, remove: async () => deleteParent(stack, id, read) };
   }
   return [
-    ...[...earlier, parent].map((id) => guarded(inputsSecretId(id), readInputsSecret)),
+    ...[...earlier, stateId].map((id) => guarded(inputsSecretId(id), readInputsSecret)),
     ...earlier.map((id) => guarded(id, readEarlierParent)),
-    guarded(parent, readOwnParent),
-    ...[...earlier, parent]
+    guarded(stateId, readOwnParent),
+    ...[...earlier, stateId]
       .map(leaseRef)
       .map(({ id }) => ({ id, remove: async () => ports.lease.remove(id.name) })),
   ];

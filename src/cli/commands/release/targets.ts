@@ -70,9 +70,9 @@ export async function findReleased(target: string, scene: Scene): Promise<Parsed
 }
 
 function tracesOf(name: string, scene: Scene): StackTraces {
-  const { applySetId, earlierNames, earlierSets, parent, ports } = leavingStack(name, scene);
-  const parents = [name, ...earlierNames].map((each) => parentId(each, parent.namespace));
-  return { name, parents, applySets: [applySetId, ...earlierSets], ports };
+  const { applySetId, earlierNames, earlierSets, stateId, ports } = leavingStack(name, scene);
+  const stateIds = [name, ...earlierNames].map((each) => parentId(each, stateId.namespace));
+  return { name, stateIds, applySets: [applySetId, ...earlierSets], ports };
 }
 
 /** A valid stack name. An object id never matches, because it contains a slash. */
@@ -126,7 +126,7 @@ function leavingStack(name: string, scene: Scene): LeavingStack {
     name,
     applySetId: setOf(name),
     earlierSets: new Set(earlier.map(setOf)),
-    parent: parentId(name, agent.namespace),
+    stateId: parentId(name, agent.namespace),
     earlierNames: earlier,
     manager: agent.name,
     renamedFrom: agent.renamedFrom,

@@ -195,7 +195,7 @@ async function drift({ stack, clock }: Reported, key: string): Promise<void> {
   await settle(stack);
   await eventually(`the report of ${key} is taken`, async () => {
     // Eight races in a row can be lost at this speed: the report waits then.
-    const waits = stack.stack.errors.get("ledger");
+    const waits = stack.stack.errors.get("reports");
     if (waits === undefined) return true;
     expect(waits.code).toBe("lost-race");
     clock.move(RETRY_MS);

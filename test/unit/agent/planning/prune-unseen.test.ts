@@ -96,19 +96,19 @@ function keysOfOther(
   other: Reconciler,
   orphan: string,
 ): ReadonlySet<string> | undefined {
-  const { config, parent } = other.setup;
+  const { config, stateId } = other.setup;
   const applySetId = "applyset-other-v1";
   const sibling = {
     name: "other",
     applySetId,
     earlierSets: new Set<string>(),
     config,
-    parent,
+    stateId,
   };
   const registry = new StackRegistry();
   registry.add("other", other);
   const siblings = new OtherStacks(
-    { ...stack.setup, siblings: [sibling] },
+    { ...stack.setup, otherStacks: [sibling] },
     registry,
     async () => other.status,
   ).describe(new Set([keyFrom(orphan)]));

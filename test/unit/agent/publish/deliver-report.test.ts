@@ -43,11 +43,11 @@ describe("ReportPublisher", () => {
     await stack.reports.settle();
     stack.reports.publish(drifts("a"));
     expect(stack.reports.isDelivering).toBe(false);
-    stack.errors.set("ledger", { code: "unreachable", message: "queued" });
+    stack.errors.set("reports", { code: "unreachable", message: "queued" });
     stack.reports.publish(drifts("a"));
     expect(stack.reports.isDelivering).toBe(true);
     await stack.reports.settle();
-    expect(stack.errors.has("ledger")).toBe(false);
+    expect(stack.errors.has("reports")).toBe(false);
     expect(ledger.commits).toHaveLength(1);
   });
 
@@ -132,7 +132,7 @@ describe("ReportPublisher, Git errors", () => {
     ledger.refusal = down;
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
-    expect(stack.errors.get("ledger")?.code).toBe("unreachable");
+    expect(stack.errors.get("reports")?.code).toBe("unreachable");
     await clock.pass(RETRY_MS - 1);
     expect(ledger.requests).toHaveLength(1);
     await clock.pass(1);
@@ -172,7 +172,7 @@ describe("ReportPublisher, Git errors", () => {
     ledger.refusal = undefined;
     await clock.pass(RETRY_MS);
     await stack.queue.wait();
-    expect(stack.errors.has("ledger")).toBe(false);
+    expect(stack.errors.has("reports")).toBe(false);
   });
 
   test("a commit that fails after a delay loses no entries", async () => {
