@@ -89,7 +89,7 @@ test("an adopt edit says the live value, nothing else, and touches no other line
       const shown = after.split(/\r?\n/).filter((line) => /^\s*#/.test(line));
       expect(shown).toEqual(expect.arrayContaining([...kept]));
     }),
-    { ...runs(300), endOnFailure: true },
+    { ...runs(300, { sample: 100 }), endOnFailure: true },
   );
   const all = [...told.values()].reduce((sum, count) => sum + count, 0);
   expect((told.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
@@ -117,7 +117,7 @@ test("several edits of one file at once: what is said to be edited is, and nothi
       expect(documentsOf(plan.files.get(FILE) ?? text)).toEqual(expected);
       expect(plan.edited.length + plan.refused.length).toBe(drifts.length);
     }),
-    { ...runs(150), endOnFailure: true },
+    { ...runs(150, { sample: 50 }), endOnFailure: true },
   );
 });
 

@@ -10,7 +10,7 @@ import { long, manifest } from "../support/plan/graph-builders.ts";
 import { appliedAt, lookOf, NEW, OLD, runningAt } from "../support/plan/look-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
-const RUNS = runs(60);
+const RUNS = runs(60, { sample: 20 });
 
 /** Each comes after some of those before it. */
 const NAMES = [

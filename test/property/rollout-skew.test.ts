@@ -146,7 +146,7 @@ function violations(
   );
 }
 
-describe("B2: the skew rule in a small world", { timeout: 30_000 }, () => {
+describe("B2: the skew rule in a small world", () => {
   const story = fc.array(happening, { minLength: 20, maxLength: 60 });
 
   test("no write of ours makes a dependent run above its target's lowest version", () => {
@@ -159,7 +159,7 @@ describe("B2: the skew rule in a small world", { timeout: 30_000 }, () => {
         }
         expect(found).toEqual([]);
       }),
-      { seed: 1, ...runs(350) },
+      { seed: 1, ...runs(350, { sample: 100 }) },
     );
   });
 

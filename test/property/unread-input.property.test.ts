@@ -105,7 +105,7 @@ test("a manifest that moved is read, or its new place is named; its object is ne
       expect(isLive).toBe(true);
       expect(isDesired || reasons.includes("moved")).toBe(true);
     }),
-    { ...runs(250), seed: 1 },
+    { ...runs(250, { sample: 60 }), seed: 1 },
   );
 });
 

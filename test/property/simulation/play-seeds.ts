@@ -8,7 +8,7 @@ export interface SeedRange {
 }
 
 /** So many stories are played in all, unless `SIM_SEEDS` says another number. */
-const SEEDS = suiteSize({ sample: 1_000, soak: 10_000 });
+const SEEDS = suiteSize({ sample: 300, soak: 10_000 });
 
 /** The files that share them, each in a worker of its own. */
 const PARTS = 4;

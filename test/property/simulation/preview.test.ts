@@ -139,6 +139,6 @@ test("B3: a plan lists exactly the objects that the following sync writes, and w
         expect(writtenSince(fake, mark)).toEqual(planned);
       },
     ),
-    runs(200),
+    runs(200, { sample: 40 }),
   );
 });

@@ -1,7 +1,12 @@
-/** How many examples of a law are drawn: `usual` ones, times `LOCKSTEP_PROPERTY_FACTOR` for a longer search. */
-export function runs(usual: number): { readonly numRuns: number } {
+import { suiteSize } from "./soak.ts";
+
+/**
+ * How many examples a property is checked with. A slow property gives a smaller `sample`, and gets its `full` count only
+ * under `npm run test:soak`. `LOCKSTEP_PROPERTY_FACTOR` multiplies either for a longer search.
+ */
+export function runs(full: number, { sample } = { sample: full }): { readonly numRuns: number } {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
   const factor = Number(process.env["LOCKSTEP_PROPERTY_FACTOR"] ?? "1");
   if (!(factor > 0)) throw new Error("LOCKSTEP_PROPERTY_FACTOR is no positive number");
-  return { numRuns: Math.ceil(usual * factor) };
+  return { numRuns: Math.ceil(suiteSize({ sample, soak: full }) * factor) };
 }
