@@ -2,12 +2,13 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { delimiter, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
 import { pathWith } from "../../support/real/programs.ts";
+import { IS_SOAK } from "../../support/runner/soak.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
@@ -59,21 +60,43 @@ test.each(["tarball", "git"])(
   },
 );
 
-test.concurrent.each([
-  ["tarball", "node-20"],
-  ["git", "node-24"],
-  ["tarball", "node-26"],
-] as const)(
-  "the %s install runs demo and sync on %s",
+type NodeVersion = "current" | "node-20" | "node-24" | "node-26";
+
+/** The soak run adds the oldest supported Node and the newer ones. */
+const OTHER_NODES: readonly (readonly [install: string, node: NodeVersion])[] = IS_SOAK
+  ? [
+      ["tarball", "node-20"],
+      ["git", "node-24"],
+      ["tarball", "node-26"],
+    ]
+  : [];
+
+async function runInstalled(name: string, node: NodeVersion, cwd: string, args: readonly string[]) {
+  const PATH =
+    node === "current" ? [dirname(process.execPath), pathWith()].join(delimiter) : pathWith(node);
+  const lockstep = join(folder, name, "node_modules/.bin/lockstep");
+  return exec(lockstep, args, { cwd, env: { PATH }, timeout: 110_000 });
+}
+
+test.concurrent.each([["tarball", "current"] as const, ...OTHER_NODES])(
+  "the %s install runs the demo (Node: %s)",
   async (name, node) => {
     const cwd = await mkdtemp(join(folder, "work-"));
-    const lockstep = join(folder, name, "node_modules/.bin/lockstep");
-    const options = { cwd, env: { PATH: pathWith(node) }, timeout: 110_000 };
-
-    const demo = await exec(lockstep, ["demo", "--fast"], options);
+    const demo = await runInstalled(name, node, cwd, ["demo", "--fast"]);
     expect(demo.stderr).toBe("");
     expect(demo.stdout).toContain("no object was ahead of its dependencies");
+  },
+  120_000,
+);
 
+test.concurrent.each([
+  ["tarball", "current"] as const,
+  ["git", "current"] as const,
+  ...OTHER_NODES,
+])(
+  "the %s install syncs a stack (Node: %s)",
+  async (name, node) => {
+    const cwd = await mkdtemp(join(folder, "work-"));
     const url = await makeRepository(join(cwd, "repository"));
     await commitFiles(url, { files: manifestFiles(settings("colours", { sky: "blue" })) });
     const config = {
@@ -81,7 +104,7 @@ test.concurrent.each([
       stacks: [{ name: "shop", namespace: "default", source: { url } }],
     };
     await writeFile(join(cwd, "agent.config.yaml"), JSON.stringify(config));
-    const sync = await exec(lockstep, ["sync", "--output", "json"], options);
+    const sync = await runInstalled(name, node, cwd, ["sync", "--output", "json"]);
     expect(JSON.parse(sync.stdout)).toMatchObject({
       stacks: [{ inSync: true, objects: [{ id: "ConfigMap/default/colours" }] }],
     });

@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
+import { IS_SOAK } from "../support/runner/soak.ts";
 import { ENVIRONMENT } from "./environment.ts";
 
 interface Program {
@@ -11,6 +12,8 @@ interface Program {
   readonly debian?: string;
   /** What `<file> version` must print for a program on the PATH to be accepted. */
   readonly version?: RegExp;
+  /** Installed and required only for `npm run test:soak`. */
+  readonly isSoakOnly?: boolean;
 }
 
 const KUBERNETES = { conda: "kubernetes-server=1.34.3" };
@@ -26,9 +29,9 @@ const PROGRAMS = {
   "kube-controller-manager": KUBERNETES,
   "kube-scheduler": KUBERNETES,
   gitea: { conda: "gitea=1.25.5" },
-  "node-20": { file: "node", conda: "nodejs=20.19.6" },
-  "node-24": { file: "node", conda: "nodejs=24.16.0" },
-  "node-26": { file: "node", conda: "nodejs=26.10.0" },
+  "node-20": { file: "node", conda: "nodejs=20.19.6", isSoakOnly: true },
+  "node-24": { file: "node", conda: "nodejs=24.16.0", isSoakOnly: true },
+  "node-26": { file: "node", conda: "nodejs=26.10.0", isSoakOnly: true },
   "age-keygen": { debian: "age" },
   chromium: { debian: "chromium" },
   "docker-registry": { debian: "docker-registry" },
@@ -68,7 +71,8 @@ export function pathWith(...names: readonly ProgramName[]): string {
 export function installPrograms(): string[] {
   const [micromamba] = onPath("micromamba");
   return Object.entries<Program>(PROGRAMS).flatMap(([name, program]) => {
-    const { conda } = program;
+    const { conda, isSoakOnly = false } = program;
+    if (isSoakOnly && !IS_SOAK) return [];
     if (micromamba !== undefined && conda !== undefined && !isInstalled(conda)) {
       installPackage(micromamba, conda);
     }
