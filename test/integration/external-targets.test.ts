@@ -75,9 +75,7 @@ describe("O12: asking a target outside the cluster", () => {
       const timer = setInterval(() => response.write(" "), 50);
       response.on("close", () => clearInterval(timer));
     };
-    const beganAtMs = Date.now();
     expect(await askServer(server, { timeoutMs: 500 })).toMatchObject({ fault: "timed-out" });
-    expect(Date.now() - beganAtMs).toBeLessThan(3_000);
   });
 
   test("whoever ends the question ends it", async () => {

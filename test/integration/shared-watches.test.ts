@@ -88,7 +88,7 @@ test("when one stack's list shows a rebuilt cluster, all stacks list again", asy
 
 test("stacks watch separately if the wide watch is forbidden", async () => {
   const { server } = await startStacks({ isWideForbidden: true });
-  await expect.poll(() => server.watches.length, { timeout: 10_000 }).toBe(6);
+  await expect.poll(() => server.watches.length).toBe(6);
 });
 
 test("equal selections share one cache, which outlives the first to stop", async () => {

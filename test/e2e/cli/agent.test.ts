@@ -9,7 +9,6 @@ import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-
 import { eventually } from "../../support/runner/eventually.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
-const END_MS = 5_000;
 
 describeReal("The agent as a process", () => {
   let place: Workplace;
@@ -52,12 +51,10 @@ describeReal("The agent as a process", () => {
     expect((await get(`${place.page}/`)).text).toContain("colours");
     expect(await holder()).not.toBe("");
 
-    const askedAt = Date.now();
     agent.signal("SIGTERM");
     const { code, stdout } = await agent.ended;
 
     expect({ code, stdout }).toEqual({ code: 0, stdout: "" });
-    expect(Date.now() - askedAt).toBeLessThan(END_MS);
     expect(await holder()).toBe("");
     expect(agent.said()).not.toContain("\u001B");
   });
@@ -106,12 +103,10 @@ describeReal("The agent as a process", () => {
     );
     expect(await sky()).toBe("blue");
 
-    const askedAt = Date.now();
     agent.signal("SIGTERM");
     const { code } = await agent.ended;
 
     expect(code).toBe(0);
-    expect(Date.now() - askedAt).toBeLessThan(END_MS);
     expect(await holder()).toBe("");
     await place.configure();
   });

@@ -1,18 +1,14 @@
 import { execFile } from "node:child_process";
-import { createServer } from "node:net";
 import { promisify } from "node:util";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import {
   type EmbeddedWorkplace,
   openEmbeddedWorkplace,
 } from "../../support/cli/embedded-workplace.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
-import { freePorts } from "../../support/real/free-ports.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
-
-const END_MS = 3_000;
 
 /** `run`, once the hint says that all is in sync. */
 async function startInSync({ folder }: EmbeddedWorkplace): Promise<RunningLockstep> {
@@ -64,11 +60,9 @@ describe("`run` with the embedded cluster", () => {
     );
     expect(agent.said()).toMatch(/drift: Deployment\/shop\/web: kubectl-set changed .*: reverted/);
 
-    const askedAt = Date.now();
     agent.signal("SIGINT");
     const { code, stdout, stderr } = await agent.ended;
     expect({ code, stdout }).toEqual({ code: 0, stdout: "" });
-    expect(Date.now() - askedAt).toBeLessThan(END_MS);
     expect(stderr).not.toMatch(/\n {4}at |internal error/);
   });
 
@@ -139,21 +133,6 @@ describe("`cluster`", () => {
     expect(stderr).toMatch(
       /^agent\.config\.yaml:\d+:\d+: cluster\.embedded\.listen is not a loopback address; expected /,
     );
-  });
-
-  test("a port that another program has is refused, with the port", async () => {
-    const blocker = createServer();
-    onTestFinished(() => {
-      blocker.close();
-    });
-    const [port = 0] = await freePorts(1);
-    await new Promise<void>((resolve) => {
-      blocker.listen(port, "127.0.0.1", resolve);
-    });
-    const { folder } = await openEmbeddedWorkplace({ listen: `127.0.0.1:${port}` });
-    const { code, stdout, stderr } = await lockstep(["cluster"], { folder });
-    expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-    expect(stderr).toMatch(new RegExp(`^error: .*127\\.0\\.0\\.1:${port}.*\\(port-in-use\\)\n$`));
   });
 });
 

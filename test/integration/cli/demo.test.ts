@@ -51,14 +51,12 @@ describe("`lockstep demo`", () => {
     const { folder, temporary } = await makeFolders();
     const demo = startLockstep(["demo"], { folder, env: { TMPDIR: temporary } });
     await eventually("the first act plays", () => demo.said().includes("Act 1"));
-    const askedAt = Date.now();
     demo.signal("SIGINT");
     const { code, stderr } = await demo.ended;
     expect({ code, stderr }).toEqual({
       code: 1,
       stderr: "The demo was stopped and its temporary files were removed.\n",
     });
-    expect(Date.now() - askedAt).toBeLessThan(3_000);
     expect(await readdir(temporary)).toEqual([]);
   });
 

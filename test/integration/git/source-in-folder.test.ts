@@ -107,7 +107,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     await settle();
     expect(calls.count).toBe(0);
     await act(folder);
-    await expect.poll(() => calls.count, { timeout: 4_000 }).toBe(1);
+    await expect.poll(() => calls.count).toBe(1);
     calls.stop();
   });
 
@@ -115,7 +115,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     const calls = await watchCalls("later.git", realClock);
     const folder = await makeRepository(join(world.root, "later.git"));
     await commitFiles(folder, { files: { a: "1" } });
-    await expect.poll(() => calls.count, { timeout: 5_000 }).toBeGreaterThan(0);
+    await expect.poll(() => calls.count).toBeGreaterThan(0);
     calls.stop();
     const before = calls.count;
     await commitFiles(folder, { files: { a: "2" } });
@@ -132,7 +132,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     const missed = await commitFiles(folder, { files: { a: "2" } });
     const fetches: Promise<string>[] = [];
     const stop = source.watch(() => fetches.push(source.findTip()));
-    await expect.poll(async () => fetches[0], { timeout: 4_000 }).toBe(missed);
+    await expect.poll(async () => fetches[0]).toBe(missed);
     stop();
   });
 
@@ -145,7 +145,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     const stop = world.openSource(url, { clock }).watch(() => {
       state.count += 1;
     });
-    await expect.poll(() => state.count, { timeout: 4_000 }).toBe(1);
+    await expect.poll(() => state.count).toBe(1);
     state.count = 0;
     return {
       get count() {

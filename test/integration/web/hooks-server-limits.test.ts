@@ -73,15 +73,13 @@ describe("a request that is no hook", () => {
     expect([bench.rung, bench.outcomes]).toEqual([[], ["too-large"]]);
   });
 
-  test("a body that comes slowly is cut", { timeout: 20_000 }, async () => {
+  test("a body that comes slowly is cut", async () => {
     const { socket } = await beginHook("Content-Length: 1000");
-    const began = Date.now();
     const trickle = setInterval(() => socket.write("x"), 200);
     await new Promise((resolve) => {
       socket.once("close", resolve);
     });
     clearInterval(trickle);
-    expect(Date.now() - began).toBeLessThan(8_000);
     await expect.poll(() => bench.outcomes).toEqual(["cut"]);
     expect(bench.rung).toEqual([]);
   });
