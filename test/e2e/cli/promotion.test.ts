@@ -33,7 +33,7 @@ describeReal("Promotion through Gitea", () => {
         },
         stack: { schedule: "* * * * * *", ...stack },
       });
-      const options = { folder: place.folder, env: { TOKEN: token }, timeoutMs: 120_000 };
+      const options = { folder: place.folder, env: { TOKEN: token }, timeoutMs: 300_000 };
       return {
         place,
         start() {
@@ -43,9 +43,16 @@ describeReal("Promotion through Gitea", () => {
             await agent.ended;
           }
           onTestFinished(kill);
-          return { kill };
+          return {
+            kill,
+            /** A clean shutdown, which releases the Lease. */
+            async stop() {
+              agent.signal("SIGTERM");
+              await agent.ended;
+            },
+          };
         },
-        wait: async (commit: string, timeout = "40s") =>
+        wait: async (commit: string, timeout = "120s") =>
           lockstep(["wait", "--commit", commit, "--timeout", timeout], options),
         promotion: async (commit: string, state: string) =>
           eventually(
@@ -153,12 +160,14 @@ describeReal("Promotion through Gitea", () => {
     });
     const commit = await bump("main", "1.0.0");
     const staging = await openCluster("staging", "main", { promote: { branch: "production" } });
-    staging.start();
+    const agent = staging.start();
     expect((await staging.promotion(commit, "failed")).reason).toContain(
       "cannot fast-forward production",
     );
     expect(await person.tipOf(repository, "production")).toBe(hotfix);
 
+    // A running agent would wait a minute before it tries again. The promoter's unit tests cover that with a fake clock.
+    await agent.stop();
     await person.ask("POST", `/repos/${repository}/pulls`, {
       head: "production",
       base: "main",
@@ -166,6 +175,7 @@ describeReal("Promotion through Gitea", () => {
     });
     await person.merge(repository, 1);
     const merged = await person.tipOf(repository, "main");
+    staging.start();
     await staging.promotion(merged, "promoted");
     expect(await person.tipOf(repository, "production")).toBe(merged);
   }, 300_000);

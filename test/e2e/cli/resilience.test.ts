@@ -1,12 +1,13 @@
-import { lockstep } from "../../support/cli/run-lockstep.ts";
-import { git as runGit } from "../../support/git/git-repository.ts";
 // One file, so that these tests wait for Leases and retries at the same time.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, type TestContext, test } from "vitest";
 import { textAt } from "../../../src/core/object/json.ts";
+import { startControlPlane } from "../../support/real/start-control-plane.ts";
+import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { openReplicaSet, type Replica } from "../../support/cli/replica-set.ts";
+import { lockstep } from "../../support/cli/run-lockstep.ts";
 import {
   type AuditEntry,
   auditMark,
@@ -15,15 +16,18 @@ import {
 } from "../../support/cluster/audit-log.ts";
 import { KubeClient } from "../../support/cluster/kube-client.ts";
 import { realCluster } from "../../support/cluster/real-cluster.ts";
+import { git as runGit } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { settings } from "../../support/manifests/kube-manifests.ts";
 import { type Fault, startFaultProxy } from "../../support/network/fault-proxy.ts";
-import { startControlPlane } from "../../support/real/start-control-plane.ts";
-import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 const LONG = { timeout: 360_000 };
 const WAIT = { timeoutMs: 150_000 };
+
+/** Divisible among two and among three replicas. */
+const STACKS = suiteSize({ sample: 12, soak: 30 });
 
 type Values = Record<string, string>;
 
@@ -63,12 +67,13 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
   });
 }
 
-test.concurrent(
-  "B15: three replicas share 30 stacks, with one writer each through SIGKILL and SIGSTOP",
+// Not concurrent: if a replica is starved of CPU and misses a hand-over, the others stop handing over for five minutes.
+test(
+  "three replicas share the stacks, with one writer each through SIGKILL and SIGSTOP",
   LONG,
   async (context) => {
     const set = await openReplicaSet(context);
-    const names = Array.from({ length: 30 }, (_, index) => `stack${index}`);
+    const names = Array.from({ length: STACKS }, (_, index) => `stack${index}`);
     const stacks = names.map((name) => ({ name, source: { url: set.repository, path: name } }));
     async function commit(value: string, objects: readonly string[]): Promise<Values> {
       const values = names.map((name) =>
@@ -86,7 +91,7 @@ test.concurrent(
     const killed = await set.start(stacks);
     await untilEqual(set.values, first);
     const [paused, survivor] = [await set.start(stacks), await set.start(stacks)];
-    await untilEqual(set.shares, [10, 10, 10]);
+    await untilEqual(set.shares, [STACKS / 3, STACKS / 3, STACKS / 3]);
 
     const second = await commit("2", ["x", "y"]);
     await eventually(
@@ -99,11 +104,11 @@ test.concurrent(
     // A write whose client dies can be stored without a successful audit entry, so the server gets time to respond.
     await delay(3_000);
     killed.signal("SIGKILL");
-    await untilEqual(set.shares, [30]);
+    await untilEqual(set.shares, [STACKS]);
     await untilEqual(set.values, second);
     await untilEqual(set.values, await commit("3", ["x", "z"]));
     paused.signal("SIGCONT");
-    await untilEqual(set.shares, [15, 15]);
+    await untilEqual(set.shares, [STACKS / 2, STACKS / 2]);
     await untilEqual(set.values, await commit("4", ["x", "z"]));
 
     const users = new Set([killed.user, paused.user, survivor.user]);

@@ -4,7 +4,7 @@ import { onTestFinished } from "vitest";
 
 /** The built program. */
 export const MAIN = join(import.meta.dirname, "../../../dist/main.js");
-const TIMEOUT_MS = 50_000;
+const TIMEOUT_MS = 110_000;
 
 export interface LockstepOptions {
   /** The working directory, where `agent.config.yaml` is looked for. */
@@ -35,7 +35,8 @@ export interface RunningLockstep {
 
 /** Starts `node dist/main.js`; killed when the test ends. */
 export function startLockstep(args: readonly string[], options: LockstepOptions): RunningLockstep {
-  const running = spawnLockstep(args, options);
+  // No time limit of its own: the test's limit ends it.
+  const running = spawnLockstep(args, { timeoutMs: 0, ...options });
   onTestFinished(() => {
     running.signal("SIGKILL");
   });

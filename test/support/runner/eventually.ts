@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
-const POLL_MS = 50;
+/** The pause between checks grows with the wait, so that long waits leave the CPU to the programs under test. */
+const POLL_MS = { min: 50, max: 200 };
 const TIMEOUT_MS = 30_000;
 
 /**
@@ -12,7 +13,8 @@ export async function eventually<Value>(
   check: () => Promise<Value | undefined | false> | Value | undefined | false,
   { timeoutMs = TIMEOUT_MS }: { readonly timeoutMs?: number } = {},
 ): Promise<Value> {
-  const deadline = Date.now() + timeoutMs;
+  const startMs = Date.now();
+  const deadline = startMs + timeoutMs;
   let last: unknown;
   while (Date.now() < deadline) {
     try {
@@ -22,7 +24,7 @@ export async function eventually<Value>(
     } catch (error) {
       last = error;
     }
-    await delay(POLL_MS);
+    await delay(Math.min(POLL_MS.min + (Date.now() - startMs) / 40, POLL_MS.max));
   }
   const why = last instanceof Error ? `: ${last.message}` : "";
   throw new Error(`not within ${timeoutMs} ms: ${what}${why}`, { cause: last });
