@@ -4,8 +4,6 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, type TestContext, test } from "vitest";
 import { textAt } from "../../../src/core/object/json.ts";
-import { startControlPlane } from "../../support/real/start-control-plane.ts";
-import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { openReplicaSet, type Replica } from "../../support/cli/replica-set.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import {
@@ -20,6 +18,8 @@ import { git as runGit } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { settings } from "../../support/manifests/kube-manifests.ts";
 import { type Fault, startFaultProxy } from "../../support/network/fault-proxy.ts";
+import { startControlPlane } from "../../support/real/start-control-plane.ts";
+import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { IS_SOAK } from "../support/runner/soak.ts";
+import { IS_SOAK } from "../runner/soak.ts";
 import { ENVIRONMENT } from "./environment.ts";
 
 interface Program {
