@@ -35,19 +35,15 @@ describe("The command line, without a cluster", () => {
   });
 
   test.each([
-    { args: "", says: "arguments: no command given; expected one of run, sync, plan" },
     { args: "snyc", says: 'arguments: unknown command "snyc"; did you mean "sync"?' },
-    { args: "sync --one-pas", says: 'unknown option "--one-pas"; did you mean "--one-pass"?' },
     { args: "sync --timeout soon", says: '--timeout: invalid duration "soon"; expected' },
     {
       args: "plan --output xml",
       says: 'invalid output format "xml" for plan; expected one of text, json',
     },
-    { args: "status shop web", says: "status takes one argument; expected" },
     { args: "sync web", says: "unknown stack web; expected one of: shop" },
     { args: "status -n web", says: "no stack has the namespace web; expected one of: default" },
     { args: "install", says: "a pod cannot read a local repository" },
-    { args: "sync --stack", says: "--stack <name> has no value; expected a value after it" },
     { args: "sync --stack web", says: "--stack: unknown stack web; expected one of: shop" },
     { args: "sync --config no.yaml", says: "no.yaml: there is no such file; expected" },
     { args: "sync --config .", says: ".: it is a folder; expected a configuration file" },

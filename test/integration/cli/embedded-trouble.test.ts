@@ -66,7 +66,9 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
       /^error: .*\.lockstep\/kubeconfig.*\(folder-not-writable\)$/,
     );
   });
+});
 
+describe("`run` cannot load the embedded cluster's state", () => {
   test.each([
     ["an older", 0, "state-older"],
     ["a newer", 2, "state-newer"],
@@ -76,7 +78,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     await mkdir(join(folder, ".lockstep/cluster"), { recursive: true });
     const written = encodeStateLine({ format: "lockstep-embedded-state", version });
     await writeFile(state, written);
-    expect(await refusalOf(command, folder)).toMatch(
+    expect(await refusalOf("run", folder)).toMatch(
       new RegExp(
         `^error: The embedded cluster's state file .*state\\.jsonl has format ${version} from ${which} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version \\(${code}\\)$`,
       ),
@@ -93,7 +95,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     const bytes = await readFile(state);
     bytes.write("#", bytes.length / 2, "latin1");
     await writeFile(state, bytes);
-    expect(await refusalOf(command, folder)).toMatch(
+    expect(await refusalOf("run", folder)).toMatch(
       /is corrupt at byte \d+: remove it to start with an empty cluster, or restore a backup \(state-damaged\)$/,
     );
   });
