@@ -97,7 +97,7 @@ const SOURCE_RETRY = {
   "lost-race": "after-wait",
   /** A hook or a protection rule refused the push. */
   "push-refused": "after-change",
-  /** The key that signs our commits cannot be used. */
+  /** The key that signs Lockstep's commits cannot be used. */
   "no-signature": "after-change",
   /** The agent's own folder for clones and exports cannot be written. */
   "no-work-folder": "after-change",

@@ -111,7 +111,7 @@ function divideMoves(
 }
 
 /**
- * To apply a custom resource, the server converts it to the version of our entry, and fails if that version lacks a
+ * To apply a custom resource, the server converts it to the version of Lockstep's entry, and fails if that version lacks a
  * field of the new one. So the entry moves to the applied version first, provided that all its paths exist there.
  */
 function versionOfOwn(own: ManagerEntry | undefined, { apiVersion, live }: TransferInput): string {

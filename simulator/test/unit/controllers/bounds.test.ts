@@ -9,21 +9,21 @@ import { PODS } from "../../../src/kinds/model/collections.ts";
 
 test.each([
   {
-    name: "below the lowest",
+    name: "below minReplicas",
     replicas: 1,
     bounds: { minReplicas: 2, maxReplicas: 4 },
     outcome: 2,
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False FailedGetResourceMetric",
   },
   {
-    name: "above the highest",
+    name: "above maxReplicas",
     replicas: 5,
     bounds: { minReplicas: 2, maxReplicas: 4 },
     outcome: 4,
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False FailedGetResourceMetric",
   },
   {
-    name: "switched off",
+    name: "a target scaled to zero",
     replicas: 0,
     bounds: { minReplicas: 2, maxReplicas: 4 },
     outcome: 0,
@@ -51,22 +51,22 @@ test.each([
 
 test.each([
   {
-    name: "a number that must be there",
+    name: "minAvailable as a number",
     spec: { minAvailable: 2 },
     outcome: "3 of 3, 2 wanted, 1 allowed",
   },
   {
-    name: "a part that must be there",
+    name: "minAvailable as a percentage",
     spec: { minAvailable: "50%" },
     outcome: "3 of 3, 2 wanted, 1 allowed",
   },
   {
-    name: "a number that may be missing",
+    name: "maxUnavailable as a number",
     spec: { maxUnavailable: 2 },
     outcome: "3 of 3, 1 wanted, 2 allowed",
   },
   {
-    name: "none may be missing",
+    name: "maxUnavailable of zero",
     spec: { maxUnavailable: 0 },
     outcome: "3 of 3, 3 wanted, 0 allowed",
   },

@@ -101,12 +101,12 @@ test.each([
     history: [" 1s 2 ..", " 2s 2 +.", " 3s 2 ++"],
   },
   {
-    name: "no surge: an old pod makes room first",
+    name: "without surge, an old pod is deleted first",
     spec: { replicas: 2, strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } },
     history: [" 1s 1 † 2 +.", " 2s 2 ++"],
   },
   {
-    name: "minReadySeconds holds the next step",
+    name: "minReadySeconds delays the next step",
     spec: { replicas: 1, minReadySeconds: 3 },
     history: [" 1s 1 + 2 +", " 4s 1 † 2 +", " 5s 2 +"],
   },

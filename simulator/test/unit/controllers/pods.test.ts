@@ -9,7 +9,7 @@ import { EVENTS } from "../../../src/kinds/model/collections.ts";
 
 test.each([
   {
-    name: "the ConfigMap comes",
+    name: "its ConfigMap is created",
     spec: containers("one:1", { envFrom: [{ configMapRef: { name: "later" } }] }),
     act: (world: ControllerWorld) =>
       world.create({
@@ -20,7 +20,7 @@ test.each([
     outcome: "Running ready main=running",
   },
   {
-    name: "the key comes",
+    name: "its missing key is added",
     spec: containers("one:1", {
       env: [{ name: "A", valueFrom: { secretKeyRef: { name: "later", key: "a" } } }],
     }),
@@ -34,7 +34,7 @@ test.each([
     outcome: "Running ready main=running",
   },
   {
-    name: "another Secret comes",
+    name: "an unrelated Secret is created",
     spec: containers("one:1", {
       env: [{ name: "A", valueFrom: { secretKeyRef: { name: "later", key: "a" } } }],
     }),
@@ -48,7 +48,7 @@ test.each([
     outcome: "Pending main=CreateContainerConfigError",
   },
   {
-    name: "the claim comes",
+    name: "its claim is created",
     spec: {
       ...containers("one:1"),
       volumes: [{ name: "v", persistentVolumeClaim: { claimName: "later" } }],
@@ -73,7 +73,7 @@ test.each([
     outcome: "Running ready main=running",
   },
   {
-    name: "the image is mended in place",
+    name: "its image is corrected",
     spec: containers("one:broken-1"),
     act: (world: ControllerWorld) => setImage(world, "one:2"),
     outcome: "Running ready main=running",

@@ -40,26 +40,26 @@ function sets(current: string, old: readonly string[]): ReplicaSets {
 }
 
 test.each([
-  { given: "the start", current: "0/0", old: ["4/4"], up: 1, down: [4] },
-  { given: "the first new one is there", current: "1/1", old: ["4/4"], up: 1, down: [3] },
-  { given: "the first new one is not ready", current: "1/0", old: ["4/4"], up: 1, down: [4] },
-  { given: "room after an old one has gone", current: "1/1", old: ["3/3"], up: 2, down: [3] },
+  { given: "at the start", current: "0/0", old: ["4/4"], up: 1, down: [4] },
+  { given: "the first new pod is available", current: "1/1", old: ["4/4"], up: 1, down: [3] },
+  { given: "the first new pod is not ready", current: "1/0", old: ["4/4"], up: 1, down: [4] },
+  { given: "an old pod has been deleted", current: "1/1", old: ["3/3"], up: 2, down: [3] },
   {
-    given: "old ones that are not available go first",
+    given: "unavailable old pods are deleted first",
     current: "1/0",
     old: ["4/2"],
     up: 1,
     down: [4],
   },
   {
-    given: "broken old ones of two ages",
+    given: "two old ReplicaSets with unavailable pods",
     current: "1/1",
     old: ["2/0", "2/2"],
     up: 1,
     down: [1, 2],
   },
-  { given: "the last old one", current: "4/4", old: ["1/1"], up: 4, down: [0] },
-  { given: "fewer are wanted now", current: "6/6", old: [], up: 4, down: [] },
+  { given: "one old pod remains", current: "4/4", old: ["1/1"], up: 4, down: [0] },
+  { given: "the Deployment was scaled down", current: "6/6", old: [], up: 4, down: [] },
 ])("the next step of a rollout of 4 (surge 1): $given", ({ current, old, up, down }) => {
   const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   const spec = deploymentSpecOf({ spec: { replicas: 4, strategy } });

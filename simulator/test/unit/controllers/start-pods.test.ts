@@ -19,7 +19,7 @@ test.each([
     ],
   },
   {
-    name: "a sidecar goes on beside the others",
+    name: "a sidecar keeps running beside the other containers",
     spec: {
       ...containers("one:1"),
       initContainers: [{ name: "side", image: "side:1", restartPolicy: "Always" }],
@@ -41,7 +41,7 @@ test.each([
     ],
   },
   {
-    name: "a broken tag is tried again and again",
+    name: "a broken image is pulled repeatedly",
     goesOn: true,
     spec: containers("one:broken-1"),
     seen: [
@@ -52,7 +52,7 @@ test.each([
     ],
   },
   {
-    name: "a crashing one is restarted",
+    name: "a crashing container is restarted",
     goesOn: true,
     spec: containers("one:crash-1"),
     seen: [
@@ -62,7 +62,7 @@ test.each([
     ],
   },
   {
-    name: "a failing one that is not to be restarted has failed",
+    name: "a failing container with restartPolicy Never fails the pod",
     spec: { ...containers("one:fail-1"), restartPolicy: "Never" },
     seen: ["Pending main=ContainerCreating", "Failed main=Error"],
   },
@@ -72,22 +72,22 @@ test.each([
     seen: ["Pending main=ContainerCreating", "Pending main=InvalidImageName"],
   },
   {
-    name: "a ConfigMap for variables that is not there",
+    name: "a missing ConfigMap for variables",
     spec: containers("one:1", { envFrom: [{ configMapRef: { name: "later" } }] }),
     seen: ["Pending main=ContainerCreating", "Pending main=CreateContainerConfigError"],
   },
   {
-    name: "one that may be missing",
+    name: "a missing optional reference",
     spec: containers("one:1", { envFrom: [{ configMapRef: { name: "later", optional: true } }] }),
     seen: ["Pending main=ContainerCreating", "Running ready main=running"],
   },
   {
-    name: "a Secret for a volume that is not there",
+    name: "a missing Secret for a volume",
     spec: { ...containers("one:1"), volumes: [{ name: "v", secret: { secretName: "later" } }] },
     seen: ["Pending main=ContainerCreating"],
   },
   {
-    name: "a claim that is not there",
+    name: "a missing claim",
     spec: {
       ...containers("one:1"),
       volumes: [{ name: "v", persistentVolumeClaim: { claimName: "later" } }],
@@ -95,7 +95,7 @@ test.each([
     seen: ["Pending"],
   },
   {
-    name: "a node that is not there",
+    name: "no matching node",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
     seen: ["Pending"],
   },

@@ -67,7 +67,7 @@ test.each([
     history: ["1 +..", "1 ++.", "1 +++"],
   },
   {
-    name: "Parallel replaces pods one after another all the same",
+    name: "Parallel still replaces pods one at a time",
     spec: { replicas: 3, podManagementPolicy: "Parallel" },
     act: (world: ControllerWorld) => {
       world.timers.pass(4_000);
@@ -96,7 +96,7 @@ test.each([
     history: ["1 . 2 +", "1 + 2 +"],
   },
   {
-    name: "OnDelete waits for a person",
+    name: "OnDelete does not replace pods by itself",
     spec: { replicas: 2, updateStrategy: { type: "OnDelete" } },
     act: (world: ControllerWorld) => {
       world.timers.pass(4_000);
@@ -107,7 +107,7 @@ test.each([
     history: ["1 + 2 .", "1 + 2 +"],
   },
   {
-    name: "scaling down goes from the top, one after another",
+    name: "scaling down deletes the highest ordinal first, one at a time",
     spec: { replicas: 3 },
     act: (world: ControllerWorld) => {
       world.timers.pass(4_000);
@@ -116,7 +116,7 @@ test.each([
     history: ["1 +†", "1 +"],
   },
   {
-    name: "a pod that does not start holds those after it",
+    name: "a pod that does not start blocks the higher ordinals",
     spec: {
       replicas: 2,
       template: {

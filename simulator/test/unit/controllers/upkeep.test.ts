@@ -52,7 +52,7 @@ function left(world: ControllerWorld): string {
 
 test.each([
   { name: "background", options: { propagationPolicy: "Background" }, outcome: "" },
-  { name: "nothing said", options: {}, outcome: "" },
+  { name: "the default policy", options: {}, outcome: "" },
   { name: "orphan", options: { propagationPolicy: "Orphan" }, outcome: "child grandchild<child" },
   { name: "foreground", options: { propagationPolicy: "Foreground" }, outcome: "" },
 ])("deleting an owner: $name", ({ options, outcome }) => {
@@ -82,9 +82,9 @@ test("foreground: the owner waits for a dependent that a finalizer holds", () =>
 });
 
 test.each([
-  { name: "its owner was never there", owners: ["nobody"], outcome: "a b" },
-  { name: "one of two owners is there", owners: ["nobody", "a"], outcome: "a b child<a" },
-  { name: "both are there", owners: ["a", "b"], outcome: "a b child<a+b" },
+  { name: "its owner never existed", owners: ["nobody"], outcome: "a b" },
+  { name: "one of two owners exists", owners: ["nobody", "a"], outcome: "a b child<a" },
+  { name: "both owners exist", owners: ["a", "b"], outcome: "a b child<a+b" },
 ])("a new object is kept or collected: $name", ({ owners, outcome }) => {
   const world = openControllerWorld();
   world.create(configMap("a"), configMap("b"));

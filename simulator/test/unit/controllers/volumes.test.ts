@@ -32,13 +32,13 @@ const DATA = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data" };
 
 test.each([
   {
-    name: "the default class makes a volume, which goes with the claim",
+    name: "the default class provisions a volume, which is deleted with the claim",
     made: [claim({})],
     bound: "Bound pvc",
     after: "",
   },
   {
-    name: "the smallest volume that is large enough, which stays",
+    name: "binds the smallest volume that fits, which is retained",
     made: [
       volume("large", "10Gi"),
       volume("fitting", "3Gi"),
@@ -65,7 +65,7 @@ test.each([
     after: "",
   },
   {
-    name: "a class that is not there",
+    name: "a missing class",
     made: [claim({ storageClassName: "gold" })],
     bound: "Pending none",
     after: "",

@@ -45,7 +45,7 @@ describe("ownedSet", () => {
       out: `.pairs[a="1"] .pairs[a="1"].a`,
     },
     {
-      what: "an item that stands twice without what is in it",
+      what: "a duplicate item, without its fields",
       spec: { items: [{ name: "a" }, { name: "a", value: "1" }] },
       out: `.items[name="a"]`,
     },
@@ -56,12 +56,12 @@ describe("ownedSet", () => {
     },
     { what: "a list or a scalar without a schema", spec: { open: [1] }, out: ".open" },
     {
-      what: "an object of which nothing is declared",
+      what: "an object without declared properties",
       spec: { free: { a: 1, b: { c: 2 } } },
       out: ".free.a .free.b .free.b.c",
     },
     {
-      what: "declared fields among free ones",
+      what: "declared fields among untyped ones",
       spec: { mixed: { a: "1", tags: ["x"], other: { y: 1 } } },
       out: `.mixed.a .mixed.other .mixed.other.y .mixed.tags[="x"]`,
     },

@@ -60,7 +60,7 @@ describe("mergeValues", () => {
       },
     },
     {
-      what: "of an item that is live twice only the applied one stays",
+      what: "a duplicate live item is replaced by the applied one",
       live: {
         items: [
           { name: "a", value: "1" },
@@ -71,19 +71,19 @@ describe("mergeValues", () => {
       out: { items: [{ name: "a" }] },
     },
     {
-      what: "what is atomic is replaced",
+      what: "atomic values are replaced",
       live: { list: ["a"], whole: { a: "1" }, objects: [{ a: "1" }] },
       config: { list: ["b"], whole: { b: "1" }, objects: [] },
       out: { list: ["b"], whole: { b: "1" }, objects: [] },
     },
     {
-      what: "null and empty do not remove what is in a map or a list",
+      what: "null and empty values do not clear a map or list",
       live: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
       config: { map: null, tags: [], struct: {} },
       out: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
     },
     {
-      what: "null and empty stand where nothing was",
+      what: "null and empty values are set where the field was absent",
       live: { map: {}, title: "a" },
       config: { map: null, tags: null, struct: {}, title: null },
       out: { map: null, tags: null, struct: {}, title: null },
@@ -95,13 +95,13 @@ describe("mergeValues", () => {
       out: { open: { a: 1, b: [2], c: { d: 1 } } },
     },
     {
-      what: "null for content without a schema: a map stays, all else goes",
+      what: "null for untyped content keeps a map and replaces anything else",
       live: { mixed: { map: { a: 1 }, list: [1], text: "x" } },
       config: { mixed: { map: null, list: null, text: null } },
       out: { mixed: { map: { a: 1 }, list: null, text: null } },
     },
     {
-      what: "a name that JavaScript knows",
+      what: "a key that is special in JavaScript",
       live: { map: { a: "1" } },
       config: { map: Object.fromEntries([["__proto__", "1"]]) },
       out: {

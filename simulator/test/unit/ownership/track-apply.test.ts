@@ -40,7 +40,7 @@ describe("an apply", () => {
       owners: ["a/Apply@- .flag .title", "u/Update@1 .spec .flag .title"],
     },
     {
-      what: "removes what it owned alone and sets no longer",
+      what: "removes fields that only it owned and no longer sets",
       writes: [
         applied("a", { title: "1", flag: true, map: { x: "1" } }),
         applied("a", { title: "1" }),
@@ -49,7 +49,7 @@ describe("an apply", () => {
       owners: ["a/Apply@2 .title"],
     },
     {
-      what: "leaves what another applier owns too",
+      what: "keeps fields that another applier also owns",
       writes: [
         applied("a", { title: "1", flag: true }),
         applied("b", { title: "1" }),
@@ -59,7 +59,7 @@ describe("an apply", () => {
       owners: ["b/Apply@- .title", "a/Apply@1 .flag"],
     },
     {
-      what: "leaves what an updater owns",
+      what: "keeps fields that an updater owns",
       writes: [
         updated("u", { title: "1", flag: true }),
         applied("a", { title: "1" }),
@@ -69,7 +69,7 @@ describe("an apply", () => {
       owners: ["a/Apply@- .spec", "u/Update@1 .spec .flag .title"],
     },
     {
-      what: "leaves what nobody owns",
+      what: "keeps unowned fields",
       writes: [
         updated("u", { title: "1", flag: true, struct: { a: "1" } }),
         { by: "u", update: { metadata: { managedFields: [ownedAt("test.dev/v1")] } } },
@@ -79,7 +79,7 @@ describe("an apply", () => {
       owners: ["a/Apply@3 .struct.inner.x"],
     },
     {
-      what: "leaves a struct for what others own in it",
+      what: "keeps a struct in which others own fields",
       writes: [
         applied("a", { struct: { a: "1", inner: { x: "1" } } }),
         updated("u", { struct: { a: "1", inner: { x: "1", y: "1" } } }),
@@ -89,7 +89,7 @@ describe("an apply", () => {
       owners: ["a/Apply@3 .title", "u/Update@2 .struct.inner.y"],
     },
     {
-      what: "takes an item with what others own in it, but not the item of others",
+      what: "removes its item with others' fields in it, but not an item that others own",
       writes: [
         applied("a", { items: [{ name: "a" }, { name: "b" }] }),
         updated("u", { items: [{ name: "a", value: "1" }, { name: "b" }] }),
@@ -100,7 +100,7 @@ describe("an apply", () => {
       owners: [`b/Apply@- .items[name="b"] .items[name="b"].name`, "a/Apply@4 .spec"],
     },
     {
-      what: "takes a key of a map with what others own below it",
+      what: "removes its map key with others' fields below it",
       writes: [
         applied("a", { maps: { k: { x: "1" } } }),
         updated("u", { maps: { k: { x: "1", y: "1" } } }),
@@ -110,7 +110,7 @@ describe("an apply", () => {
       owners: ["a/Apply@3 .title"],
     },
     {
-      what: "leaves null where the last of a map goes that somebody owns as empty",
+      what: "leaves null when it empties a map that another manager owns",
       writes: [
         applied("a", { map: { x: "1" } }),
         applied("b", { map: {} }),
@@ -138,7 +138,7 @@ describe("an apply", () => {
       owners: ["a/Apply/status@2 .status.phase", "u/Update@1 .spec .title"],
     },
     {
-      what: "in another version goes on with what was owned in the first",
+      what: "in another API version continues the same entry",
       writes: [
         applied("a", { title: "1", flag: true }),
         { by: "u", update: { metadata: { managedFields: [ownedAt("test.dev/v2")] } } },

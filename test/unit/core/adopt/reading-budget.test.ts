@@ -47,27 +47,32 @@ const PIECES = `${HEAD}m:\n${lines(50, (at) => `k${at}: {v: 1} # why`)}fill:\n${
 
 describe("the parsing cost of editing a large file", () => {
   test.each<{ name: string; text: string; asked: readonly Asked[]; most: number }>([
-    { name: "one of many documents: once", text: MANY, asked: [[400, "a", 2]], most: 1 },
     {
-      name: "a hundred of many documents: once, and each of these four times",
+      name: "editing one of many documents parses the file once",
+      text: MANY,
+      asked: [[400, "a", 2]],
+      most: 1,
+    },
+    {
+      name: "editing a hundred of many documents parses the file once, and each of them four times",
       text: MANY,
       asked: times(100, (at) => [at * 5, "a", 2]),
       most: 2,
     },
     {
-      name: "a hundred values beside anchors: three times",
+      name: "editing a hundred values beside anchors parses the file three times",
       text: ANCHORED,
       asked: times(100, (at) => [0, `c${at}`, 2]),
       most: 3,
     },
     {
-      name: "one value of many pieces: three times",
+      name: "editing one value in many places parses the file three times",
       text: PIECES,
       asked: [[0, undefined, Object.fromEntries(times(50, (at) => [`k${at}`, { v: 2 }]))]],
       most: 3,
     },
     {
-      name: "members that are added: three times",
+      name: "adding members parses the file three times",
       text: PIECES,
       asked: times(50, (at) => [0, `n${at}`, at]),
       most: 3,

@@ -28,37 +28,37 @@ function certain(manager: string, lastApplied: string | undefined): readonly str
 
 test.each([
   {
-    what: "of kubectl's client-side apply what it says that it was given, and labels",
+    what: "for a client-side apply, labels and the fields in its annotation are certain",
     manager: "kubectl-client-side-apply",
     lastApplied: '{"spec":{"given":1}}',
     paths: ["/metadata/labels/a", "/spec/given"],
   },
   {
-    what: "of kubectl's client-side apply without its annotation labels alone",
+    what: "for a client-side apply without its annotation, only labels are certain",
     manager: "kubectl-client-side-apply",
     lastApplied: undefined,
     paths: ["/metadata/labels/a"],
   },
   {
-    what: "with an annotation that is broken, the same",
+    what: "a malformed annotation counts as missing",
     manager: "kubectl-client-side-apply",
     lastApplied: '{"spec":',
     paths: ["/metadata/labels/a"],
   },
   {
-    what: "with an annotation that is no object, the same",
+    what: "an annotation that is not an object counts as missing",
     manager: "kubectl-client-side-apply",
     lastApplied: "[]",
     paths: ["/metadata/labels/a"],
   },
   {
-    what: "of what was there before the first apply only what kubectl was given",
+    what: "for before-first-apply, only the fields in kubectl's annotation are certain",
     manager: "before-first-apply",
     lastApplied: '{"spec":{"given":1}}',
     paths: ["/spec/given"],
   },
   {
-    what: "of any other manager all that it owns",
+    what: "for any other manager, all its fields are certain",
     manager: "k9s",
     lastApplied: undefined,
     paths: ["/metadata/labels/a", "/spec/filled", "/spec/given"],

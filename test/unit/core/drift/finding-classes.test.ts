@@ -21,7 +21,7 @@ describe("findDrift for each drift class", () => {
       out: [],
     },
     {
-      what: "two foreign managers with the same addition: the one that updated wrote it and is named first, whoever applied it later; both move",
+      what: "an addition with two foreign owners is attributed to the updater, and transferred from both",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -34,7 +34,7 @@ describe("findDrift for each drift class", () => {
       out: [`added /data/b - → "2" by x/Update (shared with y) !`],
     },
     {
-      what: "an addition that an allowed manager shares is not foreign alone",
+      what: "an addition shared with an allowed manager is not drift",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -48,7 +48,7 @@ describe("findDrift for each drift class", () => {
       out: [],
     },
     {
-      what: "a map of ours without any key of ours left is not owned as a whole: a new key is added, a changed one attributed",
+      what: "a map in which Lockstep has no key left is not atomic, so its keys are reported separately",
       given: {
         live: live(
           { a: "9", b: "2" },
@@ -64,7 +64,7 @@ describe("findDrift for each drift class", () => {
       ],
     },
     {
-      what: "an addition that our entry holds too is none; the plain apply prunes it (a transfer that was interrupted)",
+      what: "an addition that Lockstep already owns after an interrupted transfer is left to the apply",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -76,7 +76,7 @@ describe("findDrift for each drift class", () => {
       out: [`added /data/b - → "2" by nobody (unknown)`],
     },
     {
-      what: "a value equal to that of a clean object is a default",
+      what: "a value that a dry-run create also produces is a default",
       given: {
         live: live(
           { a: "1", b: "default", c: "x" },
@@ -98,7 +98,7 @@ describe("findDrift for each drift class", () => {
       out: [`removed /data/a "1" → - by nobody (unknown)`],
     },
     {
-      what: "who still holds the place of a field that is gone did not take it away, as far as anybody knows",
+      what: "a removal is not attributed to a manager that still owns the path",
       given: {
         live: live(
           { b: "2" },
@@ -111,7 +111,7 @@ describe("findDrift for each drift class", () => {
       out: [`removed /data/a "1" → - by nobody (unknown)`],
     },
     {
-      what: "beside an entry of merged managers nobody is named: the writer may be one that was merged",
+      what: "a change is unattributed if one of its owners is a merged entry",
       given: {
         live: live(
           { a: "9" },
@@ -125,7 +125,7 @@ describe("findDrift for each drift class", () => {
       out: [`changed /data/a "1" → "9" by ancient-changes/Update (unknown with peer)`],
     },
     {
-      what: "a removal without the server's judgement",
+      what: "a removal without a dry run",
       given: {
         live: live({ b: "1" }, rawEntry("lockstep/Apply", { "f:data": { "f:b": {} } })),
         intent: body({ a: "1", b: "1" }),
@@ -133,7 +133,7 @@ describe("findDrift for each drift class", () => {
       out: [`removed /data/a "1" → - by nobody (unknown)`],
     },
     {
-      what: "a value that a webhook rewrote while it is still ours: a co-owner is not blamed",
+      what: "a co-owner is not blamed for a value that a webhook rewrote",
       given: {
         live: live({ a: "rewritten" }, ours, rawEntry("peer/Apply", own)),
         intent,
@@ -143,7 +143,7 @@ describe("findDrift for each drift class", () => {
       out: [`changed /data/a "1" → "rewritten" by nobody (unknown)`],
     },
     {
-      what: "one of Kubernetes' controllers may add, but a value that Git sets stays Git's: its name can be forged",
+      what: "a built-in controller may add fields but not change Git's, because its name can be forged",
       given: {
         live: live(
           { a: "9", b: "2" },
@@ -156,12 +156,12 @@ describe("findDrift for each drift class", () => {
       out: [`changed /data/a "1" → "9" by kube-controller-manager/Update (recorded)`],
     },
     {
-      what: "a value that the server writes in another form, without its judgement: nothing",
+      what: "without a dry run, a value that the server normalized is not drift",
       given: { live: live({ a: "1" }, ours), intent: body({ a: "1000m" }) },
       out: [],
     },
     {
-      what: "the last applied intent is unknown, the pending one stands in: additions move, the rest is reported",
+      what: "if the last applied object is unknown, the pending one identifies additions to transfer",
       given: {
         live: live(
           { a: "9", b: "2" },
@@ -177,7 +177,7 @@ describe("findDrift for each drift class", () => {
       ],
     },
     {
-      what: "the last applied intent is unknown and nothing stands in: nothing moves",
+      what: "if no desired object is known, nothing is transferred",
       given: {
         live: live({ a: "1", b: "2" }, ours, rawEntry("x", { "f:data": { "f:b": {} } })),
         intent: "unknown",
@@ -185,7 +185,7 @@ describe("findDrift for each drift class", () => {
       out: [`changed /data/b - → "2" by x/Update (recorded)`],
     },
     {
-      what: "replicas that Git does not set and somebody scaled",
+      what: "scaled replicas that Git does not set",
       given: {
         live: managed({ spec: { replicas: 3 } }, [
           ours,
@@ -197,7 +197,7 @@ describe("findDrift for each drift class", () => {
       out: [],
     },
     {
-      what: "no ownership at all, and values that differ",
+      what: "differing values on an object without managedFields",
       given: { live: body({ a: "9" }), intent, applied: body({ a: "1" }) },
       out: [`changed /data/a "1" → "9" by nobody (unknown)`],
     },

@@ -27,12 +27,12 @@ describe("ownedText", () => {
   test.each<{ what: string; body: JsonObject; isSame: boolean }>([
     { what: "nothing", body: base, isSame: true },
     {
-      what: "a label of others",
+      what: "another manager's label",
       body: { ...base, metadata: { labels: { a: "1", b: "2" } } },
       isSame: true,
     },
     {
-      what: "an item of others, and fields in ours",
+      what: "another manager's item, and its fields in an owned item",
       body: {
         ...base,
         spec: { args: ["p"], items: [{ name: "z" }, { name: "x", more: 1 }, { name: "y" }] },
@@ -40,20 +40,20 @@ describe("ownedText", () => {
       isSame: true,
     },
     { what: "status", body: { ...base, status: { x: 1 } }, isSame: true },
-    { what: "a value of ours", body: { ...base, metadata: { labels: { a: "2" } } }, isSame: false },
-    { what: "a value of ours that is gone", body: { ...base, metadata: {} }, isSame: false },
+    { what: "an owned value", body: { ...base, metadata: { labels: { a: "2" } } }, isSame: false },
+    { what: "the presence of an owned value", body: { ...base, metadata: {} }, isSame: false },
     {
-      what: "an atomic list of ours",
+      what: "an owned atomic list",
       body: { ...base, spec: { ...base.spec, args: ["p", "q"] } },
       isSame: false,
     },
     {
-      what: "the order of our items",
+      what: "the order of owned items",
       body: { ...base, spec: { ...base.spec, items: [{ name: "y" }, { name: "x" }] } },
       isSame: false,
     },
     {
-      what: "an item of ours that is gone",
+      what: "the presence of an owned item",
       body: { ...base, spec: { ...base.spec, items: [{ name: "x" }] } },
       isSame: false,
     },

@@ -14,12 +14,12 @@ describe("findDrift for ownership drift", () => {
 
   test.each<{ what: string; given: GivenDrift; out: readonly string[] }>([
     {
-      what: "a peer that applied the same",
+      what: "another manager that applied the same value",
       given: { live: live({ a: "1" }, ours, rawEntry("peer/Apply", own)), intent },
       out: [`coowned /data/a "1" → "1" by peer/Apply (recorded) !`],
     },
     {
-      what: "our name with Update is foreign",
+      what: "an Update under Lockstep's name is foreign",
       given: {
         live: live({ a: "1", b: "2" }, ours, rawEntry("lockstep", { "f:data": { "f:b": {} } })),
         intent,
@@ -27,7 +27,7 @@ describe("findDrift for ownership drift", () => {
       out: [`added /data/b - → "2" by lockstep/Update (recorded) !`],
     },
     {
-      what: "client-side apply: what Git sets is inherited, what Git dropped is an addition",
+      what: "for a client-side apply, fields in Git are migrated and the others are additions",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -42,7 +42,7 @@ describe("findDrift for ownership drift", () => {
       ],
     },
     {
-      what: "before-first-apply says who owns, not who wrote",
+      what: "before-first-apply identifies the owner but not the writer",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -57,7 +57,7 @@ describe("findDrift for ownership drift", () => {
       ],
     },
     {
-      what: "ancient-changes is reported and left",
+      what: "ancient-changes is reported but not reverted",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -69,7 +69,7 @@ describe("findDrift for ownership drift", () => {
       out: [`added /data/b - → "2" by ancient-changes/Update (unknown)`],
     },
     {
-      what: "an addition of another apiVersion than ours is reported and left: the path may mean something else there",
+      what: "an addition at another apiVersion is reported but not reverted",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -81,7 +81,7 @@ describe("findDrift for ownership drift", () => {
       out: [`added /data/b - → "2" by x/Update (recorded)`],
     },
     {
-      what: "ancient-changes is taken from where the user lists the path",
+      what: "ancient-changes is reverted at paths in ownership.revert",
       given: {
         live: live(
           { a: "1", b: "2" },
@@ -94,7 +94,7 @@ describe("findDrift for ownership drift", () => {
       out: [`added /data/b - → "2" by ancient-changes/Update (unknown) !`],
     },
     {
-      what: "an earlier name of ours is inherited as a whole, also what Git dropped",
+      what: "an entry under an earlier name is migrated whole, including fields that Git removed",
       given: {
         live: live(
           { a: "1", b: "2" },

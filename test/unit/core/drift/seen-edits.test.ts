@@ -33,7 +33,7 @@ function brief(edits: readonly SeenEdit[]): readonly string[] {
 describe("recording which write removed or set a field", () => {
   test.each<{ what: string; after: JsonObject; seen: readonly string[] }>([
     {
-      what: "it wrote something else at once and has a new entry",
+      what: "the writer also set a field, and has a new entry",
       after: live(
         { b: "1", c: "1", d: "1" },
         oursWithoutA,
@@ -43,27 +43,27 @@ describe("recording which write removed or set a field", () => {
       seen: [`/data/a = "1" by edit/Update`],
     },
     {
-      what: "it had an entry, which has another time",
+      what: "the writer's entry has a new time",
       after: live({ b: "1", c: "2" }, oursWithoutA, rawEntry("k9s", fields("c"), LATER)),
       seen: [`/data/a = "1" by k9s/Update`],
     },
     {
-      what: "in the same second: its entry owns more",
+      what: "the writer's entry gained fields within the same second",
       after: live({ b: "1", c: "1", d: "1" }, oursWithoutA, rawEntry("k9s", fields("c", "d"))),
       seen: [`/data/a = "1" by k9s/Update`],
     },
     {
-      what: "it only took away: nobody gained anything",
+      what: "the write only removed a field, so the writer is unknown",
       after: live({ b: "1", c: "1" }, oursWithoutA, rawEntry("k9s", fields("c"))),
       seen: [`/data/a = "1" by ?`],
     },
     {
-      what: "its own entry shrank with what it took away: that gains nothing, either",
+      what: "an entry that only shrank does not identify the writer",
       after: live({ b: "1" }, oursWithoutA),
       seen: [`/data/a = "1" by ?`, `/data/c = "1" by ?`],
     },
     {
-      what: "the server merged old entries in the same write: two gained",
+      what: "two entries gained fields, because the server merged old ones",
       after: live(
         { b: "1", c: "1", d: "1" },
         oursWithoutA,
@@ -74,7 +74,7 @@ describe("recording which write removed or set a field", () => {
     },
     { what: "ownership was reset", after: live({ b: "1", c: "1" }), seen: [`/data/a = "1" by ?`] },
     {
-      what: "an apply put something there",
+      what: "an apply set a value",
       after: live(
         { a: "2", b: "1", c: "1", d: "1" },
         oursWithoutA,
@@ -84,12 +84,12 @@ describe("recording which write removed or set a field", () => {
       seen: [`/data/a = "1" → "2" by helm/Apply`, `/data/d = undefined → "1" by helm/Apply`],
     },
     {
-      what: "our own apply is of no interest",
+      what: "Lockstep's own apply is not recorded",
       after: live({ a: "2", b: "1", c: "1" }, marked, rawEntry("k9s", fields("c"))),
       seen: [],
     },
     {
-      what: "only the status moved",
+      what: "only the status changed",
       after: { ...before, status: { a: 1 } },
       seen: [],
     },
@@ -151,18 +151,18 @@ describe("attributing a removal", () => {
     drift?: Partial<Drift>;
     named: string;
   }>([
-    { what: "all that Git wants stood there", named: "k9s (recorded)" },
+    { what: "the write removed the whole desired value", named: "k9s (recorded)" },
     { what: "part of it was gone before", value: { x: "1" }, named: " (unknown)" },
     { what: "it had another value before", value: { ...held, x: "2" }, named: " (unknown)" },
-    { what: "another place", seen: { path: "/data/b" }, named: " (unknown)" },
-    { what: "the write shows nobody", seen: { writer: undefined }, named: " (unknown)" },
+    { what: "an edit of another path", seen: { path: "/data/b" }, named: " (unknown)" },
+    { what: "the writer is unknown", seen: { writer: undefined }, named: " (unknown)" },
     {
-      what: "our own apply",
+      what: "Lockstep's own apply",
       seen: { writer: { ...k9s, manager: "lockstep", operation: "Apply" } },
       named: " (unknown)",
     },
     {
-      what: "another class is named by ownership",
+      what: "another drift class keeps its attribution",
       drift: { class: "changed" },
       named: " (unknown)",
     },
@@ -180,17 +180,17 @@ describe("attributing a value that an apply set", () => {
   const held: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
   const helm = { manager: "helm", operation: "Apply", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{ what: string; seen?: Partial<SeenEdit>; drift?: Partial<Drift>; named: string }>([
-    { what: "its write was seen, and it let go since", named: "helm (recorded)" },
-    { what: "another value stands there by now", seen: { after: "3" }, named: "argocd (unknown)" },
-    { what: "another place", seen: { path: "/data/b" }, named: "argocd (unknown)" },
-    { what: "the write shows nobody", seen: { writer: undefined }, named: "argocd (unknown)" },
+    { what: "the watch saw a writer that no longer owns the value", named: "helm (recorded)" },
+    { what: "the live value has changed since", seen: { after: "3" }, named: "argocd (unknown)" },
+    { what: "an edit of another path", seen: { path: "/data/b" }, named: "argocd (unknown)" },
+    { what: "the writer is unknown", seen: { writer: undefined }, named: "argocd (unknown)" },
     {
-      what: "an update is named by ownership",
+      what: "an Update owner keeps its attribution",
       drift: { operation: "Update", attribution: "recorded" },
       named: "argocd (recorded)",
     },
     {
-      what: "who owns it too is no question",
+      what: "ownership drift keeps its attribution",
       drift: { class: "coowned", attribution: "recorded" },
       named: "argocd (recorded)",
     },

@@ -29,7 +29,7 @@ test.each<readonly [string, Sighting, string]>([
     "unwatched by  as of 2026-01-01T10:00:00.000000Z",
   ],
   [
-    "clocks of machines may differ by the slack",
+    "a Lease that just expired is tolerated as clock skew",
     lease("a-1", "2026-01-01T11:59:16.000000Z"),
     "watched by a-1 as of 2026-01-01T11:59:16.000000Z",
   ],
@@ -39,7 +39,7 @@ test.each<readonly [string, Sighting, string]>([
     "unwatched by  as of 2026-01-01T11:59:56.000000Z",
   ],
   [
-    "what was written after the last renewal is newer",
+    "a write after the last renewal gives the later time",
     lease("", "2026-01-01T08:00:00.000000Z"),
     "unwatched by  as of 2026-01-01T09:00:00Z",
   ],
@@ -49,12 +49,12 @@ test.each<readonly [string, Sighting, string]>([
     "unwatched by  as of 2026-01-01T09:00:00Z",
   ],
   [
-    "who may not read it knows no more than the last write",
+    "an unreadable Lease leaves only the time of the last write",
     { kind: "unreadable", reason: "forbidden" },
     "unknown by  as of 2026-01-01T09:00:00Z",
   ],
   [
-    "a forged time is no sign of life",
+    "an invalid renewal time does not count as alive",
     lease("a-1", "soon"),
     "unwatched by  as of 2026-01-01T09:00:00Z",
   ],

@@ -79,12 +79,12 @@ describe("fights in the state ConfigMap", () => {
 
   test.each([
     ["no JSON", "fights"],
-    ["another form", '[{"id":"a"}]'],
+    ["JSON of another shape", '[{"id":"a"}]'],
     [
-      "a number that is none",
+      "an invalid number",
       renderFights(new Map([[ID, fights]])).replace(/"count":\d+/, '"count":-1'),
     ],
-    ["nested deep", `${"[".repeat(20_000)}${"]".repeat(20_000)}`],
+    ["deeply nested JSON", `${"[".repeat(20_000)}${"]".repeat(20_000)}`],
   ])("are read as none from %s", (_title, text) => {
     expect(readFights(text)).toEqual(new Map());
   });

@@ -87,15 +87,15 @@ describe("the state ConfigMap", () => {
   });
 
   test.each([
-    { title: "nothing but a name", live: parentWith("{name: a}") },
+    { title: "a ConfigMap with only a name", live: parentWith("{name: a}") },
     {
-      title: "values that are no text",
+      title: "data with values that are not strings",
       live: {
         ...parentWith("{annotations: {applyset.kubernetes.io/contains-group-kinds: 7}}"),
         data: { revision: 7, "status.json": ["x"] },
       },
     },
-    { title: "a list for data", live: { ...parentWith("{name: a}"), data: ["x"] } },
+    { title: "data that is a list", live: { ...parentWith("{name: a}"), data: ["x"] } },
   ])("$title reads as empty", ({ live }) => {
     expect(readParent(live)).toEqual(EMPTY_PARENT);
   });

@@ -84,35 +84,35 @@ describe("findRemovedPaths and findCoOwners", () => {
 
   test.each([
     {
-      what: "the hold of a foreign manager on a map that would be left empty is taken",
+      what: "a map that would be left empty is taken from a foreign co-owner",
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
       other: rawEntry("kubectl-create", { "f:spec": { ".": {}, "f:rules": { ".": {} } } }),
       moves: [`kubectl-create {"f:spec":{".":{},"f:rules":{}}}`],
       releases: {},
     },
     {
-      what: "so is that of an allowed one who owns nothing in it",
+      what: "a map that would be left empty is taken from an allowed manager that owns nothing in it",
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
       other: rawEntry("operator", { "f:spec": { "f:rules": {}, "f:size": {} } }),
       moves: [`operator {"f:spec":{"f:rules":{}}}`],
       releases: {},
     },
     {
-      what: "a map in which an allowed manager owns something is given up, so that it stays with that",
+      what: "a map with an allowed manager's field is disowned, so that the field remains",
       owned: { "f:spec": { "f:rules": { ".": {}, "f:a": {} } } },
       other: rawEntry("operator", { "f:spec": { "f:rules": { ".": {}, "f:tuned": {} } } }),
       moves: [],
       releases: { "f:spec": { "f:rules": {} } },
     },
     {
-      what: "what somebody scaled to the same number is taken",
+      what: "replicas that a user scaled to the same number are taken over",
       owned: { "f:spec": { "f:replicas": {} } },
       other: rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
       moves: [`kubectl {"f:spec":{"f:replicas":{}}}`],
       releases: {},
     },
     {
-      what: "what an autoscaler scaled to stays",
+      what: "replicas that an autoscaler set are kept",
       owned: { "f:spec": { "f:replicas": {} } },
       other: rawEntry(
         "kube-controller-manager",

@@ -14,11 +14,11 @@ const INTENT = { data: { a: "1", b: "1", c: "1" } };
 
 test.each([
   {
-    what: "what an update or an apply owns of the intent",
+    what: "finds the desired paths that other managers own by Update or Apply",
     left: "",
     taken: ["/data/a", "/data/b"],
   },
-  { what: "but what is left alone", left: "/data/a", taken: ["/data/b"] },
+  { what: "skips exempt paths", left: "/data/a", taken: ["/data/b"] },
 ])("$what, excluding scale writes and additions", ({ left, taken }) => {
   const found = findTakenPaths(
     readManagerEntries(LIVE).entries,

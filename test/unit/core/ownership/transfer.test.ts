@@ -54,7 +54,7 @@ describe("planTransfer", () => {
     out: readonly string[];
   }>([
     {
-      what: "only the moved path leaves, the others stay as read",
+      what: "moves only the given path, and keeps other entries as read",
       entries: [own, peer, edit],
       moves: [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]],
       out: [
@@ -64,7 +64,7 @@ describe("planTransfer", () => {
       ],
     },
     {
-      what: "an entry that has nothing left goes",
+      what: "drops an entry that has no fields left",
       entries: [own, edit, peer],
       moves: [["peer/Apply", { "f:data": { "f:b": {} } }]],
       out: [
@@ -73,7 +73,7 @@ describe("planTransfer", () => {
       ],
     },
     {
-      what: "several entries in any position at once",
+      what: "moves paths from several entries at once",
       entries: [peer, own, edit],
       moves: [
         ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
@@ -86,18 +86,18 @@ describe("planTransfer", () => {
       ],
     },
     {
-      what: "without an entry of ours, one is made",
+      what: "creates Lockstep's entry if it is missing",
       entries: [edit],
       moves: [["kubectl-edit/Update", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } }]],
       out: [`lockstep/Apply {"f:data":{".":{},"f:b":{},"f:c":{}}}`],
     },
     {
-      what: "a path that the entry does not own is not invented",
+      what: "ignores a path that the entry does not own",
       entries: [own, edit],
       moves: [["kubectl-edit/Update", { "f:data": { "f:nope": {} } }]],
       out: [],
     },
-    { what: "no moves, no patch", entries: [own, edit], moves: [], out: [] },
+    { what: "returns no patch without moves", entries: [own, edit], moves: [], out: [] },
   ])("$what", ({ entries, moves, out }) => {
     const live = managed(body, entries);
     expect(brief(transfer(live, moves), live)).toEqual(out);

@@ -42,10 +42,10 @@ describe("findUnmanagedPaths", () => {
     { what: "every kind and name", more: {}, is: REPLICAS },
     { what: "its kind", more: { kinds: ["Deployment.apps"] }, is: REPLICAS },
     { what: "another kind", more: { kinds: ["StatefulSet.apps"] }, is: [] },
-    { what: "a name by its beginning", more: { names: ["db", "w*"] }, is: REPLICAS },
+    { what: "a name prefix", more: { names: ["db", "w*"] }, is: REPLICAS },
     { what: "another name", more: { names: ["we"] }, is: [] },
-    { what: "a time that is to come", more: { untilMs: 101 }, is: REPLICAS },
-    { what: "a time that has come", more: { untilMs: 100 }, is: [] },
+    { what: "an expiry in the future", more: { untilMs: 101 }, is: REPLICAS },
+    { what: "an expiry that has passed", more: { untilMs: 100 }, is: [] },
   ])("a rule for $what", ({ more, is }) => {
     expect(lines({ ignore: [rule(more)] })).toEqual(is);
   });

@@ -30,21 +30,21 @@ test.each<Row>([
     expected: "restart: it has the label lockstep.dev/watched-by: lockstep",
   },
   {
-    what: "one for another agent",
+    what: "a Secret labelled for another agent",
     kind: "apps/v1 Deployment",
     body: TEMPLATE,
     labels: { "lockstep.dev/watched-by": "other" },
     expected: "none: it has no label lockstep.dev/watched-by: lockstep",
   },
   {
-    what: "a workload that asks",
+    what: "a workload with restart: on",
     kind: "apps/v1 StatefulSet",
     body: TEMPLATE,
     annotations: { "lockstep.dev/restart": "on" },
     expected: "restart: lockstep.dev/restart is on",
   },
   {
-    what: "a workload that does not want it",
+    what: "a workload with restart: off",
     kind: "apps/v1 DaemonSet",
     body: TEMPLATE,
     annotations: { "lockstep.dev/restart": "off" },
@@ -52,7 +52,7 @@ test.each<Row>([
     expected: "none: lockstep.dev/restart is off",
   },
   {
-    what: "a custom kind whose template is where the config says",
+    what: "a custom kind with a configured template path",
     kind: "machines.example/v1 Engine",
     body: { spec: { machine: { template: { spec: POD } } } },
     restarts: {
@@ -62,21 +62,21 @@ test.each<Row>([
     expected: "restart: secrets.watch is all",
   },
   {
-    what: "all are watched",
+    what: "secrets.watch is all",
     kind: "apps/v1 Deployment",
     body: TEMPLATE,
     restarts: { watch: "all" },
     expected: "restart: secrets.watch is all",
   },
   {
-    what: "none is watched",
+    what: "secrets.watch is off",
     kind: "apps/v1 Deployment",
     body: TEMPLATE,
     restarts: { watch: "off" },
     expected: "none: secrets.watch is off",
   },
   {
-    what: "it pulls images",
+    what: "an image pull secret",
     kind: "apps/v1 Deployment",
     body: { spec: { template: { spec: PULL } } },
     restarts: { watch: "all" },

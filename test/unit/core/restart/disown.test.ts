@@ -14,8 +14,8 @@ test.each([
   ["of a StatefulSet", WAVE.replace("Deployment", "StatefulSet"), ["u1"]],
   ["of another kind", WAVE.replace("Deployment", "ReplicaSet"), []],
   ["of another version", WAVE.replace("apps/v1", "apps/v1beta1"), []],
-  ["that controls", WAVE.replace("controller: false", "controller: true"), []],
-  ["that says nothing of control", WAVE.replace(", controller: false", ""), []],
+  ["that is a controller", WAVE.replace("controller: false", "controller: true"), []],
+  ["without the controller field", WAVE.replace(", controller: false", ""), []],
   ["that does not block", WAVE.replace("Deletion: true", "Deletion: false"), []],
   ["with more fields", WAVE.replace("{ ", "{ more: 1, "), []],
 ])("an owner %s", (_, owner, uids) => {

@@ -11,17 +11,21 @@ function entry(manager: string, operation: "Apply" | "Update"): JsonObject {
 
 describe("which marks count as Lockstep's", () => {
   test.each([
-    { what: "we applied it", owners: [entry("lockstep", "Apply")], isOurs: true },
-    { what: "we did under an earlier name", owners: [entry("oldstep", "Apply")], isOurs: true },
+    { what: "Lockstep applied it", owners: [entry("lockstep", "Apply")], isOurs: true },
     {
-      what: "somebody holds it with us",
+      what: "Lockstep applied it under an earlier name",
+      owners: [entry("oldstep", "Apply")],
+      isOurs: true,
+    },
+    {
+      what: "another manager co-owns it",
       owners: [entry("kubectl", "Update"), entry("lockstep", "Apply")],
       isOurs: true,
     },
-    { what: "the list of owners was lost", owners: [], isOurs: true },
-    { what: "somebody else wrote it", owners: [entry("kubectl", "Update")], isOurs: false },
+    { what: "managedFields was reset", owners: [], isOurs: true },
+    { what: "another manager wrote it", owners: [entry("kubectl", "Update")], isOurs: false },
     {
-      what: "somebody forges our name, without an apply",
+      what: "an Update under Lockstep's name wrote it",
       owners: [entry("lockstep", "Update")],
       isOurs: false,
     },

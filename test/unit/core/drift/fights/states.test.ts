@@ -16,9 +16,9 @@ test.each<{
   readonly left?: LeftPlaces;
   readonly rows: readonly string[];
 }>([
-  { what: "once is none", times: 1, atMinute: 1, rows: [] },
-  { what: "twice is within the budget", times: 2, atMinute: 1, rows: ["2 in-budget"] },
-  { what: "and stays so", times: 2, atMinute: 60, rows: ["2 in-budget"] },
+  { what: "one revert is not a fight", times: 1, atMinute: 1, rows: [] },
+  { what: "two reverts are within the budget", times: 2, atMinute: 1, rows: ["2 in-budget"] },
+  { what: "a fight within the budget stays listed", times: 2, atMinute: 60, rows: ["2 in-budget"] },
   { what: "a spent budget", times: 5, atMinute: 2, rows: ["5 contested, contested now"] },
   {
     what: "a spent budget with onBudget: stop",
@@ -29,21 +29,21 @@ test.each<{
   },
   { what: "contested, then quiet", times: 5, atMinute: 12, rows: ["5 quiet"] },
   {
-    what: "contested, and the place is left by now",
+    what: "contested, and the path is no longer enforced",
     times: 5,
     atMinute: 2,
     left: new Map([["/data/x", "ignored"]]),
     rows: ["5 left: ignored"],
   },
   {
-    what: "contested, and the object is left by now",
+    what: "contested, and the object is no longer enforced",
     times: 5,
     atMinute: 2,
     left: new Map([["", "mode off"]]),
     rows: ["5 left: mode off"],
   },
   {
-    what: "contested, and another place is left by now",
+    what: "contested, and another path is no longer enforced",
     times: 5,
     atMinute: 2,
     left: new Map([["/data/y", "ignored"]]),

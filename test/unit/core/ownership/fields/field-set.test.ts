@@ -42,7 +42,7 @@ describe("parseFieldSet, then formatFieldSet", () => {
     { what: "a leaf with a dot", json: { "f:a": { ".": {} } }, out: `{"f:a":{}}` },
     { what: "a dot at the root", json: { ".": {} }, out: `{}` },
     {
-      what: "names with dots, spaces, nothing",
+      what: "names with dots or spaces, and the empty name",
       json: { "f:a.b c\\d": {}, "f:": {} },
       out: `{"f:":{},"f:a.b c\\\\d":{}}`,
     },
@@ -80,7 +80,7 @@ describe("parseFieldSet, then formatFieldSet", () => {
       out: `{"v:2.5":{},"v:10":{},"v:\\"a\\"":{},"v:false":{},"v:[1]":{},"v:{}":{},"v:null":{}}`,
     },
     {
-      what: "a field set behind U+FFFD by bytes",
+      what: "fields around U+FFFD sort by their bytes",
       json: { "f:\u{1F600}": {}, "f:\uFFFD": {} },
       out: `{"f:\uFFFD":{},"f:\u{1F600}":{}}`,
     },
@@ -122,8 +122,16 @@ describe("parseFieldSet, then formatFieldSet", () => {
       json: { "v:9007199254740993": {} },
       out: `refused: "v:9007199254740993" does not contain a supported JSON value`,
     },
-    { what: "no object below", json: { "f:a": 1 }, out: "refused: a field set is not an object" },
-    { what: "no object at all", json: null, out: "refused: a field set is not an object" },
+    {
+      what: "a child that is not an object",
+      json: { "f:a": 1 },
+      out: "refused: a field set is not an object",
+    },
+    {
+      what: "a root that is not an object",
+      json: null,
+      out: "refused: a field set is not an object",
+    },
   ])("$what → $out", ({ json, out }) => {
     expect(brief(json)).toBe(out);
   });
