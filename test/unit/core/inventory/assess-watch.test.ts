@@ -24,7 +24,7 @@ test.each<readonly [string, Sighting, string]>([
     "watched by a-1 as of 2026-01-01T11:59:56.000000Z",
   ],
   [
-    "an agent that was killed long ago still stands in its Lease",
+    "an expired Lease does not count, although it still names a holder",
     lease("a-1", "2026-01-01T10:00:00.000000Z"),
     "unwatched by  as of 2026-01-01T10:00:00.000000Z",
   ],
@@ -34,7 +34,7 @@ test.each<readonly [string, Sighting, string]>([
     "watched by a-1 as of 2026-01-01T11:59:16.000000Z",
   ],
   [
-    "one that ended gave its Lease back",
+    "a released Lease means that no agent is watching",
     lease("", "2026-01-01T11:59:56.000000Z"),
     "unwatched by  as of 2026-01-01T11:59:56.000000Z",
   ],
