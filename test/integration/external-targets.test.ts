@@ -19,8 +19,8 @@ import {
 const KIBANA = "Kibana.kibana.k8s.elastic.co";
 const AT_9 = { kind: "version", version: "9.1.0" };
 
-describe("O12: asking a target outside the cluster", () => {
-  test("user and password, at the root of Elasticsearch", async () => {
+describe("querying a target outside the cluster", () => {
+  test("sends basic authentication to the root of Elasticsearch", async () => {
     const server = await startVersionServer();
     server.handle = saysVersion("9.1.0");
     expect(await askServer(server)).toEqual(AT_9);
@@ -28,7 +28,7 @@ describe("O12: asking a target outside the cluster", () => {
     expect(server.requests).toEqual([`/ Basic ${basic}`]);
   });
 
-  test("an API key, below the path of the URL, at the status of Kibana", async () => {
+  test("sends an API key to Kibana's status endpoint, below the URL's path", async () => {
     const server = await startVersionServer();
     server.handle = saysVersion("9.1.0");
     const keys = { url: `https://127.0.0.1:${server.port}/kibana/`, "api-key": "aGVsbG8=\n" };
@@ -62,13 +62,13 @@ describe("O12: asking a target outside the cluster", () => {
     expect(server.requests).toHaveLength(1);
   });
 
-  test("64 KiB are read", async () => {
+  test("reads a response of up to 64 KiB", async () => {
     const server = await startVersionServer();
     server.handle = saysText(largeAnswer(63));
     expect(await askServer(server)).toEqual(AT_9);
   });
 
-  test("the time-out ends it, however slowly it speaks", async () => {
+  test("times out on a response that trickles in", async () => {
     const server = await startVersionServer();
     server.handle = (_request, response) => {
       response.write("{");
@@ -78,7 +78,7 @@ describe("O12: asking a target outside the cluster", () => {
     expect(await askServer(server, { timeoutMs: 500 })).toMatchObject({ fault: "timed-out" });
   });
 
-  test("whoever ends the question ends it", async () => {
+  test("aborting the signal ends the request", async () => {
     const server = await startVersionServer();
     server.handle = () => undefined;
     const ended = new AbortController();
@@ -89,7 +89,7 @@ describe("O12: asking a target outside the cluster", () => {
   });
 });
 
-describe("O12: TLS", () => {
+describe("TLS", () => {
   test.each([
     ["the CA of another", caOfAnother, "tls-failed"],
     ["no CA: the usual roots", noCa, "tls-failed"],
@@ -102,7 +102,7 @@ describe("O12: TLS", () => {
     expect(server.requests).toEqual([]);
   });
 
-  test("not even a process that trusts everybody does", async () => {
+  test("verifies certificates even with NODE_TLS_REJECT_UNAUTHORIZED=0", async () => {
     vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
     onTestFinished(() => {
       vi.unstubAllEnvs();
@@ -113,7 +113,7 @@ describe("O12: TLS", () => {
     });
   });
 
-  test("a name that the certificate does not have; the connection went to the address that was checked", async () => {
+  test("connects to the checked address, and rejects a host name that is not in the certificate", async () => {
     const server = await startVersionServer();
     server.handle = saysVersion("9.1.0");
     expect([
@@ -123,7 +123,7 @@ describe("O12: TLS", () => {
     ]).toEqual(["9.1.0", "tls-failed", 1]);
   });
 
-  test("no TLS at all", async () => {
+  test("rejects a server without TLS", async () => {
     const server = await startVersionServer();
     const plain = createServer((socket) => socket.end("HTTP/1.1 200 OK\r\n\r\n"));
     await new Promise<void>((resolve) => {
@@ -141,7 +141,7 @@ describe("O12: TLS", () => {
   });
 });
 
-describe("O12: who may be asked", () => {
+describe("the allow list", () => {
   test.each<readonly [string, Asking, string]>([
     ["a host that is not listed", { allow: ["es.example"] }, "not-allowed"],
     ["another port", { allow: ["127.0.0.1:1"] }, "not-allowed"],
@@ -176,7 +176,7 @@ describe("O12: who may be asked", () => {
     expect(server.requests).toEqual([]);
   });
 
-  test("a name is looked up once, and what it leads to later does not count", async () => {
+  test("resolves a name once, and ignores later DNS answers", async () => {
     const server = await startVersionServer();
     const resolved: string[] = [];
     await askServer(server, {

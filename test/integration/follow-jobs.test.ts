@@ -23,7 +23,7 @@ function event(type: string, object: JsonObject): string {
   return `${JSON.stringify({ type, object })}\n`;
 }
 
-/** A server that makes and deletes so many objects, one after the other; the last one stays. */
+/** A server that creates and deletes `count` objects in turn, but keeps the last one. */
 async function serve(kind: Kind, count: number): Promise<ScriptedApi> {
   return startScriptedApi((request, response) => {
     if (request.url?.includes("watch=true") !== true) {
@@ -42,7 +42,7 @@ async function serve(kind: Kind, count: number): Promise<ScriptedApi> {
 test.each([
   { title: "Jobs: the newest hundred", kind: JOB, gone: 100 },
   { title: "other kinds: none", kind: CONFIG_MAP, gone: 0 },
-])("B18: how deleted objects were, $title", async ({ kind, gone }) => {
+])("remembers the last state of deleted objects, $title", async ({ kind, gone }) => {
   const { client } = await serve(kind, 101);
   const following = new Informer({
     client,

@@ -18,7 +18,7 @@ const KIND = {
   hasStatusSubresource: false,
 };
 
-/** Like the real ones, but a thousand times as fast or so. */
+/** The production timings, shortened about a thousandfold. */
 const TIMES = {
   watchSeconds: 290,
   idleMs: 1_500,
@@ -29,7 +29,7 @@ const TIMES = {
 };
 
 describe("Informer", () => {
-  test("a server that closes each watch at once is not asked in a tight loop", async () => {
+  test("backs off from a server that closes each watch at once", async () => {
     const watchedAtMs: number[] = [];
     const api = await startScriptedApi(
       serve({
@@ -44,7 +44,8 @@ describe("Informer", () => {
       times: { ...TIMES, shortWatchMs: 10_000, backOffMs: 50, backOffMsMax: 10_000 },
     });
     await eventually("five watches", () => watchedAtMs.length >= 5);
-    // 50 → 100 → 200 → 400 ms, half of which is chance.
+    // The backoff is 50, 100, 200, then 400 ms, and jitter may halve it. A busy machine only
+    // lengthens it.
     expect(watchedAtMs[4] - watchedAtMs[3]).toBeGreaterThan(150);
     expect([following.state().kind, listsOf(api)]).toEqual(["synced", 1]);
   });
@@ -81,7 +82,7 @@ describe("Informer", () => {
   test.each([
     { how: "in the stream", status: 200 },
     { how: "as the answer", status: 410 },
-  ])("410 $how lists anew and drops what went meanwhile", async ({ status }) => {
+  ])("410 $how causes a new list, which drops deleted objects", async ({ status }) => {
     let lists = 0;
     const expired = { kind: "Status", code: 410, message: "too old resource version" };
     const api = await startScriptedApi(
@@ -102,7 +103,7 @@ describe("Informer", () => {
     expect([lists, following.state().kind]).toEqual([2, "synced"]);
   });
 
-  test("the end of an earlier object of that name does not remove the present one", async () => {
+  test("the deletion of an earlier object with the same name does not remove the current one", async () => {
     const api = await startScriptedApi(
       serve({
         list: () => [configMap("a", "1")],
@@ -118,7 +119,7 @@ describe("Informer", () => {
     expect(namesIn(following)).toEqual(["a", "b"]);
   });
 
-  test("an event that comes in pieces, cut inside of a character, is one event", async () => {
+  test("an event that is split inside a character is read as one event", async () => {
     const text = Buffer.from(event("ADDED", configMap("ü", "2")));
     const cut = text.indexOf(Buffer.from("ü")) + 1;
     const api = await startScriptedApi(
@@ -135,7 +136,7 @@ describe("Informer", () => {
     expect(namesIn(following)).toEqual(["ü"]);
   });
 
-  test("a connection on which nothing comes is given up, and the next one is used", async () => {
+  test("an idle connection is replaced by a new one", async () => {
     let watches = 0;
     const api = await startScriptedApi(
       serve({
@@ -178,7 +179,7 @@ describe("Informer", () => {
     expect(following.state().reason).toContain("not a Kubernetes list");
   });
 
-  test("a server error keeps the last known objects and says why; then all is well again", async () => {
+  test("a server error keeps the last known objects and reports the reason until it recovers", async () => {
     let isBroken = false;
     const sound = serve({
       list: () => [configMap("a", "1")],
@@ -204,7 +205,7 @@ describe("Informer", () => {
     await eventually("synced again", () => following.state().kind === "synced");
   });
 
-  test("a handler that throws is reported, and following goes on", async () => {
+  test("a handler that throws is logged, and the watch continues", async () => {
     const errors: string[] = [];
     const log: LogPort = { ...SILENT_LOG, error: (message) => errors.push(message) };
     const api = await startScriptedApi(

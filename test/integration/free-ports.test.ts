@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../support/real/free-ports.ts";
 
-test("ports lie below those that the system gives to connections and to listen(0)", async () => {
+test("ports are below the ephemeral range", async () => {
   expect(Math.max(...(await freePorts(20)))).toBeLessThan(32_768);
 });
 

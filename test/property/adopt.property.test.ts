@@ -21,7 +21,7 @@ function documentsOf(text: string): readonly Json[] {
   });
 }
 
-/** The documents with the edit made, by other means than the code that is judged. */
+/** Applies the edit to the documents, independently of the code under test. */
 function edited(values: readonly Json[], { document, steps, live }: LiveEdit): readonly Json[] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a copy that only this test changes
   const copies = JSON.parse(JSON.stringify(values)) as Record<Step, never>[];
@@ -52,13 +52,13 @@ function driftOf(edit: LiveEdit, values: readonly Json[], id: Manifest["id"]): A
   return { ...drift, desired, live: edit.live };
 }
 
-/** What others read from the same anchor, and a number that YAML cannot say, are the only reasons. */
+/** An edit may be skipped only for a shared anchor, or for a number that YAML cannot represent. */
 function isExplained(outcome: string, { live }: AdoptableDrift, text: string): boolean {
   if (outcome === "already" || /1e\+21/.test(JSON.stringify(live ?? ""))) return true;
   return /[&*]x\d/.test(text) && ["shared-anchor", "merged"].includes(outcome);
 }
 
-test("an adopt edit says the live value, nothing else, and touches no other line", () => {
+test("an adopt edit writes exactly the live value, and touches no other line", () => {
   const told = new Map<string, number>();
   fc.assert(
     fc.property(fc.gen(), (draw) => {
@@ -95,7 +95,7 @@ test("an adopt edit says the live value, nothing else, and touches no other line
   expect((told.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
 });
 
-test("several edits of one file at once: what is said to be edited is, and nothing else", () => {
+test("with several edits of one file, exactly those reported as edited are made", () => {
   fc.assert(
     fc.property(fc.gen(), (draw) => {
       const text = drawYaml(draw);
@@ -127,7 +127,7 @@ function compare(a: LiveEdit, b: LiveEdit): number {
   return Number(a.steps.at(-1)) - Number(b.steps.at(-1)) || 0;
 }
 
-/** Those of which none lies at or below the place of another one, and which add nothing to one list. */
+/** Drops edits whose path overlaps an earlier one, or that add to the same list. */
 function apart(edits: readonly LiveEdit[]): readonly LiveEdit[] {
   return edits.filter((edit, index) =>
     edits.slice(0, index).every((other) => {

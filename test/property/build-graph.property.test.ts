@@ -20,7 +20,9 @@ const reference = fc.record({
   suffix: fc.constantFrom(...SUFFIXES),
 });
 
-/** Up to eight Elasticsearch that refer to and come after one another in any way. */
+/**
+ * Up to eight Elasticsearch objects with arbitrary references and `after` annotations between them.
+ */
 const manifests: fc.Arbitrary<Manifest[]> = fc
   .uniqueArray(fc.constantFrom(...NAMES), { minLength: 1 })
   .chain((names) =>
@@ -62,7 +64,7 @@ function ends({ dependent, target }: Edge): string {
   return `${objectKey(dependent)} ${objectKey(target)}`;
 }
 
-describe("buildGraph, laws", () => {
+describe("buildGraph", () => {
   test("does not depend on the order of the manifests", () => {
     fc.assert(
       fc.property(shuffledPair, ([written, shuffled]) => {
@@ -121,7 +123,7 @@ describe("buildGraph, laws", () => {
   });
 });
 
-/** Plain search, as a judge of Tarjan's. */
+/** A simple search, as the reference for Tarjan's algorithm. */
 function reaches(
   start: ObjectKey,
   goal: ObjectKey,
@@ -146,7 +148,7 @@ function withSpec(written: Manifest, spec: JsonObject): Manifest {
 }
 
 describe("bounds", () => {
-  test("an annotation of any text gives items or faults, never a throw", () => {
+  test("any annotation text gives items or errors, and never throws", () => {
     fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (value) => {
         const { items, faults } = parseAfter({
@@ -159,7 +161,7 @@ describe("bounds", () => {
     );
   });
 
-  test("references of any JSON give edges or problems, never a throw", () => {
+  test("any JSON in a reference gives edges or problems, and never throws", () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (first, second) => {
         const spec = {
@@ -182,7 +184,7 @@ describe("bounds", () => {
     );
   });
 
-  test("a chain and a ring of 30,000 are within the stack", () => {
+  test("a chain and a cycle of 30,000 nodes do not overflow the call stack", () => {
     const chain = new Map(Array.from({ length: 30_000 }, (_, index) => [index, [index + 1]]));
     expect(findComponents(chain)).toHaveLength(30_000);
     const ring = new Map(
@@ -213,7 +215,8 @@ describe("bounds", () => {
       manifests: [manifest("Namespace/n"), ...written],
       associations: [],
     });
-    // Each object after its namespace, and four more edges for each index; the last annotation leads out of the set.
+    // Each object depends on its namespace, and each index adds four edges. The last annotation
+    // points outside the set.
     expect(graph.edges).toHaveLength(count * (4 + 4));
     expect(Math.max(...graph.tiers.values())).toBe(count + 2);
   });

@@ -14,7 +14,7 @@ import { redactAgain } from "../../src/core/documents/redaction.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { NOW_MS } from "../support/documents/status-builder.ts";
 
-/** Anything that moves a cursor, colours, hides or turns text. */
+/** Characters that move the cursor, or that colour, hide or reverse text. */
 const HARMFUL = /[\p{Cc}\p{Cf}\p{Co}\p{Cs}\u2028\u2029]/u;
 
 const hostile = fc.oneof(
@@ -134,7 +134,7 @@ test("with colours, the palette's codes are the only control characters", () => 
   );
 });
 
-test("JSON gives back the very document", () => {
+test("JSON output parses back to the same document", () => {
   fc.assert(
     fc.property(stack, (next) => {
       expect(JSON.parse(renderJson(next))).toEqual(JSON.parse(JSON.stringify(next)));
@@ -142,7 +142,7 @@ test("JSON gives back the very document", () => {
   );
 });
 
-test("a fitted line is never wider than the room, and whole when it fits", () => {
+test("a fitted line never exceeds the width, and is complete when it fits", () => {
   const span: fc.Arbitrary<Span> = fc.oneof(
     hostile,
     hostile.map((text) => ({ text, tone: "bad" as const })),

@@ -21,7 +21,7 @@ const KEYS = [
 ];
 
 describe("the config parser", () => {
-  test("never throws on any text, and each problem has a place", () => {
+  test("never throws on any text, and each problem has a location", () => {
     const piece = fc.constantFrom(
       ..."{}[]:,-&*!|>'\"#%@`?\n\t ab1".split(""),
       "stacks:",
@@ -67,7 +67,7 @@ describe("the config parser", () => {
     );
   });
 
-  test("one changed character of a right config is read or refused, never thrown", () => {
+  test("accepts or rejects a valid configuration with one changed character, and never throws", () => {
     fc.assert(
       fc.property(
         fc.nat(MINIMAL_CONFIG.length),
@@ -82,8 +82,8 @@ describe("the config parser", () => {
   });
 });
 
-describe("what the core accepts, the adapters can use", () => {
-  test("a schedule is one for node-cron", () => {
+describe("the adapters can use every value that the core accepts", () => {
+  test("a schedule is valid for node-cron", () => {
     const field = fc
       .array(
         fc.constantFrom(
@@ -106,7 +106,7 @@ describe("what the core accepts, the adapters can use", () => {
       .map((all) => all.join(""));
     fc.assert(
       fc.property(
-        // One drawn field: two would hide each other's faults.
+        // Only one field is random, because two would hide each other's errors.
         fc.integer({ min: 5, max: 6 }),
         fc.nat({ max: 4 }),
         field,

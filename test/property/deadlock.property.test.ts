@@ -12,7 +12,7 @@ import { runs } from "../support/runner/property-runs.ts";
 
 const RUNS = runs(60, { sample: 20 });
 
-/** Each comes after some of those before it. */
+/** Each object may depend on those before it. */
 const NAMES = [
   "Elasticsearch/shop/a",
   "Elasticsearch/shop/b",
@@ -22,14 +22,14 @@ const NAMES = [
   "Kibana/shop/f",
 ];
 const GATES = ["", "", "@exists", "@9.0 - 9.1", "@>=9.1"];
-/** Passes after which nothing is written any more. */
+/** Every scenario settles within this many passes. */
 const PASSES_MAX = 20;
 
 interface Written {
   readonly version: string;
-  /** Of a Kibana. */
+  /** The Elasticsearch that a Kibana refers to. */
   readonly reference: "a" | "b";
-  /** By place: the gate of an edge to that one; `undefined`: none. */
+  /** For each index in `NAMES`, the gate of the edge to that object, or `undefined` for no edge. */
   readonly after: readonly (string | undefined)[];
 }
 
@@ -48,12 +48,15 @@ function drawWritten(version: string): fc.Arbitrary<Written> {
 }
 
 interface Member {
-  /** `undefined`: it is new. */
+  /** `undefined` for a new object. */
   readonly before: Written | undefined;
   readonly now: Written;
 }
 
-/** What two commits say of each object. Mostly all go from one version to another, and plain objects are new. */
+/**
+ * Each object in two commits. Usually all change from one version to another, and ConfigMaps are
+ * new.
+ */
 const members: fc.Arbitrary<readonly Member[]> = fc
   .tuple(fc.constantFrom("9.0.0", "9.2.0", "9.2.0"), fc.constantFrom("9.0.0", "9.1.0"))
   .chain(([was, is]) =>
@@ -74,7 +77,7 @@ function manifestOf(index: number, { version, reference, after }: Written): Mani
   const name = NAMES[index] ?? "";
   const edges = NAMES.slice(0, index).flatMap((target, place) => {
     const gate = after[place];
-    // A range is about versions.
+    // A version range makes no sense for a ConfigMap.
     const isMeant = gate !== undefined && !(target.startsWith("Config") && /\d/.test(gate));
     return isMeant ? [`${long(target)}${gate}`] : [];
   });
@@ -86,14 +89,14 @@ function manifestOf(index: number, { version, reference, after }: Written): Mani
   return manifest(name, { spec: `{version: ${version}${refers}}`, ...order });
 }
 
-/** Rolled out. */
+/** The live object after its rollout. */
 function liveOf(wanted: Manifest, revision: string, version: string): JsonObject {
   return wanted.id.kind === "ConfigMap"
     ? appliedAt(wanted, revision)
     : runningAt(wanted, revision, version);
 }
 
-/** Written just now: it reports what it ran before, if anything. */
+/** The live object right after a write, still reporting its previous version, if any. */
 function rollingOf(wanted: Manifest, was: JsonObject | undefined): JsonObject {
   if (wanted.id.kind === "ConfigMap") return appliedAt(wanted, NEW);
   const version = textAt(was, "status", "version");
@@ -104,7 +107,7 @@ function rollingOf(wanted: Manifest, was: JsonObject | undefined): JsonObject {
   });
 }
 
-/** A cluster in which the writes of a pass are rolled out by the pass after the next. */
+/** A model cluster in which a write is rolled out two passes later. */
 function openWorld(drawn: readonly Member[]): {
   readonly look: () => ReturnType<typeof lookOf>;
   readonly write: (keys: readonly string[]) => void;
@@ -135,7 +138,7 @@ function openWorld(drawn: readonly Member[]): {
   };
 }
 
-test("who is told of a deadlock is never written; and whoever waits for ever waits for such, or for who waits for nobody", () => {
+test("an object reported as deadlocked is never written, and every permanent hold leads to a deadlock or to an object that is not held", () => {
   fc.assert(
     fc.property(members, (drawn) => {
       expect(play(drawn)).toEqual({ belied: [], unexplained: [] });
@@ -144,11 +147,11 @@ test("who is told of a deadlock is never written; and whoever waits for ever wai
   );
 });
 
-/** Makes passes until nothing moves any more. */
+/** Runs passes until nothing changes. */
 function play(drawn: readonly Member[]): {
-  /** Told of a deadlock, and written afterwards. */
+  /** Reported as deadlocked, but written later. */
   readonly belied: readonly string[];
-  /** Held for ever, and nobody says why. */
+  /** Held forever without an explanation. */
   readonly unexplained: readonly string[];
 } {
   const world = openWorld(drawn);

@@ -29,7 +29,9 @@ const { schema } = WIDGET;
 const TEXT = fc.constantFrom("1", "2");
 const NAMES = ["a", "b", "c", "d"];
 const NAME_SET = fc.shuffledSubarray(NAMES);
-/** Nobody owns an empty list of items: applying one may even take the struct around it away. */
+/**
+ * No manager owns an empty associative list, so applying one may even remove the struct around it.
+ */
 const SOME_NAMES = fc.shuffledSubarray(NAMES, { minLength: 1 });
 const MAP = fc.dictionary(fc.constantFrom("x", "y", "z"), TEXT);
 
@@ -99,7 +101,7 @@ describe("typed values", () => {
     );
   });
 
-  test("what is compared the other way round came where it went", () => {
+  test("swapping the sides of a comparison swaps added and removed paths", () => {
     fc.assert(
       fc.property(SPEC, SPEC, (live, next) => {
         const [a, b] = [{ spec: live }, { spec: next }];
@@ -115,7 +117,7 @@ describe("typed values", () => {
     );
   });
 
-  test("without all its paths nothing is left of an object", () => {
+  test("removing all paths of an object leaves it empty", () => {
     fc.assert(
       fc.property(SPEC, (spec) => {
         const object = { spec };
@@ -154,7 +156,7 @@ describe("histories", () => {
     );
   });
 
-  test("every update is what the object is afterwards, and the updater owns what it changed", () => {
+  test("an update replaces the object, and the updater owns what it changed", () => {
     fc.assert(
       fc.property(HISTORY, WRITE, (history, last) => {
         if (last.update === undefined) return;

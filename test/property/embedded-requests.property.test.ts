@@ -30,7 +30,7 @@ test("a merge patch twice is the same as once, and brings no null into an object
   );
 });
 
-test("an empty merge patch changes nothing, and an object without null comes out of nothing", () => {
+test("an empty merge patch changes nothing, and a patch without nulls merged into {} equals itself", () => {
   fc.assert(
     fc.property(fc.dictionary(key, json), (object) => {
       const isMade = hasNull(object) || isJsonEqual(mergePatch({}, object), object);
@@ -39,7 +39,7 @@ test("an empty merge patch changes nothing, and an object without null comes out
   );
 });
 
-test("what a JSON patch adds is there, and removing it gives back what was", () => {
+test("a JSON patch adds a value, and removing it restores the original", () => {
   fc.assert(
     fc.property(fc.dictionary(key, json), key, json, (object, name, value) => {
       const bare = Object.fromEntries(Object.entries(object).filter(([each]) => each !== name));
@@ -68,7 +68,7 @@ test("moving an item of a list there and back changes nothing", () => {
   );
 });
 
-test("a text is at fault exactly when it is no JSON", () => {
+test("a text is rejected exactly when it is not JSON", () => {
   const broken = fc
     .tuple(fc.json(), fc.nat(), fc.constantFrom(...TOKENS))
     .map(([text, at, token]) => {
@@ -93,7 +93,7 @@ function pointer(...steps: readonly string[]): string {
   return steps.map((step) => `/${step.replaceAll("~", "~0").replaceAll("/", "~1")}`).join("");
 }
 
-/** Whether null stands in an object, at any depth of objects. */
+/** Whether the value is null or has a null in its nested objects. */
 function hasNull(value: Json): boolean {
   return value === null || (isJsonObject(value) && Object.values(value).some(hasNull));
 }

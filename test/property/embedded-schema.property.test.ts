@@ -30,7 +30,7 @@ const CRD = schemaOfCrd({
   },
 });
 
-/** Mostly a value of the type, now and then anything. */
+/** Usually a value of the type, and occasionally any value. */
 function valueOf(schema: Schema, depth = 0): fc.Arbitrary<Json> {
   const odd = fc.constantFrom<Json>(null, "", "x", 0, 1.5, true, [], {}, { $patch: "delete" });
   if (depth > DEPTH_MAX) return odd;
@@ -68,7 +68,7 @@ const typed = fc
   )
   .chain((schema) => fc.tuple(fc.constant(schema), typedOf(schema, 0), typedOf(schema, 0)));
 
-test("what was decoded is decoded to itself", () => {
+test("decoding is idempotent", () => {
   fc.assert(
     fc.property(typed, ([schema, value]) => {
       const once = decodeObject(isJsonObject(value) ? value : {}, schema);
@@ -81,7 +81,7 @@ test("what was decoded is decoded to itself", () => {
   );
 });
 
-test("a strategic merge patch gives an object or a refusal, and an empty one changes nothing", () => {
+test("a strategic merge patch gives an object or an API error, and an empty one changes nothing", () => {
   fc.assert(
     fc.property(typed, ([schema, live, patch]) => {
       if (!isJsonObject(live) || !isJsonObject(patch)) return;

@@ -75,7 +75,7 @@ test("after any sequence of writes a store that is opened again has the same sta
   );
 });
 
-test("an earlier list is what the list was then, and the changes since lead from it to now", () => {
+test("a list at an old revision is unchanged, and the later changes lead to the current list", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const store = openTestStore();

@@ -12,7 +12,7 @@ import { runs } from "../support/runner/property-runs.ts";
 
 const WINDOW_MS = FIGHT_RULES.windowMs;
 
-/** Somebody with any patience, any names and up to forty places. */
+/** A competing writer with random delays and manager names, on up to forty fields. */
 const opponent: fc.Arbitrary<readonly Move[]> = fc
   .array(
     fc.record({
@@ -39,7 +39,7 @@ const rules: fc.Arbitrary<FightRules> = fc.record({
   onBudget: fc.constantFrom("slow" as const, "stop" as const),
 });
 
-/** The most in any window. */
+/** The largest number of times within any one window. */
 function mostIn(times: readonly number[], windowMs: number): number {
   return Math.max(
     0,
@@ -47,18 +47,19 @@ function mostIn(times: readonly number[], windowMs: number): number {
   );
 }
 
-test("whatever somebody does, an object is written no more often than its budget and the slow pace", () => {
+test("reverts of an object never exceed the budget plus the slow rate", () => {
   fc.assert(
     fc.property(opponent, rules, (moves, given) => {
       const { reverts } = playFight(moves, 12 * HOUR_MS, given);
-      // The budget, and after it 1, 2 and 5 minutes: four of them begin within ten.
+      // After the budget, the waits are 1, 2 and 5 minutes, so four more reverts start within ten
+      // minutes.
       expect(mostIn(reverts, WINDOW_MS)).toBeLessThanOrEqual(given.budget * 4 + 4);
     }),
     runs(200),
   );
 });
 
-test("whatever somebody does, what slows down never ends: a taken place is taken back within half a window", () => {
+test("in slow mode, every foreign change is still reverted within half a window", () => {
   fc.assert(
     fc.property(opponent, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
       const { reverts } = playFight(moves, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
@@ -71,7 +72,7 @@ test("whatever somebody does, what slows down never ends: a taken place is taken
   );
 });
 
-test("once somebody leaves it alone for a window nothing is contested", () => {
+test("an object is no longer contested after one window without foreign changes", () => {
   fc.assert(
     fc.property(opponent, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
       const { contested, reverts } = playFight(moves, 24 * HOUR_MS, { ...FIGHT_RULES, budget });

@@ -32,7 +32,7 @@ const KINDS = [
   ["example.com/v1", "Thing"],
 ] as const;
 
-/** Names that the rules ask for, so that what is drawn is nearly an object. */
+/** Field names that the health rules read, so that random values resemble real objects. */
 const NAMES = [
   "metadata",
   "spec",
@@ -131,7 +131,7 @@ describe("health", () => {
     );
   });
 
-  test("a rule is never ready by what is not there", () => {
+  test("a missing field never makes a rule ready", () => {
     const bare = { apiVersion: "example.com/v1", kind: "Thing", metadata: {} };
     const comparing = fc.constantFrom("==", "!=", "<", "<=", ">", ">=");
     const leaf = fc.tuple(
@@ -151,7 +151,7 @@ describe("health", () => {
     fc.assert(
       fc.property(text, (drawn) => {
         const parsed = parseExpression(drawn);
-        // Only what nests too deep is refused.
+        // Only expressions that are nested too deeply are rejected.
         const truth = parsed.ok ? evaluateExpression(parsed.value, bare) : "unknown";
         expect(truth).toBe("unknown");
       }),
@@ -159,7 +159,7 @@ describe("health", () => {
     );
   });
 
-  test("no text makes the reader of conditions throw, and what it reads can be asked of any JSON", () => {
+  test("the expression parser never throws, and its result can be evaluated on any JSON", () => {
     const piece = fc.constantFrom(
       ..."()[]!=<>&|.\"' \n-_a1é".split(""),
       "exists(",

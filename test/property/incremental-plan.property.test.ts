@@ -13,7 +13,7 @@ const SEEDS = Array.from({ length: suiteSize({ sample: 10, soak: 300 }) }, (_, s
 const PASSES = 40;
 
 test.each(SEEDS)(
-  "incremental and full planning agree on plan, memory and status (seed %i)",
+  "incremental and full planning agree on plan, object history and status (seed %i)",
   (seed) => {
     const stack = new RandomStack(takeDice(seed));
     const replan = checkedPlanner();

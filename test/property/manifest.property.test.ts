@@ -19,8 +19,8 @@ const piece = fc.constantFrom(
 const yamlLike = fc.array(piece, { maxLength: 25 }).map((pieces) => pieces.join(""));
 const anyText = fc.oneof(yamlLike, fc.string({ unit: "binary", maxLength: 60 }), fc.json());
 
-describe("the law: nothing throws on arbitrary YAML text", () => {
-  test("parseFile tells a place in the file with each problem", () => {
+describe("nothing throws on arbitrary YAML text", () => {
+  test("parseFile gives a location for each problem", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text: `kind: ${text}` });
@@ -47,7 +47,7 @@ describe("the law: nothing throws on arbitrary YAML text", () => {
     );
   });
 
-  test("a file is taken, left out or a problem, never dropped", () => {
+  test("a file is read, reported as skipped or rejected, but never silently dropped", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text });

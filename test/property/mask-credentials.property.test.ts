@@ -13,7 +13,7 @@ const token = fc
   .filter((text) => !/^[*.:/@]+$/.test(text) && !"https://***@host/shop.git: fatal".includes(text));
 const words = fc.string({ unit: fc.constantFrom(...Array.from("mnopq \n\"'<>:")), maxLength: 30 });
 
-test("a URL's user and password never get through, wherever the URL stands", () => {
+test("a URL's user and password are masked wherever the URL appears", () => {
   fc.assert(
     fc.property(
       fc.tuple(token, token),
@@ -61,7 +61,7 @@ test("text without credentials stays as it is", () => {
   }
 });
 
-test("the refusal of a URL never shows its credentials", () => {
+test("the error for an invalid URL never shows its credentials", () => {
   fc.assert(
     fc.property(fc.constantFrom("https", "http", "ssh", "git", "ftp"), token, (scheme, secret) => {
       const written = `${scheme}://bot:${secret}@host.example/shop.git`;

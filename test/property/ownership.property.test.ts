@@ -22,7 +22,7 @@ import { planTransfer } from "../../src/core/ownership/transfer.ts";
 import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership/ownership-model.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
-/** A tree whose field names say what they hold, as a schema would. */
+/** A tree whose field names determine their types, as a schema would. */
 const { tree } = fc.letrec<{ tree: JsonObject; item: JsonObject; map: JsonObject }>((tie) => ({
   tree: fc.record(
     {
@@ -60,7 +60,7 @@ const write: fc.Arbitrary<Write> = fc.record({
   config: tree,
 });
 
-/** Our apply of an intent, then the writes of others. */
+/** Our apply of a desired object, then writes by other managers. */
 const history = fc.record({ intent: tree, writes: fc.array(write, { maxLength: 5 }) });
 
 function play(live: JsonObject, { manager, how, config }: Write): JsonObject {
@@ -122,7 +122,10 @@ function ownedBy(live: JsonObject): ReadonlyMap<string, FieldSet> {
   return new Map(entries.map((entry) => [`${entry.manager}/${entry.operation}`, entry.fields]));
 }
 
-/** What an entry is to own after the transfer: a foreign one all but what was moved, ours all that it had and what was moved. */
+/**
+ * The fields that an entry should own after the transfer: a foreign entry loses the moved paths,
+ * and ours gains them.
+ */
 function expectedAfter(who: string, fields: FieldSet, found: readonly FoundDrift[]): FieldSet {
   const isOurs = who === "lockstep/Apply";
   const moved = found
@@ -157,7 +160,7 @@ describe("drift and its revert, on a model of the API server", () => {
     );
   });
 
-  test("transfer and apply bring back exactly what Git says, whoever wrote what, and leave no drift", () => {
+  test("transfer and apply restore exactly what Git says after any foreign writes, and leave no drift", () => {
     fc.assert(
       fc.property(history, ({ intent, writes }) => {
         const live = writes.reduce(play, applyAs("lockstep", {}, intent));

@@ -84,7 +84,7 @@ function worldOf(all: readonly Written[]): WrittenLook {
 }
 
 describe("planPass", () => {
-  test("the plan and its questions do not depend on the order of the manifests", () => {
+  test("the plan and its queries do not depend on the order of the manifests", () => {
     fc.assert(
       fc.property(written, fc.nat(), (all, turn) => {
         const world = worldOf(all);
@@ -98,7 +98,7 @@ describe("planPass", () => {
     );
   });
 
-  test("no question is asked twice in one pass", () => {
+  test("no query is sent twice in one pass", () => {
     fc.assert(
       fc.property(written, (all) => {
         const { asked } = decide(lookOf(worldOf(all)));
@@ -108,7 +108,7 @@ describe("planPass", () => {
     );
   });
 
-  test("after a pass whose writes all succeeded, the next one asks nothing and writes nothing", () => {
+  test("after a pass whose writes all succeeded, the next one has no queries and no writes", () => {
     fc.assert(
       fc.property(written, (all) => {
         const world = worldOf(all);

@@ -12,7 +12,7 @@ const step = fc.oneof(
 );
 const path: fc.Arbitrary<FieldPath> = fc.array(step, { minLength: 1, maxLength: 4 });
 
-test("different places read differently", () => {
+test("different field paths have different readable forms", () => {
   fc.assert(
     fc.property(path, path, (a, b) => {
       const [left, right] = [formatPath(a), formatPath(b)];

@@ -40,7 +40,7 @@ function filesOf(decision: ReportDecision): ReadonlyMap<string, string> {
   return decision.kind === "commit" ? decision.files : new Map();
 }
 
-/** Everything that leaves the agent about one drift: status, both files, message. */
+/** All output about one drift: the status, both report files and the commit message. */
 function shown(drift: Parameters<typeof describeDrift>[0]): string {
   const status = describeDrift(drift, { action: "reverted" });
   const decision = planReport({ ...quietInput, previous: undefined, drifts: [status] });
@@ -58,7 +58,7 @@ const facts = {
   sharedWith: [],
 } as const;
 
-test("G5: a value of a Secret is in no text that leaves the agent", () => {
+test("no output contains a Secret's value", () => {
   const id = { group: "", kind: "Secret", namespace: "shop", name: "db" };
   fc.assert(
     fc.property(
@@ -66,7 +66,7 @@ test("G5: a value of a Secret is in no text that leaves the agent", () => {
       secretJson,
       fc.option(secretJson, { nil: undefined }),
       (path, live, desired) => {
-        // Of a whole Secret only the data is secret, not what else a fuzzer puts beside it.
+        // In a whole Secret, only the data is secret, not arbitrary fields beside it.
         const body =
           path === ""
             ? { kind: "Secret", data: live, stringData: live, metadata: { annotations: live } }
@@ -78,7 +78,7 @@ test("G5: a value of a Secret is in no text that leaves the agent", () => {
   );
 });
 
-test("G5: credentials of a URL are in no text that leaves the agent", () => {
+test("no output contains a URL's credentials", () => {
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
   const user = fc.stringMatching(/^[A-Za-z0-9._~!$&()*+,;=:@-]{0,20}$/);
   fc.assert(
@@ -103,7 +103,7 @@ const writtenDrifts = fc.uniqueArray(
   { maxLength: 6, selector: (each) => JSON.stringify(each) },
 );
 
-test("a rendered report is of the schema, does not depend on the order of looking, and says nothing twice", () => {
+test("a report matches its schema, does not depend on the order of detection, and has no duplicates", () => {
   const id = { group: "apps", kind: "Deployment", namespace: "shop", name: "web" };
   fc.assert(
     fc.property(writtenDrifts, (written) => {

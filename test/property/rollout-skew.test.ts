@@ -14,7 +14,7 @@ import {
 } from "../support/rollout/rollout-world.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
-/** What happens to the world between or in passes. */
+/** One event in a scenario. */
 type Happening =
   | { readonly kind: "commit"; readonly wishes: readonly Wish[]; readonly isSatisfiable: boolean }
   | { readonly kind: "pass"; readonly order: readonly number[] }
@@ -146,7 +146,7 @@ function violations(
   );
 }
 
-describe("B2: the skew rule in a small world", () => {
+describe("the version skew rule in a small model", () => {
   const story = fc.array(happening, { minLength: 20, maxLength: 60 });
 
   test("no write of ours makes a dependent run above its target's lowest version", () => {

@@ -98,7 +98,7 @@ async function replaceManifest(
   };
 }
 
-test("a manifest that moved is read, or its new place is named; its object is never pruned", async () => {
+test("a manifest that moved is read, or its new location is named; its object is never pruned", async () => {
   await fc.assert(
     fc.asyncProperty(moved, async (tree) => {
       const { isLive, isDesired, reasons } = await replaceManifest(tree);
@@ -109,7 +109,7 @@ test("a manifest that moved is read, or its new place is named; its object is ne
   );
 });
 
-test("ignoring the new place prunes the object, whatever else an ordinary repository holds", async () => {
+test("ignoring the new location prunes the object, whatever else an ordinary repository holds", async () => {
   await fc.assert(
     fc.asyncProperty(moved, async (tree) => {
       const outcome = await replaceManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });

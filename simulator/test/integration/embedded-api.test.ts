@@ -37,7 +37,7 @@ async function start(
   });
 }
 
-/** `404 text/plain 404 page not found`: the answer on one line. */
+/** The response on one line, such as `404 text/plain 404 page not found`. */
 async function brief(request: RawRequest): Promise<string> {
   const { status, headers, body } = await askCluster(cluster, request);
   const [type = ""] = String(headers["content-type"] ?? "").split(";");
@@ -65,7 +65,7 @@ test.each([
   ["no token", ""],
   ["a wrong token", "0".repeat(64)],
   ["half of the token", "half"],
-])("%s opens nothing, not even the version", async (_, token) => {
+])("%s is rejected, even for /version", async (_, token) => {
   const sent = token === "half" ? cluster.token.slice(0, 32) : token;
   expect(await brief({ path: "/version", token: sent })).toBe("401 application/json Unauthorized");
 });
@@ -94,7 +94,7 @@ test.each<[string, Readonly<Record<string, string>>]>([
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(50_000_000);
 });
 
-test("a client that asks before it sends a long body need not send it", async () => {
+test("an oversized body with Expect: 100-continue is rejected before it is sent", async () => {
   const { hostname, port } = new URL(cluster.url);
   const socket = connect({ host: hostname, port: Number(port), ca: cluster.ca });
   const head = [
@@ -115,7 +115,7 @@ test("a client that asks before it sends a long body need not send it", async ()
   expect(first).toBe("HTTP/1.1 413");
 });
 
-test("YAML comes and goes", async () => {
+test("accepts and returns YAML", async () => {
   const answer = await askCluster(cluster, {
     path: MAPS,
     method: "POST",
@@ -127,7 +127,7 @@ test("YAML comes and goes", async () => {
   expect(answer.body).toContain('data:\n  a: "yes"\n');
 });
 
-test("what the server wants to warn of is a header, whatever characters it has", async () => {
+test("warnings are sent as headers, whatever characters they contain", async () => {
   const body = JSON.stringify({ metadata: { name: "warned" }, "ünknown\n": 1 });
   const answer = await askCluster(cluster, {
     path: MAPS,
@@ -141,7 +141,7 @@ test("what the server wants to warn of is a header, whatever characters it has",
   );
 });
 
-test("a watch tells what was, what comes, and ends when its time is over", async () => {
+test("a watch sends existing objects, then changes, and ends at its timeout", async () => {
   await create("watched-a", { watch: "me" });
   const watched = watchLines(
     cluster,
@@ -184,7 +184,7 @@ test("a client that does not read its watch is cut off", async () => {
   await own.close();
 });
 
-/** More than a client may leave unread. */
+/** Writes more than a watch may leave unread. */
 async function flood(own: EmbeddedCluster): Promise<void> {
   const data = { a: "x".repeat(900_000) };
   for (let index = 0; index < 30; index += 1) {
@@ -193,7 +193,7 @@ async function flood(own: EmbeddedCluster): Promise<void> {
   }
 }
 
-test("what is no TLS and no HTTP harms nobody", async () => {
+test("input that is neither TLS nor HTTP does not affect the server", async () => {
   const { hostname, port } = new URL(cluster.url);
   for (const text of ["GET / HTTP/1.1\r\n\r\n", "\u0000\u0001\u0002"]) {
     await new Promise<void>((resolve) => {
@@ -206,7 +206,7 @@ test("what is no TLS and no HTTP harms nobody", async () => {
   expect(await brief({ path: "/readyz" })).toBe("200 text/plain ok");
 });
 
-test("a port in use and an address of the network are refused by code", async () => {
+test("a port in use and a non-local address fail with an error code", async () => {
   const taken = createServer();
   await new Promise<void>((resolve) => {
     taken.listen(0, "127.0.0.1", resolve);
@@ -236,7 +236,7 @@ test("a second start has the objects, the certificate and the token of the first
   rmSync(folder, { recursive: true });
 });
 
-test("none of all this was a defect", () => {
+test("none of these requests caused an internal error", () => {
   expect(defects).toEqual([]);
 });
 

@@ -59,7 +59,7 @@ async function groups(): Promise<readonly string[]> {
   return found.flatMap(({ name }) => (typeof name === "string" ? [name] : []));
 }
 
-test("with its definition a kind goes: its objects, watches, lists and place in discovery", async () => {
+test("deleting a CRD removes its objects, watches, lists and discovery entry", async () => {
   await serveWidgets();
   const watched = watchLines(cluster, `${WIDGETS}?watch=true`);
   const others = watchLines(cluster, "/api/v1/namespaces?watch=true&timeoutSeconds=1");
@@ -75,7 +75,7 @@ test("with its definition a kind goes: its objects, watches, lists and place in 
   expect(await others.ended).toContain("ADDED default");
 });
 
-test("a watch ends when its kind gets another schema, and goes on when the definition gets a label", async () => {
+test("a watch ends when the CRD's schema changes, but not when its labels change", async () => {
   await serveWidgets();
   const path = `${CRDS}/widgets.example.com`;
   const watched = watchLines(cluster, `${WIDGETS}?watch=true`);
@@ -89,14 +89,14 @@ test("a watch ends when its kind gets another schema, and goes on when the defin
   await removeWidgets();
 });
 
-test("a watch that asks for lists ends with its first object", async () => {
+test("a watch that accepts only a list type ends at its first object", async () => {
   const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
   const path = "/api/v1/namespaces?watch=true";
   const { status, body } = await askCluster(cluster, { path, headers: { accept } });
   expect({ status, body }).toEqual({ status: 200, body: "" });
 });
 
-test("the table of a scale has its numbers", async () => {
+test("the table of a Scale shows its replica counts", async () => {
   const path = "/apis/apps/v1/namespaces/default/deployments";
   const template = {
     metadata: { labels: { a: "b" } },

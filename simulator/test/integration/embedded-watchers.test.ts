@@ -5,7 +5,7 @@ import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-c
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
 
-test("clients that do not read their watches keep nobody from being served", async () => {
+test("clients that do not read their watches do not block other requests", async () => {
   const own = await startEmbeddedCluster({
     folder: undefined,
     listen: { host: "127.0.0.1", port: 0 },
@@ -21,7 +21,7 @@ test("clients that do not read their watches keep nobody from being served", asy
     sockets.map(async (socket) => {
       socket.on("error", () => {});
       socket.write(head);
-      // Whoever has the head of the answer watches.
+      // The watch has started once the response headers arrive.
       await new Promise((resolve) => socket.once("data", resolve));
       socket.pause();
     }),

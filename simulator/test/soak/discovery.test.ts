@@ -11,18 +11,21 @@ import { inTurn } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
 import { typeFacts } from "./objects/type-facts.ts";
 
-/** Groups that both servers have, in the versions of both. */
+/** The API groups that both servers serve. */
 const GROUPS = ["apps", "batch", "policy", "coordination.k8s.io", "rbac.authorization.k8s.io"];
 const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
-/** Subresources for programs in containers, and what is of no use without them; see docs/development/embedded-cluster.md. */
+/**
+ * Resources and subresources that the embedded cluster does not serve; see
+ * docs/development/embedded-cluster.md.
+ */
 const NOT_SERVED =
   /^(componentstatuses|ipaddresses|servicecidrs|volumeattributesclasses)|\/(attach|ephemeralcontainers|exec|log|portforward|proxy|resize)$/;
 
-/** All of the two groups but lists and what belongs to the kinds above. */
+/** All types of the core and apps groups, except lists and the kinds above. */
 const COMPARED_TYPES = /^io\.k8s\.api\.(apps|core)\.v1\.(?!Component)(?!\w+List$)/;
 
-/** A list with its items in the order of a field, and only those that are wanted. */
+/** Keeps the wanted items of a list, sorted by a field. */
 function pick(list: readonly Json[], field: string, wanted?: readonly string[]): Json[] {
   return list
     .filter((each) => wanted === undefined || wanted.includes(nameOf(each, field)))
@@ -33,7 +36,9 @@ function nameOf(item: Json, field: string): string {
   return textAt(item, field) ?? textAt(item, "metadata", field) ?? "";
 }
 
-/** What a listing of resources says of each; the real server hashes how an object is stored. */
+/**
+ * The entries of a resource list, without the storage version hash that only the real server has.
+ */
 function resourceFacts(document: Json): Json {
   const resources = pick(listAt(document, "resources"), "name");
   return resources.filter(isServed).map((each) => {
@@ -62,7 +67,7 @@ function keysOf(value: Json): Json {
   return isJsonObject(value) ? Object.keys(value).toSorted() : value;
 }
 
-/** Lists of texts, whose order means nothing here, in order. */
+/** Sorts all lists of strings, whose order is irrelevant here. */
 function sorted(value: Json): Json {
   if (isJsonObject(value)) {
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, sorted(item)]));
@@ -160,7 +165,7 @@ function typesOf(document: Json): Json {
   return Object.fromEntries(types.map(([name, schema]) => [name, typeFacts(schema)]));
 }
 
-/** Those of subresources and of the old watches are not described. */
+/** The paths of subresources and of the deprecated watch endpoints are not documented. */
 function isOfObjects(path: string): boolean {
   return !path.includes("/watch/") && !/\}\/[a-z]+$/.test(path) && !path.endsWith("/");
 }

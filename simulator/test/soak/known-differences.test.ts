@@ -24,7 +24,10 @@ const EVENT = {
 };
 const STATUS = { subresources: { status: {} } };
 
-/** Examples for the rows of the page. If one fails, the difference is gone: remove it here and there. */
+/**
+ * One example for each row of the page. If one fails, the difference is gone: remove it here and on
+ * the page.
+ */
 const KNOWN: readonly Scenario[] = [
   scenario("admission: limit ranges are not applied to pods", async (to) => {
     const limits = [{ type: "Container", default: { cpu: "1" } }];

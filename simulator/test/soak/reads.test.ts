@@ -203,7 +203,7 @@ compareScenarios("reads", [
     await to.update(configMap({ a: "1" }, { resourceVersion: "x" }), { as: "bob" });
   }),
   scenario("more than ten managers", async (to) => {
-    // Their names stand in the order of their writes, so that it does not matter in which second they wrote.
+    // The names sort in the order of the writes, so the result does not depend on the timestamps.
     await to.create(configMap({ m10: "0" }), { as: "m10" });
     await inTurn(
       Array.from({ length: 13 }, (_, index) => `m${index + 11}`),

@@ -8,7 +8,10 @@ import { objectOf } from "./objects/widget-schema.ts";
 
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 const X = configMap({});
-/** The embedded cluster keeps so many changes of a kind; the real server none from before the kind was defined. */
+/**
+ * The embedded cluster keeps this many changes per kind. The real server has none from before the
+ * kind was defined.
+ */
 const CHANGES_MAX = 2000;
 
 compareScenarios("watches", [

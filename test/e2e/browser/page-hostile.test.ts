@@ -5,7 +5,7 @@ import { hostilePage } from "../../support/web/hostile-page.ts";
 import { launchChromium, PHONE, seePage } from "../../support/web/page-browser.ts";
 import { inSyncPage } from "../../support/web/page-documents.ts";
 
-describe("names and values that would like to be markup", () => {
+describe("names and values that look like markup", () => {
   let browser: Browser;
   beforeAll(async () => {
     browser = await launchChromium();
@@ -18,7 +18,7 @@ describe("names and values that would like to be markup", () => {
     ["as the server renders them", hostilePage()],
     ["as an update brings them", emptyPage()],
     ["as an update brings them in place of others", inSyncPage()],
-  ])("%s: nothing of them runs, and nothing hides or turns", async (_, first) => {
+  ])("%s: they run no script, and hide or reverse no text", async (_, first) => {
     const seen = await seePage(browser, first, { viewport: PHONE });
     seen.show(hostilePage());
     await expect.poll(async () => seen.page.locator(".stack").count()).toBe(8);
@@ -37,7 +37,7 @@ describe("names and values that would like to be markup", () => {
     await seen.close();
   });
 
-  test("a script that got into the page anyway would not run", async () => {
+  test("an injected script does not run", async () => {
     const seen = await seePage(browser, inSyncPage());
     await seen.page.evaluate(`
       const script = document.createElement("script");

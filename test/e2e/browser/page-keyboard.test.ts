@@ -13,7 +13,7 @@ describe("the page by keyboard", () => {
     await browser.close();
   });
 
-  test("the focus walks through everything once, from left to right, and is always to be seen", async () => {
+  test("the focus visits every control once, from left to right, and is always visible", async () => {
     const seen = await seePage(browser, heldPage());
     const walked: string[] = [];
     for (let step = 0; step < 30; step += 1) {
@@ -50,7 +50,7 @@ describe("the page by keyboard", () => {
     await seen.close();
   });
 
-  test("keys open an object, follow what it waits for, and hide what is ready", async () => {
+  test("the keyboard opens an object, follows its dependencies, and hides ready objects", async () => {
     const seen = await seePage(browser, heldPage());
     const { page } = seen;
     await page.keyboard.press("Tab");
@@ -71,7 +71,7 @@ describe("the page by keyboard", () => {
     await page
       .locator(".card:has(details[open]) .more a", { hasText: "Namespace/elastic" })
       .press("Enter");
-    // What is hidden shows itself when it is asked for.
+    // A hidden card becomes visible when a link points to it.
     expect(await page.locator(".card:target").innerText()).toContain("Namespace");
     expect(await page.locator(".card:target").isVisible()).toBe(true);
     await page.locator("summary", { hasText: "Kibana in elastic" }).focus();
@@ -79,7 +79,7 @@ describe("the page by keyboard", () => {
     await seen.close();
   });
 
-  test("with forced colours and without motion everything still says what it is", async () => {
+  test("every state is still readable with forced colours and reduced motion", async () => {
     const seen = await seePage(browser, heldPage(), {
       forcedColors: "active",
       reducedMotion: "reduce",
@@ -109,7 +109,7 @@ async function press(page: Page, key: string, times: number): Promise<void> {
   }
 }
 
-/** The name of what has the focus; with a remark when nobody could see that it has it. */
+/** The name of the focused element, with a note if its focus is not visible. */
 const FOCUSED = `(() => {
   const focused = document.activeElement;
   const name = focused.getAttribute("aria-label")

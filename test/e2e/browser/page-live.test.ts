@@ -9,7 +9,7 @@ import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 import { driftPage, fightPage, heldPage, inSyncPage } from "../../support/web/page-documents.ts";
 import { stalledPage } from "../../support/web/stalled-page.ts";
 
-describe("the page, while things change", () => {
+describe("live updates of the page", () => {
   let browser: Browser;
   beforeAll(async () => {
     browser = await launchChromium();
@@ -23,13 +23,13 @@ describe("the page, while things change", () => {
     return seen;
   }
 
-  test("from held to in sync: the same elements say something else", async () => {
+  test("a change from held to in sync reuses the existing elements", async () => {
     const seen = await see(heldPage());
     await seen.page.evaluate(MARK_ALL);
     seen.show(inSyncPage());
     await until(seen.page, "document.title.includes('in sync')");
     expect(await seen.page.locator(".state").innerText()).toBe("in sync at 1a2b3c4 (8 objects)");
-    // Every card is the element that it was; only what is new has no mark.
+    // Every card still has its mark, so none was replaced.
     expect(await seen.page.evaluate("cards().filter((card) => !card.mark).length")).toBe(0);
     expect(await seen.page.locator(".notes").count()).toBe(0);
     expect(seen.complaints).toEqual([]);
@@ -61,7 +61,7 @@ describe("the page, while things change", () => {
     await seen.close();
   });
 
-  test("an object that comes moves nothing else, and one that goes gives the focus back to the page", async () => {
+  test("adding an object moves no other, and removing the focused one returns the focus to the page", async () => {
     const seen = await see(small("a", "c"));
     await seen.page.evaluate(MARK_ALL);
     await seen.page.locator("summary", { hasText: /^c/ }).focus();
@@ -79,7 +79,7 @@ describe("the page, while things change", () => {
     await seen.close();
   });
 
-  test("an object that moves to another tier takes the focus along", async () => {
+  test("an object keeps the focus when it moves to another tier", async () => {
     const seen = await see(small("a", "c"));
     await seen.page.locator("summary", { hasText: /^c/ }).focus();
     const moved = [objectStatus("ConfigMap/shop/a"), objectStatus("ConfigMap/shop/c", { tier: 1 })];
@@ -90,7 +90,7 @@ describe("the page, while things change", () => {
     await seen.close();
   });
 
-  test("only what changed goes over the wire, and nothing when nothing did", async () => {
+  test("only changes are sent, and nothing is sent without a change", async () => {
     const seen = await see(large(0));
     await seen.page.evaluate(`
       window.sizes = [];
@@ -107,7 +107,7 @@ describe("the page, while things change", () => {
     await seen.close();
   });
 
-  test("ages go on, without touching anything else", async () => {
+  test("ages are updated without touching other elements", async () => {
     const seen = await see(pageOf(pageStack(stackStatus(), { lookedAt: ago(4) })));
     await seen.page.evaluate(`
       window.touched = new Set();
@@ -119,7 +119,7 @@ describe("the page, while things change", () => {
     await seen.close();
   });
 
-  test("a lost connection is said, with the time of what is shown; it heals by itself, also to another agent", async () => {
+  test("a lost connection is shown with the time of the last status, and is restored, also to another agent", async () => {
     const seen = await see(heldPage());
     await seen.stopServer();
     const lost = seen.page.locator('[data-connection="lost"]');
@@ -135,7 +135,7 @@ describe("the page, while things change", () => {
     await seen.close();
   });
 
-  test("through all states and back, the page is what the server would render", async () => {
+  test("after each state change, the page equals what the server renders", async () => {
     const seen = await see(emptyPage());
     const states = [inSyncPage(), driftPage(), stalledPage(), emptyPage(), fightPage(), heldPage()];
     for (const state of states) {
@@ -148,7 +148,7 @@ describe("the page, while things change", () => {
     await seen.close();
   });
 
-  test("pointing at an object shows what it waits for and what waits for it", async () => {
+  test("hovering over an object highlights its dependencies and dependents", async () => {
     const seen = await see(heldPage());
     await seen.page
       .locator(".card", { has: seen.page.locator(".card-name", { hasText: /^kb$/ }) })
@@ -186,7 +186,10 @@ const POSITION = `({
   selected: String(getSelection()).slice(0, 14),
 })`;
 
-/** The page's main element, but for ages and for what the script and the reader own. */
+/**
+ * The page's main element, without ages and without the attributes that the script or the user
+ * sets.
+ */
 async function outline(page: Page): Promise<unknown> {
   return page.evaluate(`(() => {
     const isOurs = ({ name }) => !name.startsWith("data-script") && name !== "open" && name !== "checked";
@@ -200,7 +203,7 @@ async function outline(page: Page): Promise<unknown> {
   })()`);
 }
 
-/** Polled from outside: the page's policy allows no text to become code. */
+/** Polls from outside the page, whose Content Security Policy forbids `eval`. */
 async function until(page: Page, condition: string): Promise<void> {
   await expect.poll(async () => page.evaluate(condition)).toBe(true);
 }
@@ -223,7 +226,7 @@ function small(...names: readonly string[]): PageDocument {
   );
 }
 
-/** Of the 500 objects so many are rolling out. */
+/** A page with 500 objects, of which `moving` are rolling out. */
 function large(moving: number): PageDocument {
   const { stacks } = largePage();
   const [stack] = stacks;

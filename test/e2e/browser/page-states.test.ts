@@ -57,7 +57,7 @@ describe("the page", () => {
     });
 
     test.each(SCREENS)(
-      "%s: is told, fits, and has no barrier that axe-core knows",
+      "%s: shows its text, fits the window, and has no axe-core violation",
       async (...[, viewport, colorScheme]) => {
         await seen.page.setViewportSize(viewport);
         await seen.page.emulateMedia({ colorScheme, reducedMotion: "reduce" });

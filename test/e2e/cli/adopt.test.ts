@@ -46,7 +46,7 @@ describeReal("lockstep adopt", () => {
     return readFile(join(place.folder, "tree", FILE), "utf8");
   }
 
-  test("B6: the line that says the value is edited in the working tree, with its comment; --dry-run only shows it", async () => {
+  test("edits the value's line in the working tree and keeps its comment; --dry-run only shows the edit", async () => {
     await patch("configmap/sky", { data: { colour: "grey" } });
 
     const shown = await run("adopt", "--folder", "tree", "--dry-run");
@@ -75,7 +75,7 @@ describeReal("lockstep adopt", () => {
     expect([after.code, after.stdout.includes("nothing to adopt")]).toEqual([0, true]);
   });
 
-  test("B6: what is not written is told with the reason, exit code 1: a Secret, another value in the tree, a file that is not there", async () => {
+  test("exits with 1 and gives the reason for a Secret, a conflicting local value or a missing file", async () => {
     await patch("configmap/sky", { data: { colour: "grey" } });
     await patch("secret/key", { stringData: { token: "hidden-two" } });
     await writeFile(join(place.folder, "tree", FILE), TEXT.replace("blue", "red"));

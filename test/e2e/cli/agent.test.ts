@@ -17,7 +17,7 @@ describeReal("The agent as a process", () => {
   });
   afterAll(async () => place.close());
 
-  /** `run`, once it has brought the commit into force. */
+  /** Starts `run` and waits until it is in sync at the commit. */
   async function startAgent(commit: string): Promise<RunningLockstep> {
     const agent = startLockstep(["run"], { folder: place.folder });
     await eventually(`the agent is in sync at ${commit}`, async () => {
@@ -41,7 +41,7 @@ describeReal("The agent as a process", () => {
     return textAt(await admin().get(targetIn(place.namespace, COLOURS)), "data", "sky");
   }
 
-  test("it serves its probes, metrics and status, and on SIGTERM ends with 0 and gives its Lease back", async () => {
+  test("serves probes, metrics and status, and on SIGTERM releases its Lease and exits with 0", async () => {
     const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
     expect(await get(`${place.probes}/healthz`)).toEqual({ status: 200, text: "ok\n" });
     expect(await get(`${place.probes}/readyz`)).toMatchObject({ status: 200 });
@@ -59,7 +59,7 @@ describeReal("The agent as a process", () => {
     expect(agent.said()).not.toContain("\u001B");
   });
 
-  test("a `sync` beside it waits until the agent has brought the new commit in, and ends with 0", async () => {
+  test("a concurrent `sync` waits until the agent has applied the new commit, and exits with 0", async () => {
     const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
     const commit = await place.commit(manifestFiles(settings("colours", { sky: "grey" })));
     const held = await holder();
@@ -76,7 +76,7 @@ describeReal("The agent as a process", () => {
     expect(await agent.ended).toMatchObject({ code: 0 });
   });
 
-  test("a `sync` after an agent was killed does its work as soon as the dead agent's Lease has expired", async () => {
+  test("a `sync` after the agent was killed applies the commit once the Lease has expired", async () => {
     const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
     agent.signal("SIGKILL");
     await agent.ended;
@@ -89,7 +89,7 @@ describeReal("The agent as a process", () => {
     expect([await sky(), await holder()]).toEqual(["red", ""]);
   });
 
-  test("a repository that takes a push and never answers does not keep it from ending in time", async () => {
+  test("a push that hangs does not block shutdown", async () => {
     const server = await startGitServer({ root: place.folder });
     onTestFinished(async () => server.close());
     const source = { url: `${server.url}/repository.git`, caFile: server.caFile };
@@ -111,7 +111,7 @@ describeReal("The agent as a process", () => {
     await place.configure();
   });
 
-  test("a `sync` after an agent was killed does not pass off the dead agent's status as the present state", async () => {
+  test("a `sync` after the agent was killed does not report its stale status as current", async () => {
     const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
     agent.signal("SIGKILL");
     await agent.ended;
@@ -122,7 +122,7 @@ describeReal("The agent as a process", () => {
   });
 });
 
-/** What the agent shows of its only stack; nothing before it listens. */
+/** The status of the agent's only stack. Throws until the agent listens. */
 async function statusOf({ page }: Workplace): Promise<JsonObject> {
   const { text } = await get(`${page}/status.json`);
   const [stack = null] = listAt(checkSchema("status-document", text), "stacks");

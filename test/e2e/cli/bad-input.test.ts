@@ -10,7 +10,7 @@ import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-
 const COLOURS = settings("colours", { sky: "blue" });
 const NEXT = manifestFiles(settings("colours", { sky: "grey" }));
 
-/** The second manifest of the same object, in a folder of its own. */
+/** A duplicate manifest of the same object, in another folder. */
 const TWICE = Object.fromEntries(
   Object.entries(manifestFiles(settings("colours", { sky: "red" }))).map(
     ([path, text]) => [`more/${path}`, text] as const,
@@ -82,7 +82,7 @@ describeReal("Bad input", () => {
     },
   );
 
-  test("an unknown kind: exit code 1, its object is held with what to do, and the rest is applied", async () => {
+  test("an unknown kind: exit code 1, the object is held with advice, and the rest is applied", async () => {
     const unknown = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "w" } };
     await place.commit({ ...NEXT, ...manifestFiles(unknown) }, good);
     const { code, stdout } = await run("sync");

@@ -73,7 +73,7 @@ describeReal("The commands on a cluster", () => {
     expect(converged.stdout).toContain("5 unchanged; nothing was written");
   });
 
-  test("every command gives one valid document for programs on stdout, and only the log on stderr", async () => {
+  test("with --output json, every command prints one valid document on stdout, and only the log on stderr", async () => {
     await place.commit(manifestFiles(COLOURS, DB, WEB));
     expect(await run("sync")).toMatchObject({ code: 0 });
     for (const command of ["sync", "sync --one-pass", "plan", "status"]) {
@@ -104,7 +104,7 @@ describeReal("The commands on a cluster", () => {
     expect(JSON.parse(validate.stdout)).toMatchObject({ problems: [] });
   });
 
-  test("in a pipe every command prints words without escape codes, the result on stdout", async () => {
+  test("in a pipe, every command prints its result on stdout, without escape codes", async () => {
     await place.commit(manifestFiles(settings("colours", { sky: "red" }), DB, WEB));
     const said: readonly (readonly [string, number, RegExp])[] = [
       ["validate", 0, /^\d+ objects in 1 stack, no errors\n$/],
@@ -143,13 +143,13 @@ function stackIn(text: string): JsonObject {
   return isJsonObject(stack) ? stack : {};
 }
 
-/** `Deployment.apps/shop/web` as the audit log has it: `deployments/web`. */
+/** Converts `Deployment.apps/shop/web` to the audit log's form, `deployments/web`. */
 function resourceOf(id: string): string {
   const [kind = "", ...rest] = id.split("/");
   return `${(kind.split(".")[0] ?? "").toLowerCase()}s/${rest.at(-1) ?? ""}`;
 }
 
-/** What a terminal is sent, stdout and stderr in one. */
+/** Runs the command in a pseudo-terminal, and returns stdout and stderr together. */
 async function onTerminal(
   { folder }: Workplace,
   command: string,
@@ -165,7 +165,7 @@ async function onTerminal(
   return stdout;
 }
 
-/** What a plan says would be written: now, or when its gates open. */
+/** The objects that a plan would write, now or when their gates open. */
 function plannedIn(text: string): readonly string[] {
   const objects = listAt(stackIn(text), "objects");
   const ids = objects.flatMap((each) =>

@@ -64,7 +64,9 @@ const TEXT = `example: 3 workloads use Secret/shop/login
       volume login
 `;
 
-/** The example with more, in sync; the agent has ended, the cluster goes on until the test ends. */
+/**
+ * Syncs the example with `MORE` added, then stops the agent. The cluster runs until the test ends.
+ */
 async function openInSync(): Promise<EmbeddedWorkplace> {
   const place = await openEmbeddedWorkplace();
   await writeFile(join(place.folder, "manifests-example/shop/more.yaml"), MORE);
@@ -77,8 +79,8 @@ async function openInSync(): Promise<EmbeddedWorkplace> {
   return place;
 }
 
-describe("`consumers`, and what the other commands tell of restarts", () => {
-  test("who uses a Secret, where, and what another content does, in text and JSON; bad ids are problems", async () => {
+describe("`consumers`, and restarts in other commands", () => {
+  test("lists who uses a Secret, where, and the effect of a change, in text and JSON; rejects invalid ids", async () => {
     const { folder } = await openInSync();
     const [text, json, short, nobody, absent] = await Promise.all([
       lockstep(["consumers", "Secret/shop/login"], { folder }),
@@ -135,7 +137,7 @@ describe("`consumers`, and what the other commands tell of restarts", () => {
     expect((await lockstep(["consumers", "Secret/a", "--stack", "nope"], { folder })).code).toBe(2);
   });
 
-  test("plan says which Secret of Git will restart whom, sync does it, status tells it", async () => {
+  test("plan shows which workloads a changed Secret restarts, sync restarts them, and status reports it", async () => {
     const place = await openInSync();
     const { folder, repository } = place;
     const file = join(repository, "shop/more.yaml");

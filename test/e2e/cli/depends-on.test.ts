@@ -80,7 +80,7 @@ describeReal("stacks[].dependsOn", () => {
     });
     expect(await run("wait", "infra", "--commit", first)).toMatchObject({ code: 0 });
 
-    // Its stored status now says "in sync", at the commit before.
+    // Its stored status is now "in sync", but for the commit before the next one.
     agent.signal("SIGSTOP");
     await commit("1.1.0");
     const sync = spawnLockstep(["sync", "shop"], place);

@@ -47,7 +47,7 @@ describeReal("lockstep disown", () => {
     return lockstep(typed, { folder: place.folder });
   }
 
-  test("S7: says which owners would go, takes them away, and says what is left to do", async () => {
+  test("lists the owner references, removes them, and names the remaining manual steps", async () => {
     const { namespace } = place;
     const id = `Secret/${namespace}/db`;
     const web = `Deployment.apps/${namespace}/web`;

@@ -10,7 +10,7 @@ import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-/** `run`, once the hint says that all is in sync. */
+/** Starts `run` and waits until it prints that everything is in sync. */
 async function startInSync({ folder }: EmbeddedWorkplace): Promise<RunningLockstep> {
   const agent = startLockstep(["run"], { folder });
   await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
@@ -23,7 +23,7 @@ async function imageOfWeb({ kubeconfig }: EmbeddedWorkplace): Promise<string> {
   return (await kubectl(args, { kubeconfig })).stdout;
 }
 
-/** Runs a command that the hint shows, as it stands. */
+/** Runs a command from the printed hint, unchanged. */
 async function type(command: string, folder: string): Promise<string> {
   const env = { PATH: pathWith("kubectl"), HOME: "/nonexistent" };
   return (await promisify(execFile)("sh", ["-c", command], { cwd: folder, env })).stdout;
@@ -37,7 +37,7 @@ function commandsIn(text: string): readonly string[] {
 }
 
 describe("`run` with the embedded cluster", () => {
-  test("from nothing to in sync; the hint's commands work; it ends with 0 at once", async () => {
+  test("syncs from an empty folder, prints commands that work, and exits with 0 on SIGINT", async () => {
     const place = await openEmbeddedWorkplace();
     const agent = await startInSync(place);
     const said = agent.said();
@@ -67,7 +67,7 @@ describe("`run` with the embedded cluster", () => {
   });
 
   test.each(["SIGINT", "SIGKILL"] as const)(
-    "after %s the next start goes on where it was and writes nothing",
+    "after %s, the next start keeps the state and writes nothing",
     async (signal) => {
       const place = await openEmbeddedWorkplace();
       const agent = await startInSync(place);
@@ -86,7 +86,7 @@ describe("`run` with the embedded cluster", () => {
     },
   );
 
-  test("commands beside it join its cluster", async () => {
+  test("other commands join its cluster", async () => {
     const place = await openEmbeddedWorkplace();
     const { folder } = place;
     const agent = await startInSync(place);
@@ -108,7 +108,7 @@ describe("`run` with the embedded cluster", () => {
 });
 
 describe("`cluster`", () => {
-  test("runs until Ctrl-C, and what it shows can be typed", async () => {
+  test("runs until Ctrl-C, and prints commands that work", async () => {
     const { folder } = await openEmbeddedWorkplace();
     const cluster = startLockstep(["cluster"], { folder });
     await eventually("the cluster says how to reach it", () =>
@@ -126,7 +126,7 @@ describe("`cluster`", () => {
     expect(await cluster.ended).toMatchObject({ code: 0, stderr: "" });
   });
 
-  test("an address that other machines reach is a problem of the configuration, with its place", async () => {
+  test("a non-loopback address is a configuration error with its location", async () => {
     const { folder } = await openEmbeddedWorkplace({ listen: "0.0.0.0:0" });
     const { code, stdout, stderr } = await lockstep(["cluster"], { folder });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });

@@ -10,7 +10,7 @@ import { gitlabHeaders, sendHook } from "../../support/web/send-hook.ts";
 const SECRET = "a-secret-of-hooks";
 const COLOURS = settings("colours", { sky: "blue" });
 
-describeReal("A running agent with hooks in its configuration", () => {
+describeReal("webhooks in a running agent", () => {
   let place: Workplace;
   beforeAll(async () => {
     place = await openWorkplace();
@@ -18,7 +18,7 @@ describeReal("A running agent with hooks in its configuration", () => {
   });
   afterAll(async () => place.close());
 
-  test("says where it takes them, counts them, moves with the configuration, and never shows the secret", async () => {
+  test("logs the address, counts webhooks, follows a configuration change, and never shows the secret", async () => {
     const [first = 0, second = 0] = await freePorts(2);
     await place.configure({ agent: hooksAt(first) });
     const agent = startLockstep(["run"], { folder: place.folder, env: { HOOK_SECRET: SECRET } });
@@ -49,7 +49,7 @@ describeReal("A running agent with hooks in its configuration", () => {
   });
 });
 
-/** Hooks at a port of this machine. */
+/** Webhook settings for a loopback port. */
 function hooksAt(port: number): { hooks: { listen: string; secretEnv: string } } {
   return { hooks: { listen: `127.0.0.1:${port}`, secretEnv: "HOOK_SECRET" } };
 }

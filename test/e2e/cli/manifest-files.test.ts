@@ -42,7 +42,7 @@ describeReal("files of a repository", () => {
     return join(place.folder, "clone");
   }
 
-  test("a manifest moves into a linked folder, then into Jsonnet; only ignoring it prunes", async () => {
+  test("a manifest that moves into a linked folder, then into Jsonnet, is pruned only once it is ignored", async () => {
     await place.commit({ "prod/a.yaml": A, "prod/common/b.yaml": B });
     expect(await run("sync")).toMatchObject({ code: 0 });
     await place.commit({ "prod/common": { symlink: "../common" }, "common/b.yaml": B });
@@ -84,7 +84,7 @@ describeReal("files of a repository", () => {
     },
   );
 
-  test("validate gives one answer for Git, the working tree and the stack's folder", async () => {
+  test("validate gives the same result for Git, the working tree and the stack's folder", async () => {
     await place.commit({
       "prod/a.YAML": utf16(A),
       "prod/common": { symlink: "../common" },

@@ -19,7 +19,7 @@ const ELASTIC = [
 const LEDGER = "lockstep/demo/example";
 const REPORT = `${LEDGER}:drift-reports/demo/example`;
 
-/** Subjects of the ledger's commits, oldest first. */
+/** The subjects of the report branch's commits, oldest first. */
 async function ledgerOf({ repository }: Newcomer): Promise<readonly string[]> {
   const found = await git(repository, ["for-each-ref", `refs/heads/${LEDGER}`]);
   if (found === "") return [];
@@ -32,7 +32,7 @@ async function imageOf({ cluster }: Newcomer): Promise<string> {
   return textAt(web, "spec", "template", "spec", "containers", 0, "image") ?? "";
 }
 
-test("B16: a start shows a page and a stack in sync; a kubectl edit is reverted and stands in the report", async () => {
+test("the first start serves the page and syncs; a kubectl edit is reverted and reported", async () => {
   const newcomer = await becomeNewcomer();
   const page = await request(newcomer.page);
   expect(page.statusCode).toBe(200);
@@ -56,7 +56,7 @@ test("B16: a start shows a page and a stack in sync; a kubectl edit is reverted 
   expect(await newcomer.agent.ended).toMatchObject({ code: 0 });
 });
 
-test("O3: on the embedded cluster an upgrade in one commit goes Elasticsearch, Kibana, APM Server", async () => {
+test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch, Kibana, then APM Server", async () => {
   const newcomer = await becomeNewcomer();
   const versions = await followVersions(newcomer.cluster.address, ELASTIC);
 
@@ -71,7 +71,7 @@ test("O3: on the embedded cluster an upgrade in one commit goes Elasticsearch, K
   expect(versions.seen().filter((each) => each.endsWith("9.1.0"))).toEqual(steps);
 });
 
-test("F2: on the embedded cluster what three others added is gone, and nothing else has changed", async () => {
+test("on the embedded cluster, fields added by three other managers are removed, and nothing else changes", async () => {
   const newcomer = await becomeNewcomer();
   const { cluster } = newcomer;
   const before = await cluster.get(WEB);
@@ -107,7 +107,7 @@ test("F2: on the embedded cluster what three others added is gone, and nothing e
   expect(generationOf(await cluster.get(WEB))).toBeGreaterThan(generationOf(before) ?? 0);
 });
 
-test("G1: on the embedded cluster drift makes one commit, and its end one more", async () => {
+test("on the embedded cluster, drift causes one report commit, and its end another", async () => {
   const newcomer = await becomeNewcomer();
   const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
   const data = objectAt(await newcomer.cluster.get(settings), "data") ?? {};
@@ -129,7 +129,7 @@ test("G1: on the embedded cluster drift makes one commit, and its end one more",
   });
 });
 
-/** The object without what any write changes. */
+/** The object without the fields that change with every write. */
 function essenceOf(object: JsonObject): JsonObject {
   const { status: _status, ...rest } = object;
   const {

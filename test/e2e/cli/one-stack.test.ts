@@ -11,7 +11,7 @@ const [KEPT, GONE, MOVED] = ["kept", "gone", "moved"].map((name) =>
   manifestFiles(settings(name, {})),
 );
 
-/** `prune gone`, sorted: what becomes of what Git dropped. */
+/** The action for each orphan, such as `prune gone`. */
 function orphansIn({ stdout }: LockstepResult): readonly string[] {
   const document: unknown = JSON.parse(stdout);
   const [stack]: readonly Json[] = isJsonObject(document) ? listAt(document, "stacks") : [];
@@ -43,7 +43,7 @@ describeReal("one stack of a config with two, in one repository", () => {
     return lockstep([...typed, ...options], { folder: place.folder });
   }
 
-  test("O19: the folder of the other one tells what moves: in a plan of a branch, a plan, and a sync", async () => {
+  test("an object that moves to the other stack's folder is kept by plan --ref, plan and sync", async () => {
     const topic = await commitFiles(place.repository, {
       branch: "topic",
       files: {

@@ -26,7 +26,7 @@ const WEB = marked(deployment("web"), {
 });
 const COLOURS = settings("colours", { sky: "blue" });
 const GONE = settings("gone", { a: "1" });
-/** What the branch does: two changes, a new object, one that goes. */
+/** The branch changes two objects, adds one and removes one. */
 const TOPIC: Files = {
   ...manifestFiles(
     deployment("db", { pod: { containers: [{ name: "web", image: "web:1.1.0" }] } }),
@@ -41,11 +41,11 @@ function documentOf(stdout: string): JsonObject {
   return isJsonObject(document) ? document : {};
 }
 
-/** `apply ConfigMap/colours`, sorted: what the plan would do with each object and orphan. */
+/** The planned action for each object and orphan, sorted. */
 function actionsIn({ stdout }: LockstepResult): readonly string[] {
   const [stack] = listAt(documentOf(stdout), "stacks");
   const objects = listAt(stack, "objects").map((each) => [each, textAt(each, "action")] as const);
-  // What waits for something of the same sync to be rolled out goes in it, too.
+  // An orphan that waits for a rollout is still pruned in the same sync.
   const orphans = listAt(stack, "orphans").map((each) => [each, "prune"] as const);
   return [...objects, ...orphans]
     .map(([each, action]) => `${action} ${textAt(each, "id")?.split("/").at(-1)}`)
@@ -53,7 +53,7 @@ function actionsIn({ stdout }: LockstepResult): readonly string[] {
     .toSorted();
 }
 
-describeReal("plan of what is not merged", () => {
+describeReal("a plan of unmerged changes", () => {
   let place: Workplace;
   let topic = "";
   beforeAll(async () => {
@@ -79,7 +79,7 @@ describeReal("plan of what is not merged", () => {
   }
 
   test.each(["topic", "commit", "folder"])(
-    "B21: of a %s it is what merging does, and writes nothing",
+    "the plan of a %s shows what merging would do, and writes nothing",
     async (what) => {
       const folder = join(place.folder, "working-tree");
       await mkdir(folder, { recursive: true });
@@ -107,7 +107,7 @@ describeReal("plan of what is not merged", () => {
     },
   );
 
-  test("B21: merging it does exactly that", async () => {
+  test("merging the branch writes exactly what was planned", async () => {
     const planned = actionsIn(await run("plan", "--ref", "topic"));
     await git(place.repository, ["update-ref", "refs/heads/main", topic]);
     const mark = await auditMark();
@@ -116,7 +116,7 @@ describeReal("plan of what is not merged", () => {
     expect(await writesSince(mark)).toEqual(planned);
   });
 
-  test("a branch that is not there, and a folder that is not there, are said", async () => {
+  test("a missing branch or folder is reported", async () => {
     const branch = await run("plan", "--ref", "nowhere");
     expect([branch.code, branch.stdout]).toEqual([
       3,

@@ -16,13 +16,13 @@ const COLOURS = settings("colours", { sky: "blue" });
 const NEXT = manifestFiles(settings("colours", { sky: "grey" }));
 const WRONG_TOKEN = "t0ken-that-nobody-knows";
 
-/** What the world may refuse. */
+/** A request that Git or the cluster rejects. */
 interface Refused {
   readonly what: string;
   readonly change: (place: Workplace) => Promise<ConfigChange> | ConfigChange;
   readonly code: string;
   readonly says: RegExp;
-  /** What a person reads of it. */
+  /** The advice in the text output. */
   readonly advice: RegExp;
 }
 
@@ -90,7 +90,7 @@ async function kubeconfigIn(
   };
 }
 
-describeReal("A world that says no", () => {
+describeReal("errors from Git, the cluster and the machine", () => {
   let place: Workplace;
   let good = "";
   beforeAll(async () => {
@@ -101,7 +101,7 @@ describeReal("A world that says no", () => {
   afterAll(async () => place.close());
 
   test.each(REFUSED)(
-    "$what: exit code 3, one sentence with what to do, and nothing is written",
+    "$what: exit code 3, one sentence with advice, and nothing is written",
     async ({ change, code: refusal, says, advice }) => {
       await place.commit(NEXT, good);
       await place.configure(await change(place));
@@ -132,7 +132,7 @@ describeReal("A world that says no", () => {
     },
   );
 
-  test("a work folder that cannot be written: exit code 3 and words, no defect", async () => {
+  test("an unwritable work folder: exit code 3 and a message, not an internal error", async () => {
     await writeFile(join(place.folder, "a-file"), "");
     const server = await startGitServer({ root: place.folder });
     onTestFinished(async () => server.close());
@@ -147,7 +147,7 @@ describeReal("A world that says no", () => {
   });
 
   test.each(["page", "probes"] as const)(
-    "a port in use for the %s: `run` ends with 3, says which key to change, and writes nothing",
+    "a port in use for the %s: `run` exits with 3, names the key to change, and writes nothing",
     async (which) => {
       await place.commit(NEXT, good);
       const blocker = createServer();

@@ -36,7 +36,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     return lockstep(typed, { folder: place.folder });
   }
 
-  /** Takes a verb on a kind away from what the agent may do. */
+  /** Removes one verb on one resource from the agent's role. */
   async function revoke(role: string, { resource, verb }: { resource: string; verb: string }) {
     const name = `${role}-${place.namespace}`;
     const target = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", name };
@@ -77,7 +77,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     return entriesOf(await admin().get(targetIn(place.namespace, manifest)));
   }
 
-  test("B14: they are enough to let a stack go whole: its parent and its Lease go, and nothing is refused", async () => {
+  test("they suffice to release a whole stack and delete its state ConfigMap and Lease", async () => {
     const mark = await auditMark();
     const released = await run("release", "shop");
     expect(released).toMatchObject({ code: 0 });
@@ -92,7 +92,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(sent.filter(({ code }) => code === 403)).toEqual([]);
   });
 
-  test("F15: a member that may not be patched is refused by name, the others are let go: exit code 1", async () => {
+  test("an object that may not be patched is named, the others are released, and the exit code is 1", async () => {
     await revoke("lockstep-write", { resource: "configmaps", verb: "patch" });
     const released = await run("release", "shop", "--output", "json");
     expect(released.code).toBe(1);
@@ -112,7 +112,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(object.stdout).toContain(`failed ${idIn(place.namespace, SKY)}: `);
   });
 
-  test("F15: a kind that may not be listed leaves open what the stack has: exit code 3, and the parent stays to say where to look", async () => {
+  test("if a kind may not be listed, the exit code is 3 and the state ConfigMap stays", async () => {
     await revoke("lockstep-read", { resource: "configmaps", verb: "list" });
     const released = await run("release", "shop");
     expect(released.code).toBe(3);

@@ -24,7 +24,10 @@ import { eventually } from "../../support/runner/eventually.ts";
 const WEB = deployment("web", { metadata: { annotations: { team: "red" } } });
 const SKY = settings("sky", { colour: "blue", only: "here" });
 
-/** The manifest as a file, left alone by the agent. Without the quotes it would mean "no". */
+/**
+ * The manifest as a file, with `mode: "off"`. Without the quotes, YAML 1.1 would read `off` as
+ * false.
+ */
 function offFile(manifest: JsonObject): Files {
   const off = marked(manifest, { annotations: { "lockstep.dev/mode": "off" } });
   const [path = ""] = Object.keys(manifestFiles(off));
@@ -62,7 +65,7 @@ describeReal("lockstep release", () => {
       .filter((each) => !each.includes("events"));
   }
 
-  test("F15: our entry and marks leave the object, its values, pods and everybody else's entries stay; Git may drop it, or have it again", async () => {
+  test("removes only Lockstep's managedFields entry and marks; Git can then drop the object or manage it again", async () => {
     await place.commit(manifestFiles(WEB, SKY));
     expect((await run("sync")).code).toBe(0);
     await kubectl(["-n", place.namespace, "set", "env", "deployment/web", "A=1"]);
@@ -108,7 +111,7 @@ describeReal("lockstep release", () => {
     expect(await running()).toEqual(pods);
   });
 
-  test("F15: what only Lockstep owned is no reset: later changes of others are recorded, and nobody is refused", async () => {
+  test("an object that only Lockstep owned still records later managers, and causes no apply conflict", async () => {
     await place.commit(manifestFiles(SKY));
     await run("sync");
     await place.commit(offFile(SKY));
@@ -129,7 +132,7 @@ describeReal("lockstep release", () => {
     expect((await live(SKY))["data"]).toEqual({ colour: "blue" });
   });
 
-  test("F15: what Git would have the agent take again is not let go, and it says what to do", async () => {
+  test("refuses, with advice, to release an object that Git would manage again", async () => {
     await place.commit(manifestFiles(SKY));
     await run("sync");
     const mark = await auditMark();
@@ -145,7 +148,7 @@ describeReal("lockstep release", () => {
     expect(await writesOf(mark)).toEqual([]);
   });
 
-  test("F15: one that is gone is a success, as is one of nobody; a wrong id is a problem", async () => {
+  test("succeeds for a deleted or unmanaged object, and rejects an invalid id", async () => {
     await place.commit(manifestFiles(SKY));
     await run("sync");
     await place.commit(offFile(SKY));
@@ -164,7 +167,7 @@ describeReal("lockstep release", () => {
     expect(await run("release")).toMatchObject({ code: 2, stdout: "" });
   });
 
-  test("F15: what is written wrongly is named, and nothing is written", async () => {
+  test("names a mistyped object or stack, and writes nothing", async () => {
     await place.commit(manifestFiles(SKY));
     await run("sync");
     const { namespace } = place;
@@ -186,7 +189,7 @@ describeReal("lockstep release", () => {
     expect([missing.code, missing.stderr.includes("is still in Git")]).toEqual([2, true]);
   });
 
-  test("F15: a dry run says what would be let go, and writes nothing", async () => {
+  test("a dry run lists what would be released, and writes nothing", async () => {
     await place.commit(manifestFiles(SKY, WEB));
     await run("sync");
     await place.configure({ stack: { mode: "off" } });
@@ -206,7 +209,7 @@ describeReal("lockstep release", () => {
     expect(entries.map(briefEntry)).toEqual([]);
   });
 
-  test("F15: a stack that is not in the configuration is let go whole, then its parent; with it again nothing restarts", async () => {
+  test("releases a stack that was removed from the configuration; adding it again restarts nothing", async () => {
     await place.commit(manifestFiles(SKY, WEB));
     await run("sync");
     const pods = await eventually("it runs", async () => {
@@ -230,7 +233,7 @@ describeReal("lockstep release", () => {
     expect(await running()).toEqual(pods);
   });
 
-  test("F15: beside a running agent it waits until that one leaves the object alone, and it is not taken again", async () => {
+  test("waits until a running agent stops managing the object, which then stays released", async () => {
     await place.commit(manifestFiles(SKY, WEB));
     const agent = startLockstep(["run"], { folder: place.folder });
     await eventually("the agent is in sync", async () => (await run("status")).code === 0);
@@ -251,7 +254,7 @@ describeReal("lockstep release", () => {
   });
 });
 
-/** What Lockstep writes on an object. */
+/** The keys of Lockstep's labels and annotations on the object. */
 function marksOf(object: JsonObject): readonly string[] {
   const keys = ["labels", "annotations"].flatMap((field) =>
     Object.keys(objectAt(object, "metadata", field) ?? {}),

@@ -22,7 +22,7 @@ describeReal("A configuration that changes while the agent runs", () => {
     return textAt(found ?? {}, "data", "sky");
   }
 
-  test("is taken without a restart; a broken one is refused, and the old one stays", async () => {
+  test("is applied without a restart; an invalid one is rejected, and the old one stays active", async () => {
     await place.configure({ stack: { mode: "observe" } });
     await place.commit(manifestFiles(COLOURS));
     const agent = startLockstep(["run"], { folder: place.folder });

@@ -24,10 +24,10 @@ const WEB = reader("web", "live", "own");
 const API = reader("api", "live");
 const KEYS = "lockstep-digest-keys";
 
-/** Texts that nothing else in the world has, by what they are. */
+/** Random secret values to search the output for, by name. */
 class Planted {
   readonly #texts = new Map<string, string>();
-  /** Data of whole Secrets. */
+  /** The complete `data` of each Secret. */
   readonly whole: JsonObject[] = [];
 
   text(name: string): string {
@@ -36,7 +36,7 @@ class Planted {
     return made;
   }
 
-  /** Of one value, labelled for the agent. */
+  /** A Secret with one random value, labelled so that the agent watches it. */
   secret(name: string, what: string): JsonObject {
     const made = secret(name, {
       password: this.text(what),
@@ -58,8 +58,8 @@ class Planted {
   }
 }
 
-describeReal("what the agent tells of Secrets that restart workloads", () => {
-  test("S7: no byte and no plain digest of a Secret, and no digest key, is in anything that the agent tells", {
+describeReal("Secrets that restart workloads", () => {
+  test("no output contains a Secret's value, an unkeyed digest of it, or a digest key", {
     timeout: 120_000,
   }, async () => {
     const place = await openWorkplace();
@@ -73,7 +73,7 @@ describeReal("what the agent tells of Secrets that restart workloads", () => {
     const agent = startLockstep(["run"], { folder, env: { LOCKSTEP_DEBUG: "1" } });
     await until(place, ({ inSync }) => inSync === true);
 
-    // Changed, drifting, refused, and under a newer key.
+    // The Secret changes, drifts, is rejected, and is digested with a newer key.
     for (const what of ["second", "third"]) {
       await change(place, planted.secret("live", what));
       await untilRestarted(place, what === "second" ? 1 : 2);
@@ -108,7 +108,7 @@ describeReal("what the agent tells of Secrets that restart workloads", () => {
     await agent.ended;
     told["log"] = agent.said();
 
-    // The same with nobody who takes it back, as people ask.
+    // The same through the commands, while no agent reverts the drift.
     await drift(place, {
       password: base64(planted.text("left")),
       other: base64(planted.text("left, too")),
@@ -134,7 +134,7 @@ describeReal("what the agent tells of Secrets that restart workloads", () => {
       ];
     });
     expect([...planted.leaksIn(told), ...findLeaks(ofKeys, told)]).toEqual([]);
-    // It would be found.
+    // Checks that the search can find a leak at all.
     expect(planted.leaksIn({ all: JSON.stringify(planted.whole) })).not.toEqual([]);
   });
 });
@@ -143,7 +143,7 @@ function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-/** Makes or changes a Secret that is not in Git. */
+/** Creates or changes a Secret that is not in Git. */
 async function change({ namespace }: Workplace, object: JsonObject): Promise<void> {
   const metadata = { ...objectAt(object, "metadata"), namespace };
   await admin().apply({ ...object, metadata }, { as: "person", force: true });
@@ -154,7 +154,7 @@ async function drift({ namespace }: Workplace, data: JsonObject): Promise<void> 
   await admin().patch(target, { merge: { data } }, { as: "kubectl-edit" });
 }
 
-/** What the agent shows of its only stack. */
+/** The status of the agent's only stack. */
 async function statusOf({ page }: Workplace): Promise<JsonObject> {
   const text = await fetchText(`${page}/status.json`);
   const [stack = null] = listAt(checkSchema("status-document", text), "stacks");
@@ -179,7 +179,7 @@ async function fetchText(url: string): Promise<string> {
   return (await fetch(url)).text();
 }
 
-/** What people type, with the namespace for `@`. */
+/** `@` stands for the namespace. */
 const COMMANDS = [
   "plan",
   "drift",

@@ -10,7 +10,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 
 const NEVER = { "test.lockstep.dev/ready": "never" };
 
-/** Its pods become ready when somebody says so. */
+/** A workload whose pods become ready only when the test marks them ready. */
 function reader(name: string, annotations: JsonObject = {}): JsonObject {
   return deployment(name, {
     spec: {
@@ -22,7 +22,7 @@ function reader(name: string, annotations: JsonObject = {}): JsonObject {
   });
 }
 
-describeReal("a configuration of restarts that changes while some are due", () => {
+describeReal("a change of the restart settings while restarts are due", () => {
   let place: Workplace;
   let agent: RunningLockstep;
   beforeEach(async () => {
@@ -74,7 +74,9 @@ describeReal("a configuration of restarts that changes while some are due", () =
     await eventually("it is due", async () => (await status()).includes("RestartDue"));
   }
 
-  /** What `web` carries about its Secret: `k1-…`, `none k1-…` of one that is not watched. */
+  /**
+   * Waits for the digest annotation on `web`: `k1-…`, or `none k1-…` if the Secret is not watched.
+   */
   async function untilKnown(form: RegExp): Promise<void> {
     await eventually(`the workload says ${form}`, async () => {
       const live = await admin().find(targetIn(place.namespace, deployment("web")));
@@ -86,7 +88,7 @@ describeReal("a configuration of restarts that changes while some are due", () =
     });
   }
 
-  /** The number of its newest pod template. */
+  /** The Deployment's revision number. */
   async function templateOf(name: string): Promise<string | undefined> {
     const live = await admin().find(targetIn(place.namespace, deployment(name)));
     return textAt(live ?? {}, "metadata", "annotations", "deployment.kubernetes.io/revision");
@@ -96,7 +98,7 @@ describeReal("a configuration of restarts that changes while some are due", () =
     await eventually(`${name} is at ${wanted}`, async () => (await templateOf(name)) === wanted);
   }
 
-  /** As if a person had mended what all the pods wait for. */
+  /** Marks all pods as ready. */
   async function makeReady(): Promise<void> {
     const { namespace } = place;
     const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
@@ -114,7 +116,7 @@ describeReal("a configuration of restarts that changes while some are due", () =
     expect(pods).toHaveLength(2);
   }
 
-  test("S10: a window that is made shorter: what is due restarts then", async () => {
+  test("shortening the window starts a pending restart", async () => {
     await begin({ window: "1h" }, secret("db", { a: "one" }), reader("web"));
     await untilInSync();
     await change("two");
@@ -126,7 +128,7 @@ describeReal("a configuration of restarts that changes while some are due", () =
     expect(await templateOf("web")).toBe("2");
   });
 
-  test("S8: watch goes to all and to off while a restart is due: it ends with off, and what changed then is no restart later", async () => {
+  test("watch: off cancels a pending restart, and changes made meanwhile cause no restart later", async () => {
     await begin({ window: "1h", watch: "all" }, secret("db", { a: "one" }, {}), reader("web"));
     await untilInSync();
     await change("two");
@@ -139,7 +141,7 @@ describeReal("a configuration of restarts that changes while some are due", () =
     expect(await templateOf("web")).toBe("1");
     await change("four");
     await untilTemplate("web", "2");
-    // Nobody gave it a label: with `labelled` it is none of ours.
+    // The Secret has no label, so `labelled` does not watch it.
     await configure({ window: "0s", watch: "labelled" });
     await untilKnown(/^none k1/);
     await change("five");
@@ -149,7 +151,7 @@ describeReal("a configuration of restarts that changes while some are due", () =
     expect(await templateOf("web")).toBe("2");
   });
 
-  test("S10: rollAtOnce that grows lets those go that wait for another one", async () => {
+  test("raising rollAtOnce starts the restarts that were waiting", async () => {
     const both = [reader("a", NEVER), reader("b", NEVER)];
     await begin({ window: "0s", rollAtOnce: 1 }, secret("db", { a: "one" }), ...both);
     await eventually("their pods run", async () => {

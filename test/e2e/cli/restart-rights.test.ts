@@ -56,16 +56,17 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     await admin().patch(secretIn(place), { merge: { data } }, { as: "person" });
   }
 
-  /** The number of its newest pod template. */
+  /** The Deployment's revision number. */
   async function templateOf(workload: JsonObject): Promise<string | undefined> {
     const live = await admin().get(targetIn(place.namespace, workload));
     return textAt(live, "metadata", "annotations", "deployment.kubernetes.io/revision");
   }
 
-  test("B14/S1: they are enough: a Secret's consumer restarts, by syncs as well, and nothing is refused", async () => {
+  test("they suffice to restart a Secret's consumer, also in `sync`, and no request is denied", async () => {
     expect(await run("sync")).toMatchObject({ code: 0 });
     expect(await templateOf(WEB)).toBe("1");
-    // The first look of a stack asks every kind that is served for members, also those that it may not list.
+    // A stack's first pass lists every served kind for members, including those that it may not
+    // list.
     const mark = await auditMark();
     await change("two");
     const plan = await run("plan");
@@ -85,7 +86,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     expect(await refused(mark)).toEqual([]);
   });
 
-  test("B14: without a right to Secrets that is said once in words, and all else goes on; it is not asked at each pass", async () => {
+  test("without access to Secrets, the agent warns, keeps syncing, and does not retry on every pass", async () => {
     await admin().delete(roleIn(place, "sources"));
     await takeSecretsFrom(roleIn(place, "own"));
     const agent = startLockstep(["run"], place);
@@ -104,7 +105,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     ]);
     const mark = await auditMark();
     for (let round = 0; round < 12; round += 1) {
-      // Another field each time: no fight.
+      // A different field each time, so that this is not a fight.
       const cloud = `cloud-${round}`;
       await admin().patch(
         targetIn(place.namespace, SKY),
@@ -118,7 +119,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     }
     await change("two");
     const after = await refused(mark);
-    // Two lists that are tried again with longer and longer waits, whatever the passes do.
+    // The two lists are retried with backoff, independently of the passes.
     const asked = after.map(({ resource, verb }) => `${verb} ${resource}`);
     expect(asked.filter((each) => each !== "list secrets")).toEqual([]);
     expect(after.length).toBeLessThan(12);
@@ -129,7 +130,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     await agent.ended;
   });
 
-  test("B14: with the keys alone ConfigMaps restart their consumers, and Secrets are said not to", async () => {
+  test("with access to the digest keys only, ConfigMaps restart their consumers, and Secrets get a warning", async () => {
     await admin().delete(roleIn(place, "sources"));
     const map = deployment("map", { pod: podWithEnv({ configMapRef: { name: "map" } }) });
     await place.commit(manifestFiles(WEB, map, watchedMap("one")));
@@ -163,7 +164,7 @@ function secretIn({ namespace }: Workplace): Target {
   return { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
 }
 
-/** A Role of the shipped file, as tests name it. */
+/** A Role from the shipped file, under the name that the tests give it. */
 function roleIn(place: Workplace, name: "own" | "sources"): Target {
   const namespace = name === "own" ? place.agentNamespace : place.namespace;
   return {

@@ -55,7 +55,7 @@ function web(image: string): JsonObject {
   return deployment("web", { metadata, pod: { containers: [container] } });
 }
 
-describeReal("Status is true, or says that it is old", () => {
+describeReal("status is either current or marked as stale", () => {
   test("an agent that starts without Git says that it is not enforcing, and shows a suspension", async () => {
     const place = await openPlace();
     const git = await startGitServer({ root: place.folder });
@@ -175,7 +175,7 @@ describeReal("Status is true, or says that it is old", () => {
     },
   );
 
-  test("sync and wait say that time ran out, and that the pod is unschedulable", async () => {
+  test("sync and wait report the timeout and the unschedulable pod", async () => {
     const place = await openPlace();
     const pod = { nodeSelector: { disk: "none-has-this" } };
     const commit = await place.commit(manifestFiles(deployment("web", { pod })));

@@ -17,7 +17,10 @@ metadata: { name: login, namespace: shop }
 stringData: { user: hunter1 }
 `;
 
-/** The example with a Secret, in sync, then changed by hand while no agent runs. The cluster goes on until the test ends. */
+/**
+ * Syncs the example with a Secret added, then stops the agent. The cluster runs until the test
+ * ends.
+ */
 async function openChanged(): Promise<EmbeddedWorkplace> {
   const place = await openEmbeddedWorkplace();
   await writeFile(join(place.folder, "manifests-example/shop/login.yaml"), LOGIN);
@@ -36,7 +39,7 @@ async function type(place: EmbeddedWorkplace, ...args: readonly string[]): Promi
 }
 
 describe("`drift` and `blame`", () => {
-  test("each difference in words, with who, how certain and what becomes of it; nothing is written", async () => {
+  test("describes each difference with its author, the certainty and the planned action, and writes nothing", async () => {
     const place = await openChanged();
     const { folder } = place;
     const quiet = await lockstep(["drift"], { folder });
@@ -87,7 +90,7 @@ describe("`drift` and `blame`", () => {
     expect(await versions(place)).toBe(before);
   });
 
-  test("an object that nobody knows, that is no stack's, or that is gone is said, with its exit code", async () => {
+  test("reports an unknown, unmanaged or deleted object, with the matching exit code", async () => {
     const place = await openChanged();
     const { folder } = place;
     await type(place, "delete", "configmap", "settings");

@@ -11,7 +11,7 @@ const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
 
 const STATUS = { context: "c", state: "success", description: "d" } as const;
 
-describe("what only a real Gitea shows", () => {
+describe("behaviour of a real Gitea", () => {
   const gitea = useGitea({ pageSize: 3 });
 
   async function setUp(): Promise<{
@@ -24,7 +24,7 @@ describe("what only a real Gitea shows", () => {
     return { here: gitea(), repository, forge: gitea().open(repository) };
   }
 
-  test("a base with a slash in its name, and a branch that is gone", async () => {
+  test("handles a base branch with a slash, and a deleted head branch", async () => {
     const { here, repository, forge } = await setUp();
     const { admin } = here.gitea;
     await here.push(repository, "team/main");
@@ -38,7 +38,7 @@ describe("what only a real Gitea shows", () => {
     expect(await forge.findPullRequest(REQUEST)).toBeUndefined();
   });
 
-  test("a repository that was renamed is followed, also by what writes", async () => {
+  test("follows a renamed repository, also for writes", async () => {
     const { here, repository, forge } = await setUp();
     await here.gitea.admin.ask("PATCH", `/repos/${repository}`, { name: "moved" });
     const made = await forge.createPullRequest(REQUEST);
@@ -46,7 +46,7 @@ describe("what only a real Gitea shows", () => {
     expect(await forge.findPullRequest(REQUEST)).toEqual(made);
   });
 
-  test("labels of the second page are known, and none is made twice", async () => {
+  test("finds labels on the second page, and creates none twice", async () => {
     const { here, repository, forge } = await setUp();
     const { admin } = here.gitea;
     for (let index = 0; index < 5; index += 1) {
@@ -60,7 +60,7 @@ describe("what only a real Gitea shows", () => {
     expect(last).toHaveLength(2);
   });
 
-  test("the closed one is found behind a page of others", async () => {
+  test("finds a closed pull request beyond the first page", async () => {
     const { here, repository, forge } = await setUp();
     const { admin } = here.gitea;
     const made = await forge.createPullRequest(REQUEST);
@@ -77,7 +77,7 @@ describe("what only a real Gitea shows", () => {
     expect(await forge.findPullRequest(REQUEST)).toMatchObject({ number: 1, state: "closed" });
   });
 
-  test("a token that may only read is forbidden to write, and one without the right to see finds nothing", async () => {
+  test("a read-only token cannot write, and a token without access finds nothing", async () => {
     const { here, repository } = await setUp();
     const { admin } = here.gitea;
     const reader = await admin.makeUser("reader", ["read:repository", "read:issue"]);
@@ -90,7 +90,7 @@ describe("what only a real Gitea shows", () => {
     expect(await refusalOf(port.findPullRequest(REQUEST))).toMatch(/^not-found: /);
   });
 
-  test("the ledger is pushed with the same token, and its commit gets a status", async () => {
+  test("the report branch is pushed with the same token, and its commit gets a status", async () => {
     const { here, repository, forge } = await setUp();
     const git = await makeFolderWorld();
     const ledger = git.openLedger(`${here.gitea.url}/${repository}.git`, {
@@ -104,7 +104,7 @@ describe("what only a real Gitea shows", () => {
     expect(await here.statusesOf(repository, commit)).toEqual(["c success d"]);
   });
 
-  test("for what is missing below a repository the server says 500, so it counts as its own failure", async () => {
+  test("Gitea responds with 500 for a missing commit or issue, which counts as unreachable", async () => {
     const { forge } = await setUp();
     const refused = [forge.setCommitStatus("0".repeat(40), STATUS), forge.comment(77, "x")];
     const told = await Promise.all(refused.map(refusalOf));

@@ -29,7 +29,7 @@ describe.each([
   { name: "Gitea", make: async () => await makeGiteaWorld() },
   { name: "GitHub", make: makeGitHubWorld },
   { name: "GitLab", make: makeGitLabWorld },
-])("a pull request at $name", ({ name, make }) => {
+])("a pull request on $name", ({ name, make }) => {
   let world: ForgeWorld | undefined;
   beforeAll(async () => {
     world = await make();
@@ -50,7 +50,7 @@ describe.each([
     return { here: world, repository, forge: world.open(repository), commit };
   }
 
-  test("is found from its opening on, with the branch's tip and a page for people", async () => {
+  test("is found once it is opened, with its head commit and URL", async () => {
     const { here, repository, forge, commit } = await setUp();
     expect(await forge.findPullRequest(request())).toBeUndefined();
     const made = await forge.createPullRequest(request());
@@ -67,7 +67,7 @@ describe.each([
     expect(await forge.findPullRequest({ head: `${HEAD}-2`, base: "main" })).toBeUndefined();
   });
 
-  test("that people point at another branch is still found, and once it is closed by its number", async () => {
+  test("is still found after its base is changed, and by its number after it is closed", async () => {
     const { here, repository, forge } = await setUp();
     const { number } = await forge.createPullRequest(request());
     await here.push(repository, "release");
@@ -88,14 +88,14 @@ describe.each([
     expect(await forge.findPullRequest({ head: "x", base, known: number })).toBeUndefined();
   });
 
-  test("that others opened meanwhile is returned as it is", async () => {
+  test("that was opened concurrently is returned unchanged", async () => {
     const { here, repository, forge } = await setUp();
     const first = await here.open(repository).createPullRequest({ ...request(), title: "By hand" });
     const second = await forge.createPullRequest(request());
     expect(second).toEqual(first);
   });
 
-  test("gets labels beside those that it has, those that exist and those that do not", async () => {
+  test("gets existing and new labels in addition to its own", async () => {
     const { here, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.addLabels(1, ["drift", "kind: report"]);
@@ -118,7 +118,7 @@ describe.each([
     expect(await here.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
   });
 
-  test("is closed once and for all, and the next one has another number", async () => {
+  test("stays closed, and the next one gets a new number", async () => {
     const { forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.closePullRequest(1);
@@ -132,7 +132,7 @@ describe.each([
     expect(brief(await forge.findPullRequest(request()))).toBe("2 closed Again: as *found*");
   });
 
-  test("that was merged is merged, and closing it changes nothing", async () => {
+  test("that was merged is reported as merged, and closing it changes nothing", async () => {
     const { here, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await here.merge(repository, 1);
@@ -152,7 +152,7 @@ describe.each([
     expect((await forge.findPullRequest(request()))?.number).toBe(made.number);
   });
 
-  test("the page of a file on a branch stands below the repository's, each name escaped", async () => {
+  test("a file's URL is below the repository's, with each path segment escaped", async () => {
     const { repository, forge } = await setUp();
     const between = { Gitea: "src/branch", GitHub: "blob", GitLab: "-/blob" }[name];
     const path = "drift reports/(x)/#1?.md";
@@ -176,7 +176,7 @@ describe.each([
     }
   });
 
-  test("commit statuses: the newest of a context counts, and the same one twice is no fault", async () => {
+  test("the newest commit status of a context counts, and repeating one is not an error", async () => {
     const { here, repository, forge, commit } = await setUp();
     const context = "lockstep/demo/shop";
     const pending = { context, state: "pending", description: "holds tier 2" } as const;
@@ -191,7 +191,7 @@ describe.each([
     expect(statuses.some((each) => each === `${context} success in sync`)).toBe(true);
   });
 
-  test("texts as long as the limits are taken, longer ones are not sent", async () => {
+  test("texts up to the limits are accepted, and longer ones are not sent", async () => {
     const { here, repository, forge, commit } = await setUp();
     const { title, body, description } = forge.limits;
     const long = {
@@ -222,7 +222,7 @@ describe.each([
     expect(await here.commentsOf(repository, 1)).toEqual([]);
   });
 
-  test("refusals are named", async () => {
+  test("API errors have codes", async () => {
     const { here, repository, forge } = await setUp();
     const lost = here.open(`${repository}-lost`);
     const stranger = here.open(repository, { surroundings: { token: "0123456789abcdef" } });

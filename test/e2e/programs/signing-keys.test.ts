@@ -70,7 +70,7 @@ describe("a key that cannot sign", () => {
     expect(await refusal(path)).toContain(`no-signature: … ${words}`);
   });
 
-  test("cut or changed anywhere is damaged, or signs nothing wrong: never a defect", async () => {
+  test("that is truncated or altered gives an error or a signature, never an internal error", async () => {
     const { path } = await makeSshKey(folder, ["-t", "ecdsa", "-b", "384", "-a", "4"]);
     const [first = "", ...rest] = (await readFile(path, "utf8")).trim().split("\n");
     const bytes = Buffer.from(rest.slice(0, -1).join(""), "base64");
@@ -92,7 +92,7 @@ describe("a key that cannot sign", () => {
     expect(said).toEqual(new Set(["SourceError", "signed"]));
   });
 
-  test("that is not there, that is a folder, and then one that is", async () => {
+  test("that is missing or is a folder is reported, and works once it exists", async () => {
     const path = join(folder, "later");
     const sign = openCommitSigner(path);
     expect(await refusal(path)).toBe(

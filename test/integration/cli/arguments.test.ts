@@ -23,7 +23,7 @@ describe("The command line, without a cluster", () => {
   });
   afterAll(async () => rm(folder, { recursive: true, force: true }));
 
-  test("help and version go to stdout, end with 0 and are plain text", async () => {
+  test("help and version are plain text on stdout, with exit code 0", async () => {
     const help = await lockstep(["--help"], { folder });
     expect(help).toMatchObject({ code: 0, stderr: "" });
     for (const command of "run sync plan graph status validate cluster demo".split(" ")) {
@@ -58,7 +58,7 @@ describe("The command line, without a cluster", () => {
       args: "run --config ledger.yaml",
       says: "ledger.yaml:5:24: stacks[0].reports.branch conflicts with the source branch",
     },
-  ])("`lockstep $args` is a problem in words, with exit code 2", async ({ args, says }) => {
+  ])("`lockstep $args` prints a readable error and exits with 2", async ({ args, says }) => {
     const words = args.split(" ").filter((word) => word !== "");
     const { code, stdout, stderr } = await lockstep(words, { folder });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
@@ -67,7 +67,7 @@ describe("The command line, without a cluster", () => {
     expect(stderr).not.toContain("\u001B");
   });
 
-  test("G2: with --output json a source branch as the ledger is a problem on stdout, with exit code 2", async () => {
+  test("with --output json, a report branch that is the source branch is an error on stdout, with exit code 2", async () => {
     const args = ["run", "--config", "ledger.yaml", "--output", "json"];
     const { code, stdout, stderr } = await lockstep(args, { folder });
     expect({ code, stderr }).toEqual({ code: 2, stderr: "" });

@@ -10,7 +10,7 @@ stacks:
   - { name: store, source: { url: ./store } }
 `;
 
-test("B11: a confirmation is of one stack: among several it has to be named", async () => {
+test("--confirm-prune needs a stack name when there are several stacks", async () => {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-confirm-"));
   onTestFinished(async () => rm(folder, { recursive: true }));
   await writeFile(join(folder, "agent.config.yaml"), TWO_STACKS);

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-/** A folder with nothing in it, and one for what the program makes for a while. */
+/** An empty working directory, and a folder for the program's temporary files. */
 async function makeFolders(): Promise<{ readonly folder: string; readonly temporary: string }> {
   const [folder = "", temporary = ""] = await Promise.all(
     ["empty", "temporary"].map(async (name) => {
@@ -18,7 +18,7 @@ async function makeFolders(): Promise<{ readonly folder: string; readonly tempor
 }
 
 describe("`lockstep demo`", () => {
-  test("tells its four acts, ends with 0, and leaves nothing behind", async () => {
+  test("runs its four acts, exits with 0, and leaves no files behind", async () => {
     const { folder, temporary } = await makeFolders();
     const env = { TMPDIR: temporary };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
@@ -47,7 +47,7 @@ describe("`lockstep demo`", () => {
     expect([await readdir(folder), await readdir(temporary)]).toEqual([[], []]);
   });
 
-  test("on Ctrl-C it ends at once with 1, says so, and removes what it made", async () => {
+  test("on Ctrl-C it prints a message, removes its files and exits with 1", async () => {
     const { folder, temporary } = await makeFolders();
     const demo = startLockstep(["demo"], { folder, env: { TMPDIR: temporary } });
     await eventually("the first act plays", () => demo.said().includes("Act 1"));
@@ -60,7 +60,7 @@ describe("`lockstep demo`", () => {
     expect(await readdir(temporary)).toEqual([]);
   });
 
-  test("without a folder to write to it is refused, with what helps", async () => {
+  test("fails with advice when the temporary folder is not writable", async () => {
     const { folder } = await makeFolders();
     const env = { TMPDIR: join(folder, "none") };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
@@ -69,7 +69,7 @@ describe("`lockstep demo`", () => {
   });
 });
 
-/** What the pattern's group found, in the order of the text. */
+/** The first capture group of each match, in order. */
 function inOrder(text: string, pattern: RegExp): readonly (string | undefined)[] {
   return [...text.matchAll(pattern)].map(([, found]) => found);
 }

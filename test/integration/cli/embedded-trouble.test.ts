@@ -15,7 +15,7 @@ const COMMANDS = ["cluster", "run"] as const;
 const MAPS = "/api/v1/namespaces/default/configmaps";
 const RUNS = "The embedded cluster is running";
 
-/** The refusal of the whole program: nothing on stdout, one sentence on stderr. */
+/** Runs a command that must fail with exit code 3, and returns its single error line. */
 async function refusalOf(command: string, folder: string): Promise<string> {
   const { code, stdout, stderr } = await lockstep([command], { folder });
   expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
@@ -32,7 +32,7 @@ async function startCluster(folder: string): Promise<RunningLockstep> {
 }
 
 describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
-  test("on a port that another program has", async () => {
+  test("on a port that is in use", async () => {
     const blocker = createServer();
     onTestFinished(() => {
       blocker.close();
@@ -48,7 +48,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     );
   });
 
-  test("in a work folder that cannot be made", async () => {
+  test("in a work folder that cannot be created", async () => {
     const { folder } = await openEmbeddedWorkplace();
     await writeFile(join(folder, ".lockstep"), "a file");
     const says = {
@@ -86,7 +86,7 @@ describe("`run` cannot load the embedded cluster's state", () => {
     expect(await readFile(state)).toEqual(written);
   });
 
-  test("from a state that is damaged in its middle", async () => {
+  test("from a state file that is corrupt in the middle", async () => {
     const { folder } = await openEmbeddedWorkplace();
     const cluster = await startCluster(folder);
     cluster.signal("SIGINT");
@@ -101,7 +101,7 @@ describe("`run` cannot load the embedded cluster's state", () => {
   });
 });
 
-test("a cluster that is killed while many write has all that it acknowledged at its next start", async () => {
+test("a cluster that is killed during concurrent writes keeps every acknowledged write", async () => {
   const { folder, kubeconfig } = await openEmbeddedWorkplace();
   const first = await startCluster(folder);
   const address = await readAddress(kubeconfig);
@@ -123,7 +123,7 @@ test("a cluster that is killed while many write has all that it acknowledged at 
   expect(await second.ended).toMatchObject({ code: 0 });
 });
 
-test("of two that start at once one runs the cluster and the other joins it", async () => {
+test("when two processes start at once, one runs the cluster and the other joins it", async () => {
   const { folder } = await openEmbeddedWorkplace();
   const both = [startLockstep(["cluster"], { folder }), startLockstep(["cluster"], { folder })];
   const joined = await Promise.race(both.map(async (each) => each.ended));
@@ -136,7 +136,7 @@ test("of two that start at once one runs the cluster and the other joins it", as
   expect(ended.map(({ code }) => code)).toEqual([0, 0]);
 });
 
-/** Creates ConfigMaps until nobody answers any more. */
+/** Creates ConfigMaps until the cluster stops responding. */
 async function writeOnAndOn(
   address: ClusterAddress,
   { prefix, acknowledged }: { prefix: string; acknowledged: Map<string, string> },

@@ -18,7 +18,7 @@ async function makeFolder(files: Readonly<Record<string, string>>): Promise<stri
 }
 
 describe("`validate` of a folder without a configuration", () => {
-  test("takes namespace default, says so on stderr, and tells what is left out", async () => {
+  test("uses the namespace default, notes that on stderr, and lists the skipped files", async () => {
     const folder = await makeFolder({
       "a.yaml": CONFIG_MAP,
       "twin.yaml": CONFIG_MAP.replace("name: a", "name: b, namespace: default"),
@@ -36,7 +36,7 @@ describe("`validate` of a folder without a configuration", () => {
     expect(stderr).toContain("namespace default");
   });
 
-  test("with --output json the files stand in a field of their own", async () => {
+  test("with --output json, skipped files have their own field", async () => {
     const folder = await makeFolder({ "a.yaml": CONFIG_MAP, "values.yaml": "hello: world\n" });
     const { code, stdout } = await lockstep(["validate", ".", "--output", "json"], { folder });
     expect({ code, document: JSON.parse(stdout) as unknown }).toEqual({
@@ -49,7 +49,7 @@ describe("`validate` of a folder without a configuration", () => {
     });
   });
 
-  test("F8: replicas that an autoscaler in Git sets, too, are a remark with their place, and no problem", async () => {
+  test("replicas that an autoscaler in Git also sets cause a warning with the location, not an error", async () => {
     const template =
       "template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: 'a:1.0.0'}]}}";
     function workload(name: string, replicas: string): string {
@@ -75,7 +75,7 @@ describe("`validate` of a folder without a configuration", () => {
     ]);
   });
 
-  test("problems of every kind are told in one run", async () => {
+  test("reports errors of every kind in one run", async () => {
     const folder = await makeFolder({
       "case.yaml": "apiversion: v1\nKind: ConfigMap\nMetadata: {name: x}\n",
       "a.yaml": CONFIG_MAP,
@@ -97,7 +97,7 @@ ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "Con
   });
 
   test.each(["validate", "validate . --config agent.config.yaml", "validate . --stack shop"])(
-    "`lockstep %s` asks for one",
+    "`lockstep %s` requires a configuration file",
     async (line) => {
       const folder = await makeFolder({ "a.yaml": CONFIG_MAP });
       const { code, stderr } = await lockstep(line.split(" "), { folder });
@@ -135,7 +135,7 @@ stacks:
 
 describe("before the first start", () => {
   test.each(["validate", "graph", "plan", "status", "sync"])(
-    "`lockstep %s` makes no repository and says what makes it",
+    "`lockstep %s` creates no repository, and names the command that does",
     async (command) => {
       const { folder, repository } = await openEmbeddedWorkplace();
       const { code, stdout, stderr } = await lockstep([command], { folder });

@@ -29,7 +29,7 @@ function secondsIn(seconds: number): string {
 describe.each([
   { name: "GitHub", make: makeGitHubWorld },
   { name: "GitLab", make: makeGitLabWorld },
-])("what $name answers", ({ make }) => {
+])("responses from $name", ({ make }) => {
   let world: PlayedWorld;
   let forge: ForgePort;
   let repository: string;
@@ -46,7 +46,7 @@ describe.each([
     forge = world.open(repository, { surroundings: { now: () => NOW_MS } });
   });
 
-  /** `TOKEN` in a body becomes the token. */
+  /** `TOKEN` in a body is replaced by the token. */
   function answerWith({ status, headers = {}, body = "" }: Answer): void {
     world.forge.intercept = (_request, response) => {
       const text = typeof body === "string" ? body : JSON.stringify(body);
@@ -149,7 +149,7 @@ describe.each([
     expect(error.message).toContain(`rate limited by the forge for ${seconds} s`);
   });
 
-  test("many closed pull requests with long bodies are no answer that is too large", async () => {
+  test("many closed pull requests with long bodies stay within the response limit", async () => {
     const body = "x".repeat(65_536);
     for (let count = 0; count < 70; count += 1) {
       const { number } = await forge.createPullRequest({ ...REQUEST, body });
@@ -158,7 +158,7 @@ describe.each([
     expect(await forge.findPullRequest(REQUEST)).toMatchObject({ number: 70, state: "closed" });
   });
 
-  test("the forge's words are shortened, in one line, and without what looks like a secret", async () => {
+  test("the forge's message is shortened to one line, with credentials masked", async () => {
     const message = `no\r\n\u202e ${"long ".repeat(200)}`;
     answerWith({
       status: 400,

@@ -14,7 +14,7 @@ import { refusalOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
-/** Less than a slow machine needs for any answer: only for those that never come. */
+/** Too short for a real response on a slow machine, so use it only where none comes. */
 const HURRIED = { silenceTimeoutMs: 300, timeoutMs: 600 };
 
 let folder: string;
@@ -28,7 +28,7 @@ afterAll(async () => {
 describe.each([
   { name: "GitHub", make: makeGitHubWorld },
   { name: "GitLab", make: makeGitLabWorld },
-])("the way to $name", ({ name, make }) => {
+])("the connection to $name", ({ name, make }) => {
   let world: PlayedWorld;
   let forge: ForgePort;
   let repository: string;
@@ -90,7 +90,7 @@ describe.each([
     expect((await forgeRefusal(port.findPullRequest(REQUEST), world.token)).code).toBe(code);
   });
 
-  test("a redirect out of the API gets no token: neither another origin nor another path", async () => {
+  test("a redirect to another origin, or to a path outside the API, does not get the token", async () => {
     const other = await make();
     const { origin, pathname } = new URL(world.forge.api);
     const tokens: unknown[] = [];
@@ -128,7 +128,7 @@ describe.each([
     expect((await forge.createPullRequest(REQUEST)).number).toBe(1);
   });
 
-  test("redirects in a circle end", async () => {
+  test("a redirect loop is an error", async () => {
     world.forge.intercept = (request, response) => {
       response.writeHead(302, { location: request.url ?? "" }).end();
       return true;
@@ -140,7 +140,7 @@ describe.each([
     expect(world.forge.requests).toHaveLength(4);
   });
 
-  test("pages without end are read up to a bound", async () => {
+  test("endless pagination stops at a limit", async () => {
     world.forge.intercept = (_request, response) => {
       response.writeHead(200, { link: `<${world.forge.api}/x?page=2>; rel="next"` }).end("[{}]");
       return true;
@@ -150,7 +150,7 @@ describe.each([
     expect(world.forge.requests).toHaveLength(20);
   });
 
-  test("a token file is read at each use, and never told", async () => {
+  test("a token file is read at each use, and the token is never shown", async () => {
     const tokenFile = join(folder, `token-${name}`);
     const port = world.open(repository, { config: { tokenFile } });
     expect(await refusalOf(port.findPullRequest(REQUEST))).toBe(
@@ -167,7 +167,7 @@ describe.each([
     expect(error.code).toBe("unauthorized");
   });
 
-  test("an unset variable, a certificate that is not trusted, a CA file that is missing", async () => {
+  test("reports an unset variable, an untrusted certificate and a missing CA file", async () => {
     const unset = world.open(repository, { surroundings: { token: undefined } });
     expect(await refusalOf(unset.findPullRequest(REQUEST))).toBe(
       "unauthorized: the environment variable FORGE_TOKEN (reports.pullRequest.tokenEnv) is not set: set it to the forge's token",
@@ -185,7 +185,7 @@ describe.each([
     expect(await refusalOf(lost.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
   });
 
-  test("a proxy is used for what NO_PROXY does not name", async () => {
+  test("uses the proxy for hosts that are not in NO_PROXY", async () => {
     const httpsProxy = "http://127.0.0.1:1";
     const proxied = world.open(repository, { surroundings: { httpsProxy } });
     expect(await refusalOf(proxied.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
@@ -193,7 +193,7 @@ describe.each([
     expect(await direct.findPullRequest(REQUEST)).toBeUndefined();
   });
 
-  test("nothing is asked of a port that is closed", async () => {
+  test("a closed client sends no request", async () => {
     await forge.close();
     expect((await forgeRefusal(forge.findPullRequest(REQUEST), world.token)).code).toBe(
       "unreachable",

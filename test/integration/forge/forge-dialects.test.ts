@@ -6,7 +6,7 @@ import { refusalOf } from "../../support/git/source-texts.ts";
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
 
-describe("only at GitLab", () => {
+describe("GitLab", () => {
   test("a commit status names its branch", async () => {
     const world = await makeGitLabWorld();
     const repository = await world.makeRepository();
@@ -37,7 +37,7 @@ describe("only at GitLab", () => {
     await world.close();
   });
 
-  test("a line of a text is no command to GitLab", async () => {
+  test("lines that start with a slash are not run as quick actions", async () => {
     const world = await makeGitLabWorld();
     const repository = await world.makeRepository();
     await world.push(repository, HEAD);
@@ -50,7 +50,7 @@ describe("only at GitLab", () => {
     await world.close();
   });
 
-  test("pending that was refused and is not pending stays refused", async () => {
+  test("a rejected pending status is an error unless the commit is already pending", async () => {
     const world = await makeGitLabWorld();
     const repository = await world.makeRepository();
     const commit = await world.push(repository, "main");
@@ -68,8 +68,8 @@ describe("only at GitLab", () => {
   });
 });
 
-describe("only at GitHub", () => {
-  test("labels that are refused say so", async () => {
+describe("GitHub", () => {
+  test("rejected labels are reported", async () => {
     const world = await makeGitHubWorld();
     const repository = await world.makeRepository();
     await world.push(repository, HEAD);
@@ -87,7 +87,7 @@ describe("only at GitHub", () => {
     await world.close();
   });
 
-  test("a filter that the server drops finds no other branch's pull request", async () => {
+  test("another branch's pull request is not returned when the server ignores the filter", async () => {
     const world = await makeGitHubWorld();
     const repository = await world.makeRepository();
     const forge = world.open(repository);

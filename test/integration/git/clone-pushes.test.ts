@@ -5,7 +5,7 @@ import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.t
 import { BRANCH } from "../../support/git/ledger-branch.ts";
 import { refusalOf } from "../../support/git/source-texts.ts";
 
-/** More than after which a clone is made anew. */
+/** More than the number of pushes after which the clone is recreated. */
 const PUSHES = 501;
 
 let world: ServedWorld;
@@ -16,7 +16,7 @@ afterAll(async () => {
   await world.close();
 });
 
-test("after many pushes a branch that is not there is none, and no incomplete pack", async () => {
+test("after many pushes, a missing branch is reported as missing, not as an incomplete pack", async () => {
   const { url } = await world.makeRepository();
   const { caFile } = world.server;
   const clone = openRemoteClone(

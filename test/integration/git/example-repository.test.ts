@@ -20,7 +20,7 @@ async function makeFolder(): Promise<string> {
   return folder;
 }
 
-/** The git program on a machine where nobody has told it who they are. */
+/** Runs git without a configured user name or email. */
 async function git(repository: string, ...args: readonly string[]): Promise<string> {
   const env = { PATH: ENVIRONMENT.path, HOME: "/nonexistent", GIT_CONFIG_NOSYSTEM: "1" };
   return (await run("git", ["-C", repository, ...args], { env })).stdout.trim();
@@ -34,7 +34,7 @@ async function seed(): Promise<string> {
   return repository;
 }
 
-test("the example has a short history that ends in the manifests as they are", async () => {
+test("the example has a short history that ends in the current manifests", async () => {
   const repository = await seed();
   expect((await git(repository, "log", "--reverse", "--format=%s, by %an")).split("\n")).toEqual([
     "Add the shop, by Example author",
@@ -55,7 +55,7 @@ test("the shop starts at 1.3.0, and Elastic comes with the second commit", async
   expect(await git(repository, "ls-tree", "--name-only", "HEAD~1", "elastic")).toBe("elastic");
 });
 
-test("`git commit` and `git revert` work in it where Git knows nobody's name", async () => {
+test("`git commit` and `git revert` work in it without a global Git identity", async () => {
   const repository = await seed();
   await git(repository, "revert", "--no-edit", "HEAD");
   expect(await git(repository, "grep", "-c", "1.3.0", "--", "shop")).not.toBe("");
@@ -66,14 +66,14 @@ test("`git commit` and `git revert` work in it where Git knows nobody's name", a
   );
 });
 
-test("a folder that is there is left alone, also an empty one", async () => {
+test("an existing folder is left alone, even if it is empty", async () => {
   const repository = join(await makeFolder(), "repository");
   await mkdir(repository);
   const manifests = EXAMPLE_MANIFESTS;
   expect(await seedRepository({ repository, manifests, branch: "main" })).toBe(false);
 });
 
-test("of several starts at the same moment one makes it, and the others take that", async () => {
+test("when several processes start at once, one creates the repository and the others use it", async () => {
   const folder = await makeFolder();
   const repository = join(folder, "repository");
   const at = { repository, manifests: EXAMPLE_MANIFESTS, branch: "main" };
@@ -85,7 +85,7 @@ test("of several starts at the same moment one makes it, and the others take tha
   expect((await stat(repository)).mode).toBe((await stat(join(repository, "shop"))).mode);
 });
 
-test("what a process left that died after the move goes at the next start", async () => {
+test("leftovers of a process that died after the rename are removed at the next start", async () => {
   const folder = await makeFolder();
   const repository = join(folder, "repository");
   await mkdir(repository);
@@ -95,9 +95,9 @@ test("what a process left that died after the move goes at the next start", asyn
   expect(await readdir(folder)).toEqual(["repository"]);
 });
 
-test("a try that fails leaves nothing of its own behind", async () => {
+test("a failed attempt leaves no files behind", async () => {
   const repository = join(await makeFolder(), "repository");
-  // No folder can be moved there, and there is none yet.
+  // With a dangling link, the folder does not exist, but the rename fails.
   await symlink("nowhere", repository);
   const manifests = EXAMPLE_MANIFESTS;
   await expect(seedRepository({ repository, manifests, branch: "main" })).rejects.toMatchObject({
@@ -106,7 +106,7 @@ test("a try that fails leaves nothing of its own behind", async () => {
   expect(await readdir(`${repository}.new`)).toEqual([]);
 });
 
-test("what a process left half made is made anew", async () => {
+test("a half-created repository is created again", async () => {
   const folder = await makeFolder();
   const repository = join(folder, "repository");
   await mkdir(`${repository}.new`);
@@ -154,7 +154,7 @@ test.each([
   await source.close();
 });
 
-test("an edit is committed, and told by file; the others stay", async () => {
+test("commits an edit, lists the changed files, and keeps the others", async () => {
   const repository = await seed();
   const { commit, changes } = await commitEdit({
     repository,

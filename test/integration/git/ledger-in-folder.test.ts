@@ -6,7 +6,7 @@ import { type GitWorld, makeFolderWorld } from "../../support/git/git-world.ts";
 import { BRANCH, change, hurriedClock, PATH } from "../../support/git/ledger-branch.ts";
 import { refusalOf } from "../../support/git/source-texts.ts";
 
-describe("a ledger in a folder", { timeout: 60_000 }, () => {
+describe("a report branch in a local repository", { timeout: 60_000 }, () => {
   let world: GitWorld;
   beforeAll(async () => {
     world = await makeFolderWorld();
@@ -22,7 +22,7 @@ describe("a ledger in a folder", { timeout: 60_000 }, () => {
     });
   });
 
-  test("waits for another's lock, leaves it, and says which file it is", async () => {
+  test("waits for another process's lock file, leaves it in place, and names it", async () => {
     const { folder, url } = await world.makeRepository();
     await world.openLedger(url).commit(change("1"));
     const lock = join(folder, `refs/heads/${BRANCH}.lock`);

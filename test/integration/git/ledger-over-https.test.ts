@@ -6,7 +6,7 @@ import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.t
 import { BRANCH, change, show } from "../../support/git/ledger-branch.ts";
 import { refusalOf } from "../../support/git/source-texts.ts";
 
-describe("a ledger behind https", { timeout: 60_000 }, () => {
+describe("a report branch over HTTPS", { timeout: 60_000 }, () => {
   let world: ServedWorld;
   beforeAll(async () => {
     world = await makeServedWorld();
@@ -15,7 +15,7 @@ describe("a ledger behind https", { timeout: 60_000 }, () => {
     await world.close();
   });
 
-  test("a hook's refusal is push-refused with its words, tried once, without credentials", async () => {
+  test("a hook's rejection is push-refused, with its message masked, and is not retried", async () => {
     const { folder, url } = await world.makeRepository();
     const hook = join(folder, "hooks/pre-receive");
     await writeFile(
@@ -53,7 +53,7 @@ describe("a ledger behind https", { timeout: 60_000 }, () => {
     world.server.intercept = () => false;
   });
 
-  test("a push whose answer is lost is not made twice", async () => {
+  test("a push whose response is lost is not repeated", async () => {
     const { folder, url } = await world.makeRepository();
     const ledger = world.openLedger(url);
     const state = { isCut: false };

@@ -15,7 +15,7 @@ import {
 describe.each([
   { place: "a folder", make: makeFolderWorld },
   { place: "https", make: makeServedWorld },
-])("a ledger in $place", { timeout: 60_000 }, ({ make }) => {
+])("a report branch in $place", { timeout: 60_000 }, ({ make }) => {
   let world: GitWorld;
   beforeAll(async () => {
     world = await make();
@@ -24,7 +24,7 @@ describe.each([
     await world.close();
   });
 
-  test("begins a branch of its own, and reads back what it wrote", async () => {
+  test("creates an orphan branch, and reads back what it wrote", async () => {
     const { folder, url } = await world.makeRepository();
     await commitFiles(folder, { files: { "web.yaml": "1" } });
     const ledger = world.openLedger(url, { clock: hurriedClock });
@@ -50,7 +50,7 @@ describe.each([
     expect(await show(folder, "%s", ["--reverse"])).toBe("Report drift\nReport drift");
   });
 
-  test("keeps other people's files and commits, whatever stands in the tree", async () => {
+  test("keeps other authors' files and commits, whatever the tree contains", async () => {
     const { folder, url } = await world.makeRepository();
     const ledger = world.openLedger(url);
     await ledger.commit(change("1"));
@@ -127,7 +127,7 @@ describe.each([
     },
   );
 
-  test("G3: others push first, five times: all commits are kept, ours is on top, without a merge", async () => {
+  test("after losing five push races, commits on top without a merge and keeps all other commits", async () => {
     const { folder, url } = await world.makeRepository();
     const commits = await foreignCommits(folder, 6);
     const ledger = world.openLedger(url, { clock: raceClock(world, folder, commits) });
@@ -150,7 +150,7 @@ describe.each([
     expect((await show(folder, "%H")).split("\n")).toHaveLength(9);
   });
 
-  test("a branch whose name is a part of ours is in the way: push-refused", async () => {
+  test("a branch whose name is a prefix of ours causes push-refused", async () => {
     const { folder, url } = await world.makeRepository();
     await commitFiles(folder, { branch: "lockstep", files: { a: "1" } });
     const ledger = world.openLedger(url, { clock: hurriedClock });
@@ -166,7 +166,7 @@ describe.each([
     );
   });
 
-  test("several ledgers of one repository at once lose nothing", async () => {
+  test("concurrent writers to one repository lose no commit", async () => {
     const { folder, url } = await world.makeRepository();
     const paths = ["a.md", "b.md", "c.md"];
     await Promise.all(
@@ -179,7 +179,7 @@ describe.each([
   });
 });
 
-/** A line of commits; the branch stands at the first. */
+/** Creates a chain of commits, and points the branch at the first. */
 async function foreignCommits(folder: string, count: number): Promise<readonly string[]> {
   const stream = Array.from({ length: count }, (_, index) => {
     const who = `committer Ada <ada@example.com> ${1_600_000_000 + index} +0000`;
@@ -191,7 +191,10 @@ async function foreignCommits(folder: string, count: number): Promise<readonly s
   return commits;
 }
 
-/** For a folder: the time is asked for between reading the tip and moving the branch, and that is when others commit. */
+/**
+ * Simulates races in a local repository: the clock is read between reading the tip and moving the
+ * branch, so it commits then.
+ */
 function raceClock(world: GitWorld, folder: string, commits: readonly string[]): ClockPort {
   if (world.server !== undefined) return hurriedClock;
   const waiting = commits.slice(1);
@@ -207,7 +210,10 @@ function raceClock(world: GitWorld, folder: string, commits: readonly string[]):
   };
 }
 
-/** For a server: others push just before Git gets our push; half of the times before it even tells us the refs. */
+/**
+ * Simulates races on a server: another push lands just before ours, or, every second time, before
+ * the refs are advertised.
+ */
 function raceRequests(world: GitWorld, folder: string, commits: readonly string[]): void {
   const { server } = world;
   if (server === undefined) return;

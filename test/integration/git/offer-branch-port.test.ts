@@ -22,7 +22,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     return { folder, base, branch: world.openOfferBranch(url) };
   }
 
-  test("is one commit on the tip of the branch that is synced, with nothing else changed", async () => {
+  test("is one commit on top of the synced branch, and changes nothing else", async () => {
     const { folder, base, branch } = await open();
     expect(await branch.findTip()).toBeUndefined();
     const rebuilt = await branch.rebuild({
@@ -39,7 +39,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     await git(folder, ["fsck", "--strict"]);
   });
 
-  test("says the same: nothing is pushed; says more, or the base moved: made anew", async () => {
+  test("is not pushed if unchanged, and is rebuilt when the files or the base change", async () => {
     const { folder, base, branch } = await open();
     const first = await rebuild(branch, { base, files: EDIT });
     expect(await branch.findTip()).toEqual({ commit: first, isOurs: true });
@@ -54,7 +54,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     expect(await git(folder, ["show", `${BRANCH}:README`])).toBe("hello again\n");
   });
 
-  test("the base has these very files: nothing to offer", async () => {
+  test("is not created if the base already has the same files", async () => {
     const { base, branch } = await open();
     const files = new Map([["README", "hello\n"]]);
     expect(await branch.rebuild({ base, files, message: "Adopt", expected: undefined })).toEqual({
@@ -62,7 +62,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     });
   });
 
-  test("somebody went on with the branch: it is theirs, and what they pushed is not lost", async () => {
+  test("keeps a commit that a user pushed to it, and no longer counts as ours", async () => {
     const { folder, base, branch } = await open();
     const ours = await rebuild(branch, { base, files: EDIT });
     const files = { README: "mine\n" };
@@ -73,7 +73,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${theirs}\n`);
   });
 
-  test("somebody pushes just before the server gets our push: theirs stays", async () => {
+  test("keeps a commit that a user pushes just before our push arrives", async () => {
     const { folder, base, branch } = await open();
     const ours = await rebuild(branch, { base, files: EDIT });
     const theirs = await commitFiles(folder, { branch: BRANCH, files: { README: "mine\n" } });
@@ -90,7 +90,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${theirs}\n`);
   });
 
-  test("another agent finds the branch, and knows that it is its own", async () => {
+  test("is recognised as Lockstep's by another agent", async () => {
     const { folder, base, branch } = await open();
     const commit = await rebuild(branch, { base, files: EDIT });
     const url = `${world.server.url}/${folder.split("/").at(-1)}`;
@@ -100,7 +100,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     expect(await other.rebuild(again)).toEqual({ kind: "same", commit });
   });
 
-  test("only what was made for the commit is uploaded", async () => {
+  test("uploads only the objects of the new commit", async () => {
     const { folder, url } = await world.makeRepository();
     const many = Object.fromEntries(
       Array.from({ length: 500 }, (_, index) => [`m/${index % 20}/${index}.yaml`, `n: ${index}\n`]),

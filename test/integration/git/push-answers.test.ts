@@ -5,7 +5,7 @@ import { change, hurriedClock } from "../../support/git/ledger-branch.ts";
 
 const REF = "refs/heads/lockstep/demo/shop";
 
-/** A line of the protocol. */
+/** A pkt-line of the Git protocol. */
 function line(text: string | Buffer): Buffer {
   const data = Buffer.from(text);
   return Buffer.concat([Buffer.from((data.length + 4).toString(16).padStart(4, "0")), data]);
@@ -21,7 +21,7 @@ function report(...lines: readonly string[]): Buffer {
 
 const END = Buffer.from("0000");
 
-describe("What a server answers to a push", { timeout: 60_000 }, () => {
+describe("a server's response to a push", { timeout: 60_000 }, () => {
   let world: ServedWorld;
   beforeAll(async () => {
     world = await makeServedWorld({ token: "t0ken-of-a-push" });
@@ -49,7 +49,7 @@ describe("What a server answers to a push", { timeout: 60_000 }, () => {
     ["a rule of the server", report("unpack ok", `ng ${REF} protected branch`), "protected branch"],
     ["a pack that it does not take", report("unpack index-pack failed"), "index-pack failed"],
     ["nothing about our branch", report("unpack ok"), "rejected the push"],
-  ])("%s: push-refused with its words", async (_, answer, words) => {
+  ])("%s: push-refused, with the server's message", async (_, answer, words) => {
     const bands = Buffer.concat([band(1, answer), END]);
     expect(await push({ post: bands })).toMatchObject({
       code: "push-refused",
@@ -57,7 +57,7 @@ describe("What a server answers to a push", { timeout: 60_000 }, () => {
     });
   });
 
-  test("what its hooks say is told, without the token", async () => {
+  test("the output of its hooks is quoted, without the token", async () => {
     const post = Buffer.concat([
       band(2, "GH006: ask t0ken-of-a-push "),
       band(2, "for help\n"),
@@ -71,7 +71,7 @@ describe("What a server answers to a push", { timeout: 60_000 }, () => {
     expect(String(refusal)).not.toContain("t0ken-of-a-push");
   });
 
-  test("a fatal error in its own band", async () => {
+  test("a fatal error on the error sideband is push-refused", async () => {
     const post = Buffer.concat([band(3, "out of disk"), END]);
     expect(await push({ post })).toMatchObject({
       code: "push-refused",

@@ -14,7 +14,7 @@ afterAll(async () => {
   await world.close();
 });
 
-/** What forges print when one of their rules rejected the push, and what is said beside it. */
+/** What forges print when a rule rejects a push, and the advice that Lockstep adds. */
 const RULES = [
   [
     "GitHub's protected branch",
@@ -53,27 +53,30 @@ const RULES = [
   ],
 ] as const;
 
-test.each(RULES)("%s: which branch, what the server said, and what to do", async (...row) => {
-  const [, words, advice] = row;
-  const { folder, url } = await world.makeRepository();
-  await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });
-  const hook = join(folder, "hooks", "pre-receive");
-  await writeFile(
-    hook,
-    `#!/bin/sh\nwhile IFS= read -r line; do echo "$line"; done >&2 <<'END'\n${words}\nEND\nexit 1\n`,
-  );
-  await chmod(hook, 0o755);
-  const said = await refusalOf(world.openLedger(url).commit(change("1")));
-  const spoken = words.replaceAll("\n", " ").replace(/\.$/, "");
-  expect(said).toBe(
-    `push-refused: ${url}: the server rejected the push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${spoken}; ${advice}`,
-  );
-  expect((await git(folder, ["for-each-ref", "--format=%(refname)"])).trim()).toBe(
-    "refs/heads/main",
-  );
-});
+test.each(RULES)(
+  "%s: the error has the branch, the server's message and advice",
+  async (...row) => {
+    const [, words, advice] = row;
+    const { folder, url } = await world.makeRepository();
+    await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });
+    const hook = join(folder, "hooks", "pre-receive");
+    await writeFile(
+      hook,
+      `#!/bin/sh\nwhile IFS= read -r line; do echo "$line"; done >&2 <<'END'\n${words}\nEND\nexit 1\n`,
+    );
+    await chmod(hook, 0o755);
+    const said = await refusalOf(world.openLedger(url).commit(change("1")));
+    const spoken = words.replaceAll("\n", " ").replace(/\.$/, "");
+    expect(said).toBe(
+      `push-refused: ${url}: the server rejected the push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${spoken}; ${advice}`,
+    );
+    expect((await git(folder, ["for-each-ref", "--format=%(refname)"])).trim()).toBe(
+      "refs/heads/main",
+    );
+  },
+);
 
-test("a hook's words that come in pieces are whole words", async () => {
+test("a hook's output is reassembled from its chunks", async () => {
   const { folder, url } = await world.makeRepository();
   const hook = join(folder, "hooks", "pre-receive");
   const pieces = ["not on Fri", "days, Zo\\303", "\\253 says"];
@@ -85,7 +88,7 @@ test("a hook's words that come in pieces are whole words", async () => {
   );
 });
 
-test("a server that takes no forced push takes each report, and refuses a pull request that is made anew", async () => {
+test("a server that denies force pushes accepts reports, but rejects a rebuilt pull request branch", async () => {
   const { folder, url } = await world.makeRepository();
   await git(folder, ["config", "receive.denyNonFastForwards", "true"]);
   const base = await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });

@@ -5,7 +5,7 @@ import { commitFiles } from "../../support/git/git-repository.ts";
 import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
 import { refusalOf } from "../../support/git/source-texts.ts";
 
-describe("a source behind https that wants credentials", { timeout: 60_000 }, () => {
+describe("a source over HTTPS that requires credentials", { timeout: 60_000 }, () => {
   const TOKEN = "s3cret-token/+=";
   let world: ServedWorld;
   beforeAll(async () => {
@@ -15,7 +15,7 @@ describe("a source behind https that wants credentials", { timeout: 60_000 }, ()
     await world.close();
   });
 
-  test("takes a token that was handed in, and one from a file that is rotated", async () => {
+  test("accepts a token directly, or from a file that is rotated", async () => {
     const { folder, url } = await world.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "1" } });
     expect(await world.openSource(url, { token: `${TOKEN}\n` }).findTip()).toBe(commit);

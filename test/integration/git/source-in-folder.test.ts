@@ -57,7 +57,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     expect(refusal).toMatch(message);
   });
 
-  test("says what to do about borrowed objects", async () => {
+  test("gives advice for a repository that uses alternates", async () => {
     const { folder } = await world.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
     await git(world.root, ["clone", "--quiet", "--bare", "--shared", folder, "borrowing.git"]);
@@ -65,7 +65,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     expect(await refusalOf(source.findTip())).toMatch(/^unsupported: .*git repack -a -d/);
   });
 
-  test("a damaged object is not-found, and says where", async () => {
+  test("a damaged object is not-found, with its location", async () => {
     const { folder, url } = await world.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const blob = (await git(folder, ["rev-parse", "main:a.yaml"])).trim();
@@ -98,7 +98,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
       how: "a folder that goes away",
       act: async (folder: string) => await rename(folder, `${folder}.away`),
     },
-  ])("calls when the branch changes by $how, and not when something else does", async ({ act }) => {
+  ])("notifies when the branch changes by $how, but not for other changes", async ({ act }) => {
     const { folder, url } = await world.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
     const calls = await watchCalls(url, eventsOnly);
@@ -111,7 +111,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     calls.stop();
   });
 
-  test("calls when the repository comes into being, and no more after stop", async () => {
+  test("notifies when the repository is created, and not after stop", async () => {
     const calls = await watchCalls("later.git", realClock);
     const folder = await makeRepository(join(world.root, "later.git"));
     await commitFiles(folder, { files: { a: "1" } });
@@ -123,7 +123,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     expect(calls.count).toBe(before);
   });
 
-  test("calls for a commit that the watch's first read already sees", async () => {
+  test("notifies of a commit that the watch's first read already sees", async () => {
     const { folder, url } = await world.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
     const source = world.openSource(url, { clock: eventsOnly });
@@ -173,7 +173,7 @@ const eventsOnly: ClockPort = {
     delayMs < 1_000 ? realClock.after(delayMs, callback) : () => undefined,
 };
 
-/** Longer than events are coalesced. */
+/** Waits longer than the interval in which events are coalesced. */
 async function settle(): Promise<void> {
   await new Promise((resolve) => {
     setTimeout(resolve, 200);

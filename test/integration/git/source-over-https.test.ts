@@ -6,7 +6,7 @@ import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
 import { briefTree, refusalOf, textAt } from "../../support/git/source-texts.ts";
 
-describe("a source behind https", { timeout: 60_000 }, () => {
+describe("a source over HTTPS", { timeout: 60_000 }, () => {
   let world: ServedWorld;
   beforeAll(async () => {
     world = await makeServedWorld();
@@ -31,7 +31,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     expect(world.server.requests.splice(0)).toHaveLength(2);
   });
 
-  test("a new commit brings only what is new", async () => {
+  test("a new commit fetches only the new objects", async () => {
     const { folder, url } = await world.makeRepository();
     const noise = Buffer.from(Array.from({ length: 200_000 }, (_, index) => (index * 7919) % 251));
     await commitFiles(folder, { files: { "big.bin": noise, "a.yaml": "1" } });
@@ -40,7 +40,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
     world.server.requests.splice(0);
     expect(await source.findTip()).toBe(two);
-    // Over the limit it would have cloned anew, with two more requests.
+    // Above the limit it would have cloned again, with two more requests.
     expect(world.server.requests).toHaveLength(4);
   });
 
@@ -71,7 +71,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     expect(Math.max(...sizes)).toBeLessThan(100_000);
   });
 
-  test("a rewritten branch that would bring all history is cloned anew, shallow", async () => {
+  test("a rewritten branch is cloned again shallowly, instead of fetching all history", async () => {
     const { folder, url } = await world.makeRepository();
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
     for (let index = 0; index < 3; index += 1) {
@@ -109,7 +109,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     expect(await source.relate(three, one)).toBe("descendant");
   });
 
-  test("a commit that only its id reaches is fetched when the server hands out ids", async () => {
+  test("an unreferenced commit is fetched if the server allows fetching by id", async () => {
     const { folder, url } = await world.makeRepository();
     await git(folder, ["config", "uploadpack.allowAnySHA1InWant", "true"]);
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
@@ -153,7 +153,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
       if (name.endsWith(files)) await harmFile(path, harm);
     }
     const source = world.openSource(url, { workDir });
-    // Reading without looking for the tip first, as after a kill -9 in between.
+    // Reads without fetching the tip first, as after a kill -9 between the two.
     expect(await textAt(source, commit, "a.yaml")).toBe("1");
     expect(await source.findTip()).toBe(commit);
     const next = await commitFiles(folder, { files: { "a.yaml": "2" } });
@@ -188,7 +188,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     { answer: "413", status: 413, code: "too-large" },
     { answer: "503", status: 503, code: "unreachable" },
     { answer: "a web page", status: 200, code: "not-found" },
-  ])("a server that answers $answer: $code", async ({ status, code }) => {
+  ])("a server that responds with $answer: $code", async ({ status, code }) => {
     const { url } = await world.makeRepository();
     world.server.intercept = (_, response) => {
       response.writeHead(status, { "content-type": "text/html" }).end("<html>Sign in</html>");
@@ -249,7 +249,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
       message: /^https:\/\/\*\*\*@example.com\/shop.git: credentials/,
     },
     { url: "https://", message: /invalid URL/ },
-  ])("$url is unsupported, with what to write instead", ({ url, message }) => {
+  ])("$url is unsupported, and the error suggests an alternative", ({ url, message }) => {
     expect(() => world.openSource(url)).toThrow(message);
     expect(() => world.openSource(url)).toThrow(expect.objectContaining({ code: "unsupported" }));
   });

@@ -43,7 +43,7 @@ test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(
   },
 );
 
-test("a stack that asks during a fetch sees a push made in the meantime", async () => {
+test("a stack that requests the tip during a fetch sees a push made in the meantime", async () => {
   const { folder, a, b } = await openStacks();
   let pushed: string | undefined;
   let asked: Promise<string> | undefined;

@@ -138,7 +138,7 @@ describe.each([
     await expect(source.findTip()).rejects.toMatchObject({ code: "not-found" });
   });
 
-  test("a commit that nobody has is lost", async () => {
+  test("an unknown commit is lost-commit", async () => {
     const { folder, url } = await world.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
     const source = world.openSource(url);
@@ -219,7 +219,7 @@ describe.each([
     await expect(source.readTree(commit)).rejects.toMatchObject({ code: "unsupported" });
   });
 
-  test("many readers at once, while the branch moves", async () => {
+  test("serves concurrent readers while the branch moves", async () => {
     const { folder, url } = await world.makeRepository();
     const source = world.openSource(url);
     const one = await commitFiles(folder, { files: { "a.yaml": "1" } });

@@ -48,7 +48,7 @@ test("a proxy that is down is unreachable", async () => {
   await expect(source.findTip()).rejects.toMatchObject({ code: "unreachable" });
 });
 
-/** An HTTP proxy that opens tunnels, and remembers where to. */
+/** An HTTP proxy that opens tunnels and records their destinations. */
 async function startProxy(): Promise<typeof proxy> {
   const tunnels: string[] = [];
   const sockets = new Set<Duplex>();

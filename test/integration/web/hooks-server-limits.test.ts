@@ -22,7 +22,7 @@ test.each([
   expect([altered.status, intact.status, bench.rung]).toEqual([401, 202, [named]]);
 });
 
-describe("a request that is no hook", () => {
+describe("a request that is not a webhook", () => {
   test.each([
     ["GET", "/hooks/git", 405, "Method not allowed. Use POST.\n", "wrong-method"],
     ["PUT", "/hooks/git?a=b", 405, "Method not allowed. Use POST.\n", "wrong-method"],
@@ -57,7 +57,7 @@ describe("a request that is no hook", () => {
     expect([bench.rung, bench.outcomes]).toEqual([[], ["too-large"]]);
   });
 
-  test("a body that never ends is answered after 25 MiB and cut", async () => {
+  test("an endless body is rejected after 25 MiB, and the connection is closed", async () => {
     const { socket, heard } = await beginHook("Transfer-Encoding: chunked");
     const chunk = `10000\r\n${"x".repeat(0x1_00_00)}\r\n`;
     let sent = 0;
@@ -73,7 +73,7 @@ describe("a request that is no hook", () => {
     expect([bench.rung, bench.outcomes]).toEqual([[], ["too-large"]]);
   });
 
-  test("a body that comes slowly is cut", async () => {
+  test("the connection of a slow body is closed", async () => {
     const { socket } = await beginHook("Content-Length: 1000");
     const trickle = setInterval(() => socket.write("x"), 200);
     await new Promise((resolve) => {
@@ -85,7 +85,7 @@ describe("a request that is no hook", () => {
   });
 });
 
-/** The head of a hook on a raw connection. */
+/** Sends the headers of a webhook on a raw connection. */
 async function beginHook(length: string): Promise<{ socket: Socket; heard: () => string }> {
   let text = "";
   const socket = connect(bench.port, "127.0.0.1");

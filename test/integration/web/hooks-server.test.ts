@@ -41,7 +41,7 @@ beforeEach(async () => {
 
 const FORM = `payload=${encodeURIComponent(GITHUB_PUSH)}`;
 
-describe("a hook that is signed with the secret", () => {
+describe("a webhook with a valid signature", () => {
   test.each([
     ["GitHub", GITHUB_PUSH, githubHeaders(HOOK_SECRET, GITHUB_PUSH)],
     ["Gitea", GITHUB_PUSH, giteaHeaders(HOOK_SECRET, GITHUB_PUSH)],
@@ -54,7 +54,7 @@ describe("a hook that is signed with the secret", () => {
         "content-type": "application/x-www-form-urlencoded; charset=utf-8",
       },
     ],
-  ])("%s: the stacks of its repository look", async (_, body, headers) => {
+  ])("%s: triggers the stacks of its repository", async (_, body, headers) => {
     const answer = await sendHook(bench.port, { body, headers });
     expect([answer.status, answer.body]).toEqual([
       202,
@@ -71,7 +71,7 @@ describe("a hook that is signed with the secret", () => {
     expect([bench.outcomes, bench.logged]).toEqual([["rung"], []]);
   });
 
-  test("GitLab: the stacks of its repository look", async () => {
+  test("GitLab: triggers the stacks of its repository", async () => {
     const headers = gitlabHeaders(HOOK_SECRET);
     expect(await sendHook(bench.port, { body: GITLAB_PUSH, headers })).toMatchObject({
       status: 202,
@@ -85,12 +85,12 @@ describe("a hook that is signed with the secret", () => {
     ["no JSON", "{"],
     ["nothing", ""],
     ["a repository of another form", '{"repository":"team/stack","project":[{"web_url":1}]}'],
-  ])("with %s in it: all stacks look", async (_, body) => {
+  ])("with %s in it: triggers all stacks", async (_, body) => {
     const answer = await sendHook(bench.port, { body, headers: githubHeaders(HOOK_SECRET, body) });
     expect([answer.status, bench.rung]).toEqual([202, [[]]]);
   });
 
-  test("of a repository that no stack follows says so, once in the log", async () => {
+  test("for a repository that no stack uses is reported, and logged once", async () => {
     bench.called = 0;
     const body = JSON.stringify({
       repository: { html_url: "https://bot:hunter2@git.example/x\u202e" },
@@ -105,13 +105,13 @@ describe("a hook that is signed with the secret", () => {
     expect(bench.outcomes).toEqual(["no-stack", "no-stack"]);
   });
 
-  test("of exactly 1 MiB is heard", async () => {
+  test("of exactly 1 MiB is accepted", async () => {
     const body = Buffer.alloc(1024 * 1024, "x");
     const headers = githubHeaders(HOOK_SECRET, body);
     expect(await sendHook(bench.port, { body, headers })).toMatchObject({ status: 202 });
   });
 
-  test("is heard while a hundred others send their bodies byte by byte", async () => {
+  test("is accepted while a hundred other clients send their bodies slowly", async () => {
     const head = "POST /hooks/git HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n";
     const slow = `${head}X-Gitlab-Token: guess\r\nContent-Length: 1000\r\n\r\n{`;
     const sockets = Array.from({ length: 100 }, () => connect(bench.port, "127.0.0.1"));
@@ -123,7 +123,7 @@ describe("a hook that is signed with the secret", () => {
     expect(answer.status).toBe(202);
   });
 
-  test("is heard again when it is sent again, and a hundred at once are heard", async () => {
+  test("is accepted when it is repeated, even a hundred times", async () => {
     const headers = githubHeaders(HOOK_SECRET, GITHUB_PUSH);
     for (let count = 0; count < 5; count += 1) {
       const all = Array.from({ length: 20 }, async () =>
@@ -135,7 +135,7 @@ describe("a hook that is signed with the secret", () => {
   });
 });
 
-describe("a hook that is not", () => {
+describe("a webhook without a valid signature", () => {
   const other = "another secret";
   test.each([
     ["nothing", {}, "unsigned"],
@@ -155,13 +155,13 @@ describe("a hook that is not", () => {
     ["the signature of another body", githubHeaders(HOOK_SECRET, "[]"), "forged"],
     ["an empty secret", githubHeaders("", "{}"), "forged"],
     ["the HMAC as a token", gitlabHeaders(hmacOf(HOOK_SECRET, "{}")), "forged"],
-  ])("%s: 401 without a word of why", async (_, headers, outcome) => {
+  ])("%s: 401 without details", async (_, headers, outcome) => {
     const answer = await sendHook(bench.port, { body: "{}", headers });
     expect([answer.status, answer.body]).toEqual([401, "Missing or invalid webhook signature.\n"]);
     expect([bench.rung, bench.outcomes]).toEqual([[], [outcome]]);
   });
 
-  test("is told once a minute, with how many more came", async () => {
+  test("is logged once a minute, with a count of the others", async () => {
     const headers = gitlabHeaders(other);
     for (let count = 0; count < 10; count += 1) {
       await sendHook(bench.port, { headers });
@@ -175,7 +175,7 @@ describe("a hook that is not", () => {
     expect(bench.logged.join()).not.toContain(other);
   });
 
-  test("is found by a comparison that takes the same time for all of them", () => {
+  test("is detected by a constant-time comparison", () => {
     const source = readFileSync(
       join(import.meta.dirname, "../../../src/web/webhooks/signature.ts"),
       "utf8",
@@ -186,7 +186,7 @@ describe("a hook that is not", () => {
 });
 
 describe("the secret", () => {
-  test("is read anew when the file changes", async () => {
+  test("is read again when the file changes", async () => {
     const { port, folder, masked } = bench;
     await sendHook(port, { headers: gitlabHeaders(HOOK_SECRET) });
     await writeFile(join(folder, "secret"), "the next, which is longer\n");
@@ -202,16 +202,19 @@ describe("the secret", () => {
     ["empty", { text: "" }, "is empty or too large"],
     ["blank", { text: " \n" }, "is empty or too large"],
     ["not there", "no file", "cannot be read"],
-  ] as const)("that is %s opens to nobody, and is told at the start", async (_, secret, words) => {
-    const { port, folder, rung, logged } = await openHookBench(secret);
-    expect(logged).toEqual([
-      `rejecting all webhooks {"why":"the webhook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
-    ]);
-    const answers = [
-      await sendHook(port, { headers: gitlabHeaders(" ") }),
-      await sendHook(port, { headers: githubHeaders("", "") }),
-    ];
-    expect(answers.map(({ status }) => status)).toEqual([401, 503]);
-    expect(rung).toEqual([]);
-  });
+  ] as const)(
+    "that is %s rejects all webhooks, and is logged at startup",
+    async (_, secret, words) => {
+      const { port, folder, rung, logged } = await openHookBench(secret);
+      expect(logged).toEqual([
+        `rejecting all webhooks {"why":"the webhook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
+      ]);
+      const answers = [
+        await sendHook(port, { headers: gitlabHeaders(" ") }),
+        await sendHook(port, { headers: githubHeaders("", "") }),
+      ];
+      expect(answers.map(({ status }) => status)).toEqual([401, 503]);
+      expect(rung).toEqual([]);
+    },
+  );
 });

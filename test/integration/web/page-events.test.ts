@@ -47,7 +47,7 @@ function shop(...names: readonly string[]): PageDocument {
   return pageOf(pageStack(stackStatus({ objects })));
 }
 
-/** What came so far: the kind of each event, and whether a frame is whole. */
+/** The type of each event so far, and whether a frame is complete. */
 function brief({ events }: EventStream): readonly string[] {
   return events.map(({ event, data }) => {
     if (event !== "frame") return event;
@@ -55,14 +55,14 @@ function brief({ events }: EventStream): readonly string[] {
   });
 }
 
-/** What came, once as much came. */
+/** Waits for `count` events, and summarises them. */
 async function came(stream: EventStream, count: number): Promise<readonly string[]> {
   await expect.poll(() => stream.events.length).toBeGreaterThanOrEqual(count);
   return brief(stream);
 }
 
 describe("/events", () => {
-  test("begins with the whole page, as a stream that nothing may keep or guess at", async () => {
+  test("starts with the whole page, and forbids caching and content sniffing", async () => {
     const { port } = await serve();
     const stream = await listen(port);
     expect(await came(stream, 1)).toEqual(["whole frame"]);
@@ -76,7 +76,7 @@ describe("/events", () => {
     expect(stream.events[0]?.data).toContain("ConfigMap/shop/a");
   });
 
-  test("a change is sent to everybody, a burst of them once, and nothing when the page is as it was", async () => {
+  test("sends a change to all readers, coalesces a burst, and sends nothing if the page is unchanged", async () => {
     const { port, show } = await serve();
     const streams = [await listen(port), await listen(port)];
     await Promise.all(streams.map(async (stream) => came(stream, 1)));
@@ -103,7 +103,7 @@ describe("/events", () => {
       "who lost the connection",
       async (id: string, port: number) => listen(port, "/events", { "last-event-id": id }),
     ],
-  ])("%s gets a sign of life, and then only what changes", async (_, open) => {
+  ])("%s gets a heartbeat, and then only changes", async (_, open) => {
     const { port, show } = await serve();
     const html = await ask(port, "/");
     const id = /data-frame="([^"]+)"/.exec(html.body)?.[1] ?? "";
@@ -114,7 +114,7 @@ describe("/events", () => {
   });
 
   test.each([["older%20frame"], ["1-1"], [""], ["%00"]])(
-    "who has %s gets the whole page",
+    "a client with the frame id %s gets the whole page",
     async (id) => {
       const { port, show } = await serve();
       show(shop("a", "b"));
@@ -122,14 +122,14 @@ describe("/events", () => {
     },
   );
 
-  test("signs of life come at the pace", async () => {
+  test("sends heartbeats repeatedly", async () => {
     const { port } = await serve({ beatMs: 20 });
     const stream = await listen(port);
     await expect.poll(() => brief(stream).slice(0, 3)).toEqual(["whole frame", "beat", "beat"]);
     expect(stream.events[1]?.data).toBe(`{"nowMs":${NOW_MS}}`);
   });
 
-  test("one reader too many is told so, and gets in once another has gone", async () => {
+  test("rejects a reader above the limit, and accepts it once another has left", async () => {
     const { port } = await serve({ readersMax: 2 });
     const streams = [await listen(port), await listen(port)];
     const refused = await ask(port, "/events");
@@ -143,20 +143,20 @@ describe("/events", () => {
     await expect.poll(async () => (await listen(port)).status).toBe(200);
   });
 
-  test("a stream ends when its time is over, so that nobody is kept for ever", async () => {
+  test("ends a stream at its maximum lifetime", async () => {
     const { port } = await serve({ beatMs: 20, lifeMs: 0 });
     const stream = await listen(port);
     await expect.poll(() => stream.isEnded()).toBe(true);
   });
 
-  test("HEAD gets the head alone and is no reader", async () => {
+  test("HEAD returns only headers, and does not count as a reader", async () => {
     const { port } = await serve({ readersMax: 1 });
     const head = await ask(port, "/events", { method: "HEAD" });
     expect([head.status, head.body]).toEqual([200, ""]);
     expect((await listen(port)).status).toBe(200);
   });
 
-  test("an end of the server ends the streams cleanly, and stops watching", async () => {
+  test("closing the server ends the streams cleanly, and stops watching", async () => {
     const { port, stop, watchers } = await serve();
     const stream = await listen(port);
     expect(await came(stream, 1)).toEqual(["whole frame"]);
@@ -165,7 +165,7 @@ describe("/events", () => {
     expect(watchers()).toBe(0);
   });
 
-  test("a browser that was led here under another name gets nothing", async () => {
+  test("rejects a request with a foreign Host header", async () => {
     const { port } = await serve();
     const stream = await listen(port, "/events", { host: "evil.example" });
     expect([stream.status, stream.headers["content-type"]]).toEqual([

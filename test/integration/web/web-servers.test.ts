@@ -83,19 +83,16 @@ describe("the page", () => {
     ["/", "text/html; charset=utf-8", "ConfigMap/<wbr>shop/<wbr>&lt;b&gt;"],
     ["/assets/page.css", "text/css; charset=utf-8", "p{}"],
     ["/status.json", "application/json; charset=utf-8", "ConfigMap/shop/<b>"],
-  ])(
-    "%s is the status, read-only and without anything from elsewhere",
-    async (path, type, text) => {
-      const answer = await ask(await page(), path);
-      expect([answer.status, answer.headers["content-type"]]).toEqual([200, type]);
-      expect(answer.body).toContain(text);
-      expect(answer.headers["content-security-policy"]).toBe(
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-      );
-      expect(answer.headers["x-content-type-options"]).toBe("nosniff");
-      expect(answer.headers["access-control-allow-origin"]).toBeUndefined();
-    },
-  );
+  ])("%s serves the status, read-only and without external resources", async (path, type, text) => {
+    const answer = await ask(await page(), path);
+    expect([answer.status, answer.headers["content-type"]]).toEqual([200, type]);
+    expect(answer.body).toContain(text);
+    expect(answer.headers["content-security-policy"]).toBe(
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+    );
+    expect(answer.headers["x-content-type-options"]).toBe("nosniff");
+    expect(answer.headers["access-control-allow-origin"]).toBeUndefined();
+  });
 
   test.each([
     "/assets/",
@@ -104,7 +101,7 @@ describe("the page", () => {
     "/assets/page.css/",
     "/favicon.ico",
     "//evil.example/",
-  ])("%s is not there", async (path) => {
+  ])("%s is not found", async (path) => {
     const answer = await ask(await page(), path);
     expect([answer.status, answer.body]).toEqual([
       404,
@@ -121,7 +118,7 @@ describe("the page", () => {
     ["127.0.0.1.evil.example:8080", 421],
     ["192.168.0.1", 421],
     ["a b", 421],
-  ])("a browser that was led here under the name %s gets %s", async (host, status) => {
+  ])("a request with the Host header %s gets %s", async (host, status) => {
     const port = await page();
     const answers = await Promise.all(
       ["/", "/status.json", "/assets/page.css", "/x"].map(async (path) =>
@@ -170,7 +167,7 @@ describe("closing", () => {
     await expect(listenOnce(port)).resolves.toBe("free");
   });
 
-  test("connections over the limit are dropped, not queued: the longest without a whole request", async () => {
+  test("above the connection limit, the oldest connection without a complete request is dropped", async () => {
     const port = await probes();
     const sockets: Socket[] = [];
     for (let count = 0; count < 100; count += 1) {
@@ -184,7 +181,7 @@ describe("closing", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("while all connections are being answered, a new one is dropped", async () => {
+  test("a new connection is dropped while all others are being served", async () => {
     let asked = 0;
     const { port } = await startAndKeep(async () => {
       asked += 1;
@@ -197,7 +194,7 @@ describe("closing", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("a connection with a second request in flight does not wait when the first is answered", async () => {
+  test("a connection with a second request in flight does not count as idle after the first response", async () => {
     const answers: (() => void)[] = [];
     const { port } = await startAndKeep(
       async () =>

@@ -10,7 +10,7 @@ import {
 } from "../../../../src/core/object/json.ts";
 import type { KubeAddress } from "../../../../test/support/cluster/kube-client.ts";
 
-/** One request and what came back, as it stands in a transcript. */
+/** One request and its response in a transcript. */
 export interface Exchange {
   readonly request: string;
   readonly status: number;
@@ -20,10 +20,10 @@ export interface Exchange {
 
 export interface Sent {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** Below the server's address; `$ns` stands for the scenario's namespace. */
+  /** Relative to the server's address. `$ns` stands for the scenario's namespace. */
   readonly path: string;
   readonly body?: Json | undefined;
-  /** In place of `body`: bytes as they are. */
+  /** A raw body, sent instead of `body`. */
   readonly text?: string | undefined;
   readonly contentType?: string | undefined;
   readonly accept?: string | undefined;
@@ -32,7 +32,10 @@ export interface Sent {
 const TRIES_MAX = 200;
 const WAIT_MS = 25;
 
-/** Connections of all scenarios to a server: half of their time went into handshakes. */
+/**
+ * All scenarios share these connections to a server, because TLS handshakes took half of their
+ * time.
+ */
 const CONNECTIONS_MAX = 16;
 const AGENTS = new Map<string, Agent>();
 
@@ -45,7 +48,7 @@ const PATCH_TYPES = {
 
 export type PatchType = keyof typeof PATCH_TYPES;
 
-/** The plural of each kind that scenarios use, with its group and version. */
+/** Plurals that do not follow from adding an "s". */
 const PLURALS: ReadonlyMap<string, string> = new Map([
   ["Endpoints", "endpoints"],
   ["Ingress", "ingresses"],
@@ -87,13 +90,13 @@ function pathOf(
     .join("/");
 }
 
-/** How a write is made; all but `as` go into the query as they are. */
+/** Options of a write. All except `as` become query parameters unchanged. */
 export interface Query {
   readonly as?: string;
   readonly [parameter: string]: string | undefined;
 }
 
-/** Plays a scenario against one server and writes down all that it answers. */
+/** Runs a scenario against one server and records its responses. */
 export class Actor {
   readonly #address: KubeAddress;
   readonly #namespace: string;
@@ -147,13 +150,13 @@ export class Actor {
     return this.send({ method: "DELETE", path, body: options });
   }
 
-  /** Records the first `count` events of a watch; what the scenario writes `meanwhile` comes after its start. */
+  /** Records the first `count` events of a watch. `meanwhile` runs after the watch has started. */
   async watch(
     path: string,
     take: { readonly count: number; readonly meanwhile?: () => Promise<void> },
   ): Promise<void> {
     const response = await this.#request({ method: "GET", path });
-    // It is ended in the middle, which both streams call an error.
+    // The response is destroyed midway, which both streams report as an error.
     response.body.on("error", () => {});
     await take.meanwhile?.();
     const events: Json[] = [];
@@ -168,17 +171,23 @@ export class Actor {
     this.exchanges.push({ request: `WATCH ${path}`, status, body: events, warnings: [] });
   }
 
-  /** Asks until the server answers 200, and records nothing: some things take a moment on a real server. */
+  /**
+   * Polls until the server responds with 200, without recording. A real server needs a moment for
+   * some changes.
+   */
   async until(path: string): Promise<void> {
     await this.#untilAnswer({ method: "GET", path }, ({ status }) => status === 200);
   }
 
-  /** Asks until the text stands in the answer, and records nothing. */
+  /** Polls until the response contains the text, without recording. */
   async untilBody(path: string, text: string): Promise<void> {
     await this.#untilAnswer({ method: "GET", path }, ({ body }) => body.includes(text));
   }
 
-  /** Creates the object in dry runs until the server refuses it, and records nothing: it has to learn of a new schema. */
+  /**
+   * Repeats a dry-run create until it is rejected, without recording. A real server needs a moment
+   * to load a new schema.
+   */
   async untilRefused(object: JsonObject): Promise<void> {
     const path = `${pathOf(object, { name: "" })}?dryRun=All`;
     await this.#untilAnswer({ method: "POST", path, body: object }, ({ status }) => status >= 400);
@@ -188,13 +197,13 @@ export class Actor {
     await this.#untilAnswer({ method: "GET", path }, ({ status }) => status === 404);
   }
 
-  /** Sends requests side by side that are not recorded. */
+  /** Sends concurrent requests without recording them. */
   async flood(requests: readonly Sent[]): Promise<void> {
     const answers = await Promise.all(requests.map(async (sent) => this.#request(sent)));
     await Promise.all(answers.map(async (answer) => answer.body.dump()));
   }
 
-  /** Records something that was made of answers, in place of the answers themselves. */
+  /** Records a value derived from responses, instead of the responses themselves. */
   note(title: string, body: Json): void {
     this.exchanges.push({ request: title, status: 0, body, warnings: [] });
   }
@@ -257,7 +266,7 @@ function onlyEntry(patch: { readonly [type in PatchType]?: Json }): readonly [Pa
   throw new Error("an empty patch");
 }
 
-/** JSON where it is JSON, else the text. */
+/** Parses JSON, or returns the text if it is not JSON. */
 function parse(text: string): Json {
   try {
     return z.json().parse(JSON.parse(text));

@@ -1,29 +1,29 @@
-/** Where a value that an object was given stands. */
+/** Where a server-assigned value appeared. */
 interface Shown {
   /** The uid of the object. */
   readonly owner: string;
-  /** Number of the answer that shows it. */
+  /** The index of the response that contains it. */
   readonly turn: number;
 }
 
-/** New names for what differs by chance, in the order of appearance. */
+/** Replaces random values by placeholders, numbered in order of appearance. */
 export class ChosenNames {
   readonly #given = new Map<string, string>();
   readonly #counts = new Map<string, number>();
-  /** Of each value of an object, the turn that showed it last. */
+  /** For each value of an object, the last response that contained it. */
   readonly #seen = new Map<string, number>();
-  /** Of each object, the turns that showed it last and before that. */
+  /** For each object, the last two responses that contained it. */
   readonly #turns = new Map<string, { readonly last: number; readonly before: number }>();
 
-  /** The same name for the same value, always. */
+  /** Always returns the same placeholder for the same value. */
   of(sort: string, value: string): string {
     const key = `${sort} ${value}`;
     return this.#given.get(key) ?? this.#rename(sort, key);
   }
 
   /**
-   * The same name as long as the object has the value from one answer to the next. What it gave back may come again, to it or to
-   * another, by chance.
+   * Returns the same placeholder while the object keeps the value between responses. A value that
+   * it released may be reassigned by chance, to it or to another object.
    */
   ofObject(sort: string, value: string, { owner, turn }: Shown): string {
     const key = `${sort} ${owner} ${value}`;

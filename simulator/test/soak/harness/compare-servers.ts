@@ -11,7 +11,7 @@ interface BothServers {
   readonly embedded: KubeAddress;
 }
 
-/** What both servers answered to one scenario. */
+/** The responses of both servers to one scenario. */
 interface BothTranscripts {
   readonly real: readonly Exchange[];
   readonly embedded: readonly Exchange[];
@@ -25,7 +25,10 @@ export function describeBoth(title: string, body: (servers: () => BothServers) =
   });
 }
 
-/** One test per scenario: the same requests have the same answers. They run side by side, each in its own namespace. */
+/**
+ * Defines one test per scenario, which expects equal responses from both servers. The tests run
+ * concurrently, each in its own namespace.
+ */
 export function compareScenarios(suite: string, scenarios: readonly Scenario[]): void {
   describeBoth(suite, (servers) => {
     test.concurrent.each(scenarios)("$title", async ({ title, play }) => {
@@ -35,7 +38,7 @@ export function compareScenarios(suite: string, scenarios: readonly Scenario[]):
   });
 }
 
-/** Plays the scenario on both servers at the same time, in a new namespace named after its title. */
+/** Runs the scenario on both servers at the same time, in a new namespace named after its title. */
 export async function playOnBoth(
   scenario: Scenario,
   servers: BothServers,
@@ -56,12 +59,12 @@ async function playScenario(
   const actor = new Actor(address, name);
   await play(actor);
   const transcript = normalizeTranscript(actor.exchanges);
-  // There are only some two hundred addresses for all scenarios.
+  // All scenarios share about two hundred cluster IPs.
   await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns/services" });
   return transcript;
 }
 
-/** With the service account that a controller would make. */
+/** Creates the namespace, and the service account that a controller would add. */
 async function prepareNamespace(address: KubeAddress, name: string): Promise<void> {
   const actor = new Actor(address, name);
   await actor.create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });

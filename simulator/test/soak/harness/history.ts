@@ -31,7 +31,7 @@ export type Verb =
   | "forget-managers"
   | "delete";
 
-/** Sends the writes one after the other; each is recorded with its answer. */
+/** Sends the writes in order, and records each with its response. */
 export async function playHistory(to: Actor, writes: readonly Write[]): Promise<void> {
   for (const write of writes) {
     await send(to, write);
@@ -77,7 +77,7 @@ async function send(to: Actor, write: Write): Promise<unknown> {
   }
 }
 
-/** As a client does it: read, change, write back with the version that was read. */
+/** Reads, changes and writes back with the resource version that was read, as a client does. */
 async function update(to: Actor, content: JsonObject, as: string): Promise<unknown> {
   const resourceVersion = resourceVersionOf(await to.get(content));
   const metadata = { ...objectAt(content, "metadata"), resourceVersion };

@@ -1,4 +1,4 @@
-/** Does something with each item, one after the other: a scenario is a sequence. */
+/** Runs an action for each item in sequence. */
 export async function inTurn<T>(
   items: Iterable<T>,
   play: (item: T, index: number) => Promise<unknown>,

@@ -11,7 +11,7 @@ import type { Exchange } from "./actor.ts";
 import { ChosenNames } from "./chosen-names.ts";
 import { compareTexts, sortCauses } from "./sort-causes.ts";
 
-/** What a server chooses by chance, by the sort of its new name. */
+/** Patterns of values that a server chooses at random, with the prefix of their placeholder. */
 const CHOSEN_TEXTS: readonly (readonly [sort: string, pattern: RegExp])[] = [
   ["uid", /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g],
   ["volume", /kube-api-access-[a-z0-9]{5}/g],
@@ -24,21 +24,24 @@ const CHOSEN_TEXTS: readonly (readonly [sort: string, pattern: RegExp])[] = [
   ["version", /(?<=too old resource version: \d+ \()\d+/g],
   ["version", /(?<=\(current: )\d+|(?<=resource version: )\d+/g],
 ];
-/** Of a young object, in a table: the servers are asked at the same time, and answer when they can. */
+/**
+ * The age of a new object in a table. It varies, because the servers do not respond at the same
+ * moment.
+ */
 const AGE = /^\d{1,2}s$/;
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g;
 
-/** Another parser finds other words for the same fault. */
+/** The two YAML parsers describe the same error differently. */
 const YAML_FAULT = /(yaml: line \d+: )[^()\n]+(?=$| \()/g;
 
-/** What of a pod's spec an update may not change: the server shows its own structs line by line. */
+/** For a forbidden update of a pod's spec, the real server prints a diff of its Go structs. */
 const STRUCT_DIFF = /\n@@ -\d+(?:,\d+)? \+\d+(?:,\d+)? @@(?:\n[ +@-][^\n]*|\n(?=\n[ +@-]))*\n?/g;
-/** A place in the source of Kubernetes, which depends on how the server was built. */
+/** A location in the Kubernetes source, which depends on how the server was built. */
 const SCHEME = /pkg\/[\w/]+\/scheme\.go:\d+/g;
 /** An object in a message; the real server shows its own structs, whose fields have other names. */
 const SHOWN_OBJECT = /(?<=Invalid value: )\{.*?\}(?=: )/g;
 
-/** An object as a JSON text in quotes; its keys stand in the order of Go's structs. */
+/** An object as a quoted JSON string, whose keys are in the order of the Go struct. */
 const QUOTED_OBJECT = /"\{(?:[^"\\]|\\.)*\}"/g;
 
 /** Fields whose whole value is chosen by the server. */
@@ -50,17 +53,17 @@ const CHOSEN_FIELDS: ReadonlyMap<string, string> = new Map([
   ["nodePort", "port"],
   ["healthCheckNodePort", "port"],
 ]);
-/** Sorts of values that tell two objects apart only by chance. */
+/** Values that two objects may share by chance. */
 const OF_ONE_OBJECT: readonly string[] = ["ip", "port"];
-/** Tokens and versions that the server gave before. */
+/** Continue tokens and resource versions from earlier responses. */
 const CHOSEN_QUERY = /\b(continue|resourceVersion)=[^&]{2,}/g;
-/** Values of those fields that are no choice. */
+/** Values of those fields that are not random. */
 const FIXED: readonly string[] = ["", "None", "0"];
 
 /**
- * A transcript in which uids, resource versions and times have no values of their own: the first uid is `<uid 1>`, wherever it
- * stands, so that what is equal within one server must be equal within the other; times are `<time>`. The entries of
- * managedFields and the managers of a conflict stand in an order of their own.
+ * Replaces uids, resource versions and times by placeholders. The first uid becomes `<uid 1>`
+ * wherever it appears, so values that are equal on one server must be equal on the other. Times
+ * become `<time>`. Entries of managedFields and the managers of a conflict are sorted.
  */
 export function normalizeTranscript(exchanges: readonly Exchange[]): readonly Exchange[] {
   const names = new ChosenNames();
@@ -76,20 +79,20 @@ export function normalizeTranscript(exchanges: readonly Exchange[]): readonly Ex
         isKept: !each.request.includes("dryRun="),
       }),
     ),
-    // They come in the order of the fields of Go's structs.
+    // The real server orders warnings by the fields of its Go structs.
     warnings: each.warnings.map((text) => normalizeText(text, names)).toSorted(compareTexts),
   }));
 }
 
 interface Walk {
   readonly names: ChosenNames;
-  /** In which the value stands. */
+  /** The field that holds the value. */
   readonly field: string;
   /** The uid of the object around it. */
   readonly owner: string;
-  /** Number of the answer. */
+  /** The index of the response. */
   readonly turn: number;
-  /** Not in a dry run: what that would give is given to nobody. */
+  /** False in a dry run, whose values are not really allocated. */
   readonly isKept: boolean;
 }
 
@@ -97,11 +100,11 @@ function normalize(value: Json, walk: Walk): Json {
   const { names, field } = walk;
   if (isJsonList(value)) {
     const items = value.map((item) => normalize(item, walk));
-    // The server orders them by time, and the two servers play a scenario at different times.
+    // The server orders them by time, which differs between the two servers.
     return field === "managedFields" ? items.toSorted(compareTexts) : items;
   }
   if (isJsonObject(value)) {
-    // In order, so that new names do not depend on the order of fields, which means nothing.
+    // Sorted, so that the placeholders do not depend on the order of fields.
     const entries = Object.entries(withoutListVersion(value)).toSorted(([a], [b]) =>
       a < b ? -1 : 1,
     );
@@ -113,7 +116,7 @@ function normalize(value: Json, walk: Walk): Json {
       ]),
     );
   }
-  // The real server's are prose of its documentation.
+  // The real server's descriptions are its API documentation.
   if (field === "description") return "<prose>";
   const sort = FIXED.includes(String(value)) ? undefined : CHOSEN_FIELDS.get(field);
   if (sort !== undefined) return nameOf(sort, String(value), walk);
@@ -126,7 +129,7 @@ function nameOf(sort: string, value: string, walk: Walk): string {
   return names.ofObject(sort, value, { owner: isKept ? walk.owner : `run ${turn}`, turn });
 }
 
-/** That of a list or a bookmark is the version of all that the server holds, and other tests write too. */
+/** The resource version of a list or bookmark is server-wide, so other tests change it too. */
 function withoutListVersion(value: JsonObject): JsonObject {
   const kind = value["kind"];
   const { metadata } = value;

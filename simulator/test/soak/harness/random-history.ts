@@ -4,7 +4,10 @@ import type { KindContent } from "../objects/kind-content.ts";
 import type { Verb, Write } from "./history.ts";
 
 const WRITES = 20;
-/** Of scales, so many that no two are the same: the real server writes the same scale again only when the second is another. */
+/**
+ * The range is wide so that no two scale writes are equal: whether the real server stores a
+ * repeated one depends on the current second.
+ */
 const REPLICAS = { min: 10, max: 9999 };
 const MANAGERS = ["alice", "bob", "carol", "dave"] as const;
 const WEIGHTS: Readonly<Record<Verb, number>> = {

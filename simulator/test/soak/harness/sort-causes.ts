@@ -5,11 +5,11 @@ import {
   type Json,
 } from "../../../../src/core/object/json.ts";
 
-/** Before a manager of a conflict, or before the next fault of a list. */
+/** Matches before each manager of a conflict, and before each error of a list. */
 const NEXT_CAUSE =
   /(?=conflicts? with ")|(?<=\[|, )(?=[^\s,]+: (?:Invalid|Required|Unsupported|Forbidden|Duplicate|Too|Not) )/;
 
-/** A `Status` whose causes stand in an order of their own: a real server walks managers and properties in none. */
+/** Sorts the causes of a `Status`. A real server lists managers and properties in random order. */
 export function sortCauses(body: Json): Json {
   if (!isJsonObject(body) || body["kind"] !== "Status") return body;
   const { message, details } = body;

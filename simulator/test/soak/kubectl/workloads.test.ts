@@ -1,5 +1,5 @@
 import { talkWithKubectl } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
 
 talkWithKubectl("workloads");
-// It empties the node, so it has a cluster of its own.
+// It drains the node, so it needs its own cluster.
 talkWithKubectl("nodes");

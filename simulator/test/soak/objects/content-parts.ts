@@ -4,7 +4,7 @@ import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 /** One of two, so that managers often agree. */
 export const VALUE: fc.Arbitrary<string> = fc.constantFrom("1", "2");
 
-/** Labels and annotations, seldom finalizers. */
+/** Labels and annotations, and occasionally finalizers. */
 export function metadataParts(): fc.Arbitrary<JsonObject> {
   return fc
     .record({
@@ -55,7 +55,7 @@ export function optional<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined>
   return fc.option(value, { nil: undefined, freq: 2 });
 }
 
-/** There once in nine times. */
+/** Present one time in nine. */
 export function seldom<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   return fc.oneof(
     { weight: 8, arbitrary: fc.constant(undefined) },
@@ -63,7 +63,7 @@ export function seldom<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   );
 }
 
-/** Null once in sixteen times. */
+/** Null one time in sixteen. */
 export function orNull<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | null> {
   return fc.option(value, { freq: 16 });
 }

@@ -8,9 +8,9 @@ export interface KindContent {
   readonly content: fc.Arbitrary<JsonObject>;
   /** Identity and status; `undefined` for a kind without the subresource. */
   readonly status: fc.Arbitrary<JsonObject> | undefined;
-  /** Places that JSON patches touch, whether there is something or not. */
+  /** Paths for JSON patches. They need not exist in the object. */
   readonly pointers: readonly string[];
-  /** No nulls: the real server breaks off when another operation goes below one. */
+  /** Without nulls, because the real server aborts when a later operation points below one. */
   readonly values: readonly Json[];
   readonly hasScale: boolean;
 }

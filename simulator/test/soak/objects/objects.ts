@@ -1,6 +1,6 @@
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 
-/** Objects of the scenarios: small, all with the name `x` unless told otherwise. */
+/** Like all objects of the scenarios, it is named `x` by default. */
 export function configMap(data: JsonObject, metadata: JsonObject = {}): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "x", ...metadata }, data };
 }
@@ -78,7 +78,7 @@ export function job(spec: JsonObject = {}): JsonObject {
   };
 }
 
-/** Only identity: what an applied configuration adds to. */
+/** Only the object's identity, as the base of an applied configuration. */
 export function only(object: JsonObject, rest: JsonObject = {}): JsonObject {
   const { apiVersion = "", kind = "" } = object;
   return { apiVersion, kind, metadata: { name: "x" }, ...rest };

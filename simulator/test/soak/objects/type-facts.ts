@@ -1,6 +1,9 @@
 import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
 
-/** Prose, Go's zero values and what the embedded cluster does not tell; see docs/development/embedded-cluster.md. */
+/**
+ * Descriptions, Go's zero values, and keys that the embedded cluster omits; see
+ * docs/development/embedded-cluster.md.
+ */
 const LEFT_OUT: readonly string[] = [
   "description",
   "default",
@@ -9,13 +12,15 @@ const LEFT_OUT: readonly string[] = [
   "x-kubernetes-group-version-kind",
 ];
 
-/** What a type of an OpenAPI document says to programs that merge and own, with references by name. */
+/**
+ * The parts of an OpenAPI type that affect merging and field ownership, with references by name.
+ */
 export function typeFacts(schema: Json): Json {
   if (isJsonList(schema)) return schema.map(typeFacts);
   if (!isJsonObject(schema)) return schema;
   const { allOf } = schema;
   const [only, ...others] = isJsonList(allOf) ? allOf : [];
-  // `allOf` of one stands where a reference has a description or a default.
+  // A reference with a description or a default is wrapped in an `allOf` with one item.
   const merged =
     isJsonObject(only) && others.length === 0 ? { ...schema, allOf: undefined, ...only } : schema;
   return Object.fromEntries(
@@ -27,7 +32,7 @@ export function typeFacts(schema: Json): Json {
   );
 }
 
-/** Names of fields are no keywords: a field may be called `description`. */
+/** Property names are not keywords: a field may be called `description`. */
 function factOf(key: string, value: Json): Json {
   if (key !== "properties" || !isJsonObject(value)) return typeFacts(value);
   return Object.fromEntries(

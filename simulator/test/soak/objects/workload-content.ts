@@ -126,7 +126,7 @@ function container(name: string): fc.Arbitrary<JsonObject> {
     .map(withoutNone);
 }
 
-/** Sometimes with two variables of one name, as only updates may bring them in. */
+/** Sometimes has two variables with the same name, which only an update can introduce. */
 function environment(): fc.Arbitrary<Json[]> {
   const list = listOf(["A", "B", "C"], (name) =>
     fc.oneof(

@@ -12,7 +12,7 @@ import {
   workload,
 } from "../objects/objects.ts";
 
-/** What may change of an object, and what not: each change is a merge patch of its spec. */
+/** Tests which fields are immutable, with one merge patch of the spec per change. */
 function changes(object: JsonObject, specs: readonly JsonObject[]): Scenario {
   return scenario(`of a ${textAt(object, "kind") ?? ""}`, async (to) => {
     await to.create(object, { as: "alice" });

@@ -13,7 +13,7 @@ import { CONFIG_MAPS, SERVICES, WIDGETS } from "../objects/other-content.ts";
 import { objectOf, RICH_SPEC, TEXT } from "../objects/widget-schema.ts";
 import { DEPLOYMENTS, PODS, STATEFUL_SETS } from "../objects/workload-content.ts";
 
-/** A fixed one, so that a red run is about the change. */
+/** Fixed, so that a failure is caused by a code change. */
 const SEED = 20;
 
 describeBoth("random histories of 20 writes by four managers", (servers) => {
@@ -53,7 +53,7 @@ function historiesOf(
     .map((writes, index) => ({ title: `history ${index + 1} of ${kind.title}`, writes }));
 }
 
-/** Up to the first answers that differ; what follows only follows from them. */
+/** The length up to the first responses that differ. Later differences are only consequences. */
 function lengthOfInterest(real: readonly Exchange[], embedded: readonly Exchange[]): number {
   const texts = embedded.map((each) => JSON.stringify(withoutWarnings(each)));
   const first = real.findIndex(
@@ -62,7 +62,10 @@ function lengthOfInterest(real: readonly Exchange[], embedded: readonly Exchange
   return first === -1 ? real.length : first + 1;
 }
 
-/** The real server also warns of what it found in an object that it read from its cache a moment too early. */
+/**
+ * Warnings that only the embedded server gave. The real one may give more, from a stale object in
+ * its cache.
+ */
 function unheardWarnings(
   real: readonly Exchange[],
   embedded: readonly Exchange[],
