@@ -6,8 +6,8 @@ import {
   describeOtherAgents,
   describeUnseenSources,
 } from "../restart/source-report.ts";
-import { findAskAgain } from "./context/unseen-kind.ts";
-import { ask, selectOrphan, type World } from "./context/world.ts";
+import { requestQueries, selectOrphan, type World } from "./context/world.ts";
+import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
 import { PlanState } from "./incremental/state.ts";
@@ -20,7 +20,6 @@ import {
   type Question,
 } from "./model/plan.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
-import { decidePrune } from "./prune/orphans.ts";
 import { findIdleRules } from "./result/idle-rules.ts";
 
 /** One rule can produce a lint for every object. */
@@ -60,12 +59,11 @@ export class Planner {
 
 function assemblePlan(state: PlanState, look: Look, questions: readonly Question[]): Plan {
   const { world } = state;
-  for (const question of questions) ask(world, question);
+  requestQueries(world, questions);
   const decided = world.questions.size === 0 ? decideAll(state) : UNDECIDED;
   const times = [
     ...[...decided.active, ...decided.orphans].map((each) => each.lookAgainAtMs),
     ...look.rules.ignore.map(({ untilMs = 0 }) => (untilMs > look.nowMs ? untilMs : undefined)),
-    ...findAskAgain(decided.active, look.nowMs),
   ];
   return {
     revision: look.desired.revision,

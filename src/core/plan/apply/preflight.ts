@@ -1,5 +1,5 @@
 import type { ObjectKey } from "../../object/object-id.ts";
-import { ask, findParty, isAdmissionKind, type World } from "../context/world.ts";
+import { findParty, isAdmissionKind, type World } from "../context/world.ts";
 import type { IntendedWrite } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { bodyToTry } from "../desired/request-body.ts";
@@ -12,13 +12,15 @@ import {
   preflightKey,
   type WriteRefusal,
 } from "../model/look.ts";
+import type { Question } from "../model/plan.ts";
 import { planStep } from "./step.ts";
 
 /** What the dry run of a change says. `later`: it cannot be asked before something else was written. */
 export type PreflightDecision = {
   readonly learned: ObjectMemory["preflight"];
 } & (
-  | { readonly kind: "passed" | "asking" | "later" }
+  | { readonly kind: "passed" | "later" }
+  | { readonly kind: "asking"; readonly queries: readonly Question[] }
   | { readonly kind: "refused"; readonly refusal: WriteRefusal }
 );
 
@@ -45,7 +47,7 @@ export interface PreflightQuestion {
  */
 export function decidePreflight(question: PreflightQuestion, world: World): PreflightDecision {
   const { item, write } = question;
-  if (question.isRecreatable && question.isReleased) return askPreflight(question, world);
+  if (question.isRecreatable && question.isReleased) return findDryRunOutcome(question, world);
   if (write.kind === "revert" || !world.look.rules.isPreflighted) return UNASKED.passed;
   const known = passedBefore(item, write);
   if (known !== undefined) return { kind: "passed", learned: known };
@@ -61,22 +63,27 @@ const UNASKED = {
 function decideFirst(question: PreflightQuestion, world: World): PreflightDecision {
   const { item, isReleased } = question;
   // Another stack may still bring its Namespace, a new schema or an admission webhook.
-  if (findChangeBlockers(item, world)?.length !== 0) return UNASKED.later;
+  const stacks = findChangeBlockers(item, world);
+  if (stacks.value.length + stacks.queries.length > 0) return UNASKED.later;
   const isFoundedNow = isFounded(item, world);
   // Its Namespace is created just before it in this very plan: its own apply is the first thing that can be asked.
   if (isReleased && !isFoundedNow) return UNASKED.passed;
   const isLater = !isFoundedNow || (!isReleased && isAdmissionChanging(item, world));
-  return isLater ? UNASKED.later : askPreflight(question, world);
+  return isLater ? UNASKED.later : findDryRunOutcome(question, world);
 }
 
-function askPreflight(question: PreflightQuestion, world: World): PreflightDecision {
+function findDryRunOutcome(question: PreflightQuestion, world: World): PreflightDecision {
   const { item, write, drift } = question;
   const key = preflightKey(item.key, write.intent.hash);
   const answer = world.look.dryRuns.get(key);
   if (answer === undefined) {
     const intent = { ...write.intent, ...withoutLetBe(write.intent, item, drift) };
-    ask(world, { ask: "dry-run", ref: item.ref, key, body: bodyToTry(item, intent) });
-    return { kind: "asking", learned: undefined };
+    const body = bodyToTry(item, intent);
+    return {
+      kind: "asking",
+      queries: [{ ask: "dry-run", ref: item.ref, key, body }],
+      learned: undefined,
+    };
   }
   const outcome = outcomeOf(answer, () => hasTransfer(question, world));
   const learned = { intentHash: write.intent.hash, outcome };

@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { isJsonEqual, objectAt } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
-import { ask, type World } from "../context/world.ts";
+import type { Queried, World } from "../context/world.ts";
 import type { IntendedWrite, Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { probeBody, withoutHeld } from "../desired/request-body.ts";
@@ -44,14 +44,12 @@ export function probeRecreation(
   { key, ref, live }: ObjectCase,
   { created, hash }: Intent,
   world: World,
-): ProbeAnswer | undefined {
-  const question = [RECREATION, key, hash].join("\n");
-  const answer = world.look.probes.get(question);
-  if (answer === undefined) {
-    const free = live === undefined ? created : withoutHeld(created, live);
-    ask(world, { ask: "probe", ref, key: question, body: probeBody(free) });
-  }
-  return answer;
+): Queried<ProbeAnswer | undefined> {
+  const probeKey = [RECREATION, key, hash].join("\n");
+  const value = world.look.probes.get(probeKey);
+  if (value !== undefined) return { value, queries: [] };
+  const free = live === undefined ? created : withoutHeld(created, live);
+  return { value, queries: [{ ask: "probe", ref, key: probeKey, body: probeBody(free) }] };
 }
 
 const ALLOWED = `${CONTROL_KEYS.recreate}: "allowed"`;

@@ -73,20 +73,42 @@ export function selectOrphan(key: ObjectKey, { cases, look }: World): JsonObject
   return cases.has(key) || !look.members.has(key) ? undefined : findLive(key, look);
 }
 
-/** Notes what has to be known first. The same question is asked once. */
+/** Adds a query to the plan. Equal queries are sent once. */
 export function ask(world: World, question: Question): void {
   world.questions.set(questionKey(question), question);
 }
 
-/** An object's manifest at an earlier commit; `undefined` while it is asked for. */
+export function requestQueries(world: World, queries: readonly Question[]): void {
+  for (const each of queries) ask(world, each);
+}
+
+/** A result that is provisional until its queries are answered. The caller returns or requests them. */
+export interface Queried<Value> {
+  readonly value: Value;
+  readonly queries: readonly Question[];
+}
+
+export function answered<Value>(value: Value): Queried<Value> {
+  return { value, queries: [] };
+}
+
+export function joinQueried<Item>(
+  parts: readonly Queried<readonly Item[]>[],
+): Queried<readonly Item[]> {
+  return {
+    value: parts.flatMap(({ value }) => value),
+    queries: parts.flatMap(({ queries }) => queries),
+  };
+}
+
+/** An object's manifest at an earlier commit; `undefined` until the query is answered. */
 export function findEarlier(
   ref: ObjectRef,
   commit: string,
   world: World,
-): EarlierManifest | undefined {
-  const manifest = world.look.earlier.get(manifestAtKey(objectKey(ref.id), commit));
-  if (manifest === undefined) ask(world, { ask: "manifest-at", ref, commit });
-  return manifest;
+): Queried<EarlierManifest | undefined> {
+  const value = world.look.earlier.get(manifestAtKey(objectKey(ref.id), commit));
+  return { value, queries: value === undefined ? [{ ask: "manifest-at", ref, commit }] : [] };
 }
 
 /** One end of an edge as this run knows it by now. */
@@ -204,13 +226,11 @@ function describeDecided(world: World, plan: ObjectPlan): Decided {
 }
 
 /**
- * Whether everything that is known of these objects was read for this decision; asks for what was not. That an object is
- * not there opens the way down for its target, so it has to be as fresh.
+ * The reads that are missing before these objects count as read in this pass. An absent object is read too, because the
+ * absence of a dependent allows a downgrade of its target.
  */
-export function isFresh(world: World, refs: readonly ObjectRef[]): boolean {
-  const questions = refs.flatMap((ref) => freshQuestion(world, ref) ?? []);
-  for (const question of questions) ask(world, question);
-  return questions.length === 0;
+export function findFreshQueries(world: World, refs: readonly ObjectRef[]): readonly Question[] {
+  return refs.flatMap((ref) => freshQuestion(world, ref) ?? []);
 }
 
 function freshQuestion({ look }: World, ref: ObjectRef): Question | undefined {

@@ -20,11 +20,12 @@ import type { FieldPath } from "../../ownership/fields/path.ts";
 import { resolvePath } from "../../ownership/fields/resolution.ts";
 import { isOfMainResource } from "../../ownership/rules/allow-rules.ts";
 import type { Move, VersionReadings } from "../../ownership/transfer.ts";
-import { ask, type World } from "../context/world.ts";
+import type { World } from "../context/world.ts";
 import type { Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { bodyToTry, guardBody, probeBody } from "../desired/request-body.ts";
 import type { DryRunAnswer, Look, ObjectMemory, ProbeAnswer, WriteRefusal } from "../model/look.ts";
+import type { Question } from "../model/plan.ts";
 
 /** What one look found out about the drift of one live object. */
 export interface DriftDecision {
@@ -35,6 +36,7 @@ export interface DriftDecision {
   readonly letBe: readonly FieldPath[];
   /** An answer is missing: nothing about this object's drift can be said yet. */
   readonly isAsking: boolean;
+  readonly queries: readonly Question[];
   readonly moves: readonly Move[];
   readonly claims: FieldSet;
   /** What our entry held, by the server's word, while it is lost: nobody needs to own it now. */
@@ -58,6 +60,7 @@ export const NO_DRIFT: DriftDecision = {
   ignored: [],
   letBe: [],
   isAsking: false,
+  queries: [],
   moves: [],
   claims: EMPTY_SET,
   formerly: EMPTY_SET,
@@ -77,12 +80,12 @@ export function decideDrift(item: ObjectCase, live: JsonObject, world: World): D
   const base = item.lastApplied.kind === "known" ? item.lastApplied.intent : item.wanted;
   const seen = { item, base, live, world };
   const judgement = judge(seen);
-  if (judgement === "asking") return { ...NO_DRIFT, isAsking: true };
+  if (isMissing(judgement)) return { ...NO_DRIFT, isAsking: true, queries: judgement.queries };
   if (judgement === "stale") return { ...NO_DRIFT, isUnsettled: true };
   const applied =
     typeof judgement === "object" && judgement.kind === "applied" ? judgement.object : undefined;
   const searched = findWithAnswers(driftInput(seen, applied), seen);
-  if (searched === "asking") return { ...NO_DRIFT, isAsking: true };
+  if (isMissing(searched)) return { ...NO_DRIFT, isAsking: true, queries: searched.queries };
   const { found: differences, ignored, letBe, readings } = searched;
   const found = differences.filter((each) =>
     counts(each, { isNew: item.lastApplied.kind === "none", isVerified: judgement === "verified" }),
@@ -94,6 +97,7 @@ export function decideDrift(item: ObjectCase, live: JsonObject, world: World): D
     ignored,
     letBe,
     isAsking: false,
+    queries: [],
     moves: found.flatMap((each) => each.moves),
     refusal: refusalOf(judgement, found),
     isUnchangeable: refusalIn(judgement)?.code === "immutable",
@@ -147,19 +151,20 @@ function counts(
  * was when that was last asked. `unknown`: there is no such intent, or a webhook did not answer. `stale`: somebody wrote
  * meanwhile, and again after a fresh look.
  */
-function judge(seen: Base): Judgement {
+function judge(seen: Base): Judgement | Missing {
   const { item, base, live, world } = seen;
   if (item.lastApplied.kind !== "known") return "unknown";
   const present = { intentHash: base.hash, ownedDigest: ownedDigest(live, world.look) };
   if (isJsonEqual(item.memory.verified ?? null, present)) return "verified";
   const verification = { uid: uidOf(live), verified: present, receipt: receiptKindOf(item) };
   if (world.look.hasReceipt?.(verification) === true) return "verified";
-  if (lacksOwnedField(seen) && !isFreshlySeen(seen)) return "asking";
+  const freshRead: Missing = { queries: [{ ask: "object", ref: item.ref }] };
+  if (lacksOwnedField(seen) && !isFreshlySeen(seen)) return freshRead;
   const answer = answerDryRun(seen);
-  if (answer === undefined) return "asking";
+  if (isMissing(answer)) return answer;
   if (answer.kind === "accepted") return { kind: "applied", object: answer.object };
   const { refusal } = answer;
-  if (refusal.code === "conflict") return isFreshlySeen(seen) ? "stale" : "asking";
+  if (refusal.code === "conflict") return isFreshlySeen(seen) ? "stale" : freshRead;
   return refusal.code === "webhook-failed" ? "unknown" : { kind: "refused", refusal };
 }
 
@@ -172,17 +177,22 @@ function lacksOwnedField({ live, world }: Base): boolean {
   );
 }
 
-/** Asks for what is newer than the cache, once in a pass. */
 function isFreshlySeen({ item, world }: Base): boolean {
-  const isFresh = world.look.freshlySeen.has(item.key);
-  if (!isFresh) ask(world, { ask: "object", ref: item.ref });
-  return isFresh;
+  return world.look.freshlySeen.has(item.key);
+}
+
+/** Stands in for a result that these queries have yet to provide. */
+interface Missing {
+  readonly queries: readonly Question[];
+}
+
+function isMissing(result: object | string | undefined): result is Missing {
+  return typeof result === "object" && "queries" in result;
 }
 
 type Judgement =
   | "verified"
   | "unknown"
-  | "asking"
   | "stale"
   | { readonly kind: "applied"; readonly object: JsonObject }
   | { readonly kind: "refused"; readonly refusal: WriteRefusal };
@@ -205,14 +215,12 @@ interface Base {
 }
 
 /** One dry-run apply onto exactly this live object: another resourceVersion is another question. */
-function answerDryRun({ item, base, live, world }: Base): DryRunAnswer | undefined {
+function answerDryRun({ item, base, live, world }: Base): DryRunAnswer | Missing {
   const key = [item.key, base.hash, uidOf(live), resourceVersionOf(live)].join("\n");
   const answer = world.look.dryRuns.get(key);
-  if (answer === undefined) {
-    const body = guardBody(bodyToTry(item, base), live);
-    ask(world, { ask: "dry-run", ref: item.ref, key, body });
-  }
-  return answer;
+  if (answer !== undefined) return answer;
+  const body = guardBody(bodyToTry(item, base), live);
+  return { queries: [{ ask: "dry-run", ref: item.ref, key, body }] };
 }
 
 function driftInput(
@@ -241,7 +249,7 @@ function driftInput(
 function findWithAnswers(
   input: DriftInput,
   seen: Base,
-): Pick<DriftDecision, "found" | "ignored" | "letBe" | "readings"> | "asking" {
+): Pick<DriftDecision, "found" | "ignored" | "letBe" | "readings"> | Missing {
   const { item, live } = seen;
   const first = findDrift(input);
   const reported = first.allowed.filter(({ by }) => by !== "serialization");
@@ -252,7 +260,9 @@ function findWithAnswers(
     .map(({ place }) => place);
   const readings = readVersions(seen, first.found);
   const probe = first.needsProbe ? findProbe(seen) : undefined;
-  if (readings === undefined || probe === "asking") return "asking";
+  if (isMissing(readings) || isMissing(probe)) {
+    return { queries: [readings, probe].filter(isMissing).flatMap(({ queries }) => queries) };
+  }
   const clean = probe?.kind === "clean" ? probe.object : undefined;
   const isKnownAsIs = readings.size === 0 && clean === undefined;
   const { found } = isKnownAsIs ? first : findDrift({ ...input, clean, readings });
@@ -263,12 +273,11 @@ function findWithAnswers(
   return { found: certain, ignored, letBe, readings };
 }
 
-function findProbe({ item, base, world }: Base): ProbeAnswer | "asking" {
+function findProbe({ item, base, world }: Base): ProbeAnswer | Missing {
   const key = `${item.key}\n${base.hash}`;
   const probe = world.look.probes.get(key);
   if (probe !== undefined) return probe;
-  ask(world, { ask: "probe", ref: item.ref, key, body: probeBody(base.created) });
-  return "asking";
+  return { queries: [{ ask: "probe", ref: item.ref, key, body: probeBody(base.created) }] };
 }
 
 /**
@@ -276,26 +285,26 @@ function findProbe({ item, base, world }: Base): ProbeAnswer | "asking" {
  * between versions: Git drops something, or an addition of another version is to be taken back. `undefined`: while it is
  * asked. A version that cannot be read, or shows another state of the object by now, is left out.
  */
-function readVersions(seen: Base, found: readonly FoundDrift[]): VersionReadings | undefined {
+function readVersions(seen: Base, found: readonly FoundDrift[]): VersionReadings | Missing {
   const { item, live } = seen;
   const isNeeded = item.isPending || found.some(isLeftAddition);
   const wanted = isNeeded ? otherVersionsOf(live) : [];
   if (wanted.length === 0) return NO_READINGS;
   const answers = wanted.map((apiVersion) => answerVersion(seen, apiVersion));
-  if (answers.includes(undefined)) return undefined;
+  const queries = answers.filter(isMissing).flatMap((each) => each.queries);
+  if (queries.length > 0) return { queries };
   const read = answers.flatMap((sighting, index): readonly (readonly [string, JsonObject])[] => {
-    const isUsable = sighting?.kind === "present" && isSameState(sighting.object, live);
+    const isUsable =
+      !isMissing(sighting) && sighting.kind === "present" && isSameState(sighting.object, live);
     return isUsable ? [[wanted[index] ?? "", sighting.object]] : [];
   });
   return new Map([[item.ref.apiVersion, live], ...read]);
 }
 
-function answerVersion({ item, live, world }: Base, apiVersion: string): Sighting | undefined {
+function answerVersion({ item, live, world }: Base, apiVersion: string): Sighting | Missing {
   const ref = { id: item.ref.id, apiVersion };
   const key = [item.key, apiVersion, uidOf(live), resourceVersionOf(live)].join("\n");
-  const sighting = world.look.versions.get(key);
-  if (sighting === undefined) ask(world, { ask: "at-version", ref, key });
-  return sighting;
+  return world.look.versions.get(key) ?? { queries: [{ ask: "at-version", ref, key }] };
 }
 
 function isLeftAddition({ drift, isRevertible }: FoundDrift): boolean {

@@ -8,33 +8,51 @@ import {
   type ExternalTarget,
   externalKey,
 } from "../../rollout/versions/external.ts";
-import { ask, type World } from "../context/world.ts";
+import { type Queried, requestQueries, type World } from "../context/world.ts";
+import type { Question } from "../model/plan.ts";
+
+/** The cached result of a target outside the cluster, with the query that refreshes it. */
+export interface ExternalLookup extends Queried<ExternalAnswer | undefined> {
+  readonly target: ExternalTarget;
+}
 
 /**
- * What the target of an edge answered, when it is outside the cluster. Asks for it when nobody knows, or when it was asked
- * with another Secret; without a Secret there is nobody to ask. One that cannot be followed may still be read by name.
+ * Looks up the external target of an edge. It is queried if there is no result, or if its Secret has changed since. A Secret that
+ * cannot be watched may still be readable by name.
+ *
+ * @returns `undefined` if the edge has no external target, or its Secret does not exist.
  */
-export function findExternal(world: World, edge: Edge): ExternalAnswer | undefined {
+export function findExternal(world: World, edge: Edge): ExternalLookup | undefined {
   const target = targetOf(edge);
   const sighting = world.look.sightings.get(objectKey(edge.target));
   if (target === undefined || sighting === undefined) return undefined;
   if (sighting.kind === "absent" || sighting.kind === "not-served") return undefined;
-  const key = externalKey(target);
-  const reading = world.look.external.get(key);
-  world.outside.set(key, target);
-  if (reading === undefined || isOutdated(reading, sighting)) {
-    ask(world, { ask: "external", ...target });
-  }
-  return reading?.answer;
+  const reading = world.look.external.get(externalKey(target));
+  const isMissing = reading === undefined || isOutdated(reading, sighting);
+  return {
+    target,
+    value: reading?.answer,
+    queries: isMissing ? [{ ask: "external", ...target }] : [],
+  };
 }
 
-/** Whether what opens the gates of these edges was answered just now; asks for what was not. */
-export function isExternalFresh(world: World, edges: readonly Edge[]): boolean {
-  const stale = edges
+/** Records that the plan depends on these targets, so that the agent polls them, and requests their queries. */
+export function requestExternals(world: World, lookups: readonly ExternalLookup[]): void {
+  for (const { target, queries } of lookups) {
+    world.outside.set(externalKey(target), target);
+    requestQueries(world, queries);
+  }
+}
+
+/** Queries for the external targets of these edges whose results come from the cache. */
+export function findFreshExternalQueries(
+  world: World,
+  edges: readonly Edge[],
+): readonly Question[] {
+  return edges
     .flatMap((edge) => targetOf(edge) ?? [])
-    .filter((target) => world.look.external.get(externalKey(target))?.source === "cache");
-  for (const target of stale) ask(world, { ask: "external", ...target });
-  return stale.length === 0;
+    .filter((target) => world.look.external.get(externalKey(target))?.source === "cache")
+    .map((target) => ({ ask: "external", ...target }));
 }
 
 function targetOf({ target, external }: Edge): ExternalTarget | undefined {

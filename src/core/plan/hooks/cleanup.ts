@@ -3,7 +3,7 @@ import { type Hook, isHookTask } from "../../manifest/hook-annotations.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../object/object-id.ts";
-import { isFresh, selectOrphan, type World } from "../context/world.ts";
+import { findFreshQueries, type Queried, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { findLive } from "../model/look.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
@@ -46,17 +46,6 @@ export function findHookHold(world: World): string | undefined {
   return open && `waits for the hook ${open.key} to complete`;
 }
 
-/** Unfinished runs that a task must not overlap: its own, and those of hooks that Git has since renamed or removed. */
-export function findEarlierRuns(item: ObjectCase, world: World): readonly ObjectId[] {
-  const orphans = world.shared(findActiveOrphans);
-  const own = findActiveTask(item.key, world);
-  return own === undefined ? orphans : [own, ...orphans];
-}
-
-function findActiveOrphans(world: World): readonly ObjectId[] {
-  return [...world.select(selectOrphan).keys()].flatMap((key) => findActiveTask(key, world) ?? []);
-}
-
 function listHooks(world: World): readonly ObjectCase[] {
   return [...world.select(selectHook).keys()].flatMap((key) => world.cases.get(key) ?? []);
 }
@@ -66,7 +55,7 @@ function selectHook(key: ObjectKey, { cases }: World): Hook | undefined {
 }
 
 /** The id of a live task that must not be deleted yet. Only a fresh read can show that its pods are unable to start. */
-export function findActiveTask(key: ObjectKey, world: World): ObjectId | undefined {
+export function findActiveTask(key: ObjectKey, world: World): Queried<ObjectId> | undefined {
   const object = findLive(key, world.look);
   if (object === undefined) return undefined;
   if ((!world.cases.has(key) && !isHookTask(object)) || statusOf(object) !== "running") {
@@ -74,5 +63,7 @@ export function findActiveTask(key: ObjectKey, world: World): ObjectId | undefin
   }
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
   const pods = ref.id.kind === "Pod" ? [object] : (world.look.readings.get(key)?.pods ?? []);
-  return pods.length > 0 && pods.every(cannotStart) && isFresh(world, [ref]) ? undefined : ref.id;
+  if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };
+  const queries = findFreshQueries(world, [ref]);
+  return queries.length === 0 ? undefined : { value: ref.id, queries };
 }

@@ -3,17 +3,20 @@ import { put, toggle } from "../../base/collections.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isQuiet } from "../../drift/fights/fight.ts";
 import { paceRules } from "../../restart/rate-limit.ts";
-import { decideObject } from "../apply/object-decision.ts";
 import type { World } from "../context/world.ts";
+import { decideHook } from "../decisions/hook.ts";
+import { decideObject } from "../decisions/object.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
-import { decideHook } from "../hooks/decision.ts";
 import { isSameMemory, type Look } from "../model/look.ts";
 import { isActive, type ObjectPlan, type Plan } from "../model/plan.ts";
 import { markCase } from "../restart/marks.ts";
-import { type CaseTable, isSameCase } from "./cases.ts";
-import { byRank, type Entries, type Entry } from "./entries.ts";
+import type { CaseTable } from "./cases.ts";
+import { isSameCase } from "./cases.ts";
+import type { Entries } from "./entries.ts";
+import { byRank, type Entry } from "./entries.ts";
 import { type Input, Readers } from "./reads.ts";
-import type { Requests, TrackedWorld } from "./tracked-world.ts";
+import type { TrackedWorld } from "./tracked-world.ts";
+import { type Requests } from "./tracked-world.ts";
 
 /** The second stage of a plan: the decision for each object, in order. A changed decision invalidates the later ones that read it. */
 export class DecisionTable {
@@ -125,7 +128,11 @@ export class DecisionTable {
     const hasLearned = !isSameMemory(look.memory.get(entry.key), plan.learned);
     toggle(this.#active, entry, hasLearned || this.#requests.has(entry) || isActive(plan));
     // What is learned may contain the current time, and the timer of a hook hides its other timers.
-    const isTimed = hasLearned || entry.manifest.hook !== undefined || isRateLimited(plan, look);
+    const isTimed =
+      hasLearned ||
+      entry.manifest.hook !== undefined ||
+      hasTimedHold(plan) ||
+      isRateLimited(plan, look);
     const expiryMs = isTimed ? look.nowMs : findExpiry(plan, look);
     put(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
   }
@@ -148,6 +155,11 @@ function decideEntry(
 
 function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {
   return a?.phase === b.phase && isSameMemory(a.learned, b.learned) && dequal(a, b);
+}
+
+/** A rule may compute the end of its hold from the current time. */
+function hasTimedHold({ blockers, refusal, lookAgainAtMs }: ObjectPlan): boolean {
+  return lookAgainAtMs !== undefined && (blockers.length > 0 || refusal !== undefined);
 }
 
 function findExpiry({ lookAgainAtMs = Infinity, learned }: ObjectPlan, { nowMs }: Look): number {

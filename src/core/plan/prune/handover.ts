@@ -8,11 +8,19 @@ import { isSelected } from "../../object/label-index.ts";
 import { annotationOf, idOf, podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { statusCount } from "../../rollout/status.ts";
-import { findEarlier, isFresh, restsAsItIs, type World } from "../context/world.ts";
+import {
+  answered,
+  findEarlier,
+  joinQueried,
+  type Queried,
+  restsAsItIs,
+  type World,
+} from "../context/world.ts";
 import { findLive } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { needsResourceOf } from "./contention.ts";
 import type { Orphan } from "./dependents.ts";
+import { findFirstUnread } from "./unsettled.ts";
 
 const INGRESS = "Ingress.networking.k8s.io";
 
@@ -34,21 +42,21 @@ export function findUnreadySuccessor(
   going: readonly Orphan[],
   waiting: ReadonlySet<ObjectPlan>,
   world: World,
-): ObjectPlan | undefined {
-  if (!isServing(object, world)) return undefined;
+): Queried<ObjectPlan | undefined> {
+  if (!isServing(object, world)) return answered(undefined);
   const { memos, desired } = world.look;
-  const successors = findSuccessors(object, {
+  const { value: manifests, queries } = findSuccessors(object, {
     wanted: memos.call(groupWanted, desired.manifests).get(ref.id.namespace) ?? [],
     dropped: memos.call(groupDropped, going).get(ref.id.namespace) ?? [],
     world,
-  })
+  });
+  const successors = manifests
     .flatMap(({ id }) => world.decided.get(objectKey(id)) ?? [])
     .filter((plan) => !waiting.has(plan) && !needsResourceOf(plan, object, world));
-  return (
-    successors.find((plan) => !canServe(plan, world)) ??
-    // Not `find`: all successors are read in one round.
-    successors.filter((plan) => !isFresh(world, [plan.ref])).at(0)
-  );
+  const unready = successors.find((plan) => !canServe(plan, world));
+  if (unready !== undefined) return { value: unready, queries };
+  const unread = findFirstUnread(successors, world);
+  return { value: unread.value, queries: [...queries, ...unread.queries] };
 }
 
 function groupWanted(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
@@ -80,7 +88,7 @@ function canServe({ ref, step, phase, mode }: ObjectPlan, world: World): boolean
 }
 
 /** A dropped Ingress, Service and workload stay together, so each inherits the successors of the one in front of it. */
-function findSuccessors(orphan: JsonObject, routes: Routes): readonly Manifest[] {
+function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Manifest[]> {
   const { wanted, dropped } = routes;
   if (isKind(orphan, INGRESS)) {
     const hosts = hostsOf(orphan);
@@ -89,27 +97,26 @@ function findSuccessors(orphan: JsonObject, routes: Routes): readonly Manifest[]
         ({ body }) => isKind(body, INGRESS) && hostsOf(body).some((host) => hosts.includes(host)),
       )
       .flatMap(({ body }) => backendsOf(body));
-    return wanted
-      .filter(({ id }) => backends.includes(objectKey(id)))
-      .flatMap(({ body }) => findSelected(body, wanted));
+    const services = wanted.filter(({ id }) => backends.includes(objectKey(id)));
+    return answered(services.flatMap(({ body }) => findSelected(body, wanted)));
   }
   if (isKind(orphan, "Service")) {
     const key = objectKey(idOf(orphan));
-    return [
-      ...wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.world)),
+    return joinQueried([
+      answered(wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.world))),
       ...dropped
         .filter((each) => isKind(each, INGRESS) && backendsOf(each).includes(key))
-        .flatMap((ingress) => findSuccessors(ingress, routes)),
-    ];
+        .map((ingress) => findSuccessors(ingress, routes)),
+    ]);
   }
   const selector = objectAt(orphan, "spec", "selector", "matchLabels");
-  return [
-    ...wanted.filter(({ body }) => selects(selector, body)),
-    ...wanted.flatMap((each) => findBehindSameService(each, orphan, routes)),
+  return joinQueried([
+    answered(wanted.filter(({ body }) => selects(selector, body))),
+    ...wanted.map((each) => findBehindSameService(each, orphan, routes)),
     ...dropped
       .filter((each) => isKind(each, "Service") && selects(selectorOf(each), orphan))
-      .flatMap((service) => findSuccessors(service, routes)),
-  ];
+      .map((service) => findSuccessors(service, routes)),
+  ]);
 }
 
 /** The Service may have changed its selector in the commit that dropped the workload. */
@@ -117,21 +124,21 @@ function findBehindSameService(
   { id, body }: Manifest,
   workload: JsonObject,
   { wanted, world }: Routes,
-): readonly Manifest[] {
-  if (kindKey(id) !== "Service") return [];
+): Queried<readonly Manifest[]> {
+  if (kindKey(id) !== "Service") return answered([]);
   const live = findLive(objectKey(id), world.look);
   if ([body, live].some((each) => selects(selectorOf(each), workload))) {
-    return findSelected(body, wanted);
+    return answered(findSelected(body, wanted));
   }
   const commit = annotationOf(workload, CONTROL_KEYS.revision);
   const plans = world.look.memos
     .call(findSelected, body, wanted)
     .flatMap((each) => world.decided.get(objectKey(each.id)) ?? []);
-  if (commit === undefined || plans.every((plan) => canServe(plan, world))) return [];
-  const earlier = findEarlier({ id, apiVersion: "v1" }, commit, world);
+  if (commit === undefined || plans.every((plan) => canServe(plan, world))) return answered([]);
+  const { value: earlier, queries } = findEarlier({ id, apiVersion: "v1" }, commit, world);
   const wasBehind =
     typeof earlier === "object" ? selects(selectorOf(earlier.body), workload) : earlier !== "lost";
-  return wasBehind ? findSelected(body, wanted) : [];
+  return { value: wasBehind ? findSelected(body, wanted) : [], queries };
 }
 
 /** One that is rejected, or asks for the same address, may be waiting for the orphan's port or address. */

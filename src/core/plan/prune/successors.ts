@@ -2,9 +2,9 @@ import { isJsonEqual } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { probeRecreation } from "../apply/recreate.ts";
-import type { World } from "../context/world.ts";
+import type { Queried, World } from "../context/world.ts";
 import { withoutHeld } from "../desired/request-body.ts";
-import type { ObjectPlan } from "../model/plan.ts";
+import type { ObjectPlan, Question } from "../model/plan.ts";
 import type { Dependents, Orphan } from "./dependents.ts";
 import { findHeldBehind } from "./unsettled.ts";
 
@@ -15,7 +15,8 @@ import { findHeldBehind } from "./unsettled.ts";
 export function findSuccessors(
   going: readonly Orphan[],
   world: World,
-): ReadonlyMap<ObjectKey, ObjectKey> {
+): Queried<ReadonlyMap<ObjectKey, ObjectKey>> {
+  const queries: Question[] = [];
   const services = going.filter(({ object }) => kindKey(idOf(object)) === "Service");
   const successors = new Map<ObjectKey, ObjectKey>();
   for (const { ref } of services.length === 0 ? [] : world.findPlans(isRejectedService)) {
@@ -28,10 +29,12 @@ export function findSuccessors(
     if (holders.length === 0) continue;
     const free = holders.reduce((body, { object }) => withoutHeld(body, object), created);
     // A Service in use is not given up for one that the server would reject anyway.
-    if (probeRecreation(item, { ...item.wanted, created: free }, world)?.kind !== "clean") continue;
+    const probe = probeRecreation(item, { ...item.wanted, created: free }, world);
+    queries.push(...probe.queries);
+    if (probe.value?.kind !== "clean") continue;
     for (const { key } of holders) successors.set(key, item.key);
   }
-  return successors;
+  return { value: successors, queries };
 }
 
 function isRejectedService({ ref, refusal, blockers, mode }: ObjectPlan): boolean {

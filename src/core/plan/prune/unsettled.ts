@@ -24,13 +24,15 @@ import type { RolloutReading } from "../../rollout/reading.ts";
 import { statusCount } from "../../rollout/status.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
 import {
+  answered,
   findEarlier,
+  findFreshQueries,
   isAdmissionKind,
-  isFresh,
+  type Queried,
   restsAsItIs,
   type World,
 } from "../context/world.ts";
-import { isBlocked, type ObjectPlan } from "../model/plan.ts";
+import { isBlocked, type ObjectPlan, type Question } from "../model/plan.ts";
 import { needsResourceOf } from "./contention.ts";
 import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 
@@ -45,7 +47,7 @@ import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 export function findUnsettled(
   world: World,
   waiting: ReadonlySet<ObjectPlan>,
-): (orphan: JsonObject) => ObjectPlan | undefined {
+): (orphan: JsonObject) => Queried<ObjectPlan | undefined> {
   const running = world
     .findPlans(runsSomething)
     .filter((plan) => isOurs(plan, world) && !waiting.has(plan));
@@ -54,19 +56,21 @@ export function findUnsettled(
   const unread = once(() => findUnread(running, world));
   return (orphan) => {
     const id = idOf(orphan);
-    if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return undefined;
+    if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return answered(undefined);
     const isUseKnown =
       UNUSED_BY_PODS.has(kindKey(id)) ||
       (USED_BY_PODS.has(kindKey(id)) && world.look.pods?.get(id.namespace) !== "forbidden");
     const first = isUseKnown
       ? undefined
       : moving.find((plan) => !needsResourceOf(plan, orphan, world));
-    // Not `find`: all objects ask their queries in one round.
-    const [holder] =
-      first === undefined
-        ? [...(isUseKnown ? moving : []), ...changed].filter((plan) => mayUse(plan, orphan, world))
-        : [first];
-    return holder ?? unread()[0];
+    if (first !== undefined) return answered(first);
+    // All candidates are checked, so that their queries are sent in one round.
+    const users = [...(isUseKnown ? moving : []), ...changed].flatMap((plan) => {
+      const use = findPossibleUse(plan, orphan, world);
+      return use === undefined ? [] : [{ plan, ...use }];
+    });
+    if (users.length === 0) return unread();
+    return { value: users[0]?.plan, queries: users.flatMap(({ queries }) => queries) };
   };
 }
 
@@ -120,7 +124,7 @@ function mayBeBehind({ ref }: ObjectPlan, { look }: World): boolean {
   return reading !== undefined && mayRunOlderSpec(reading);
 }
 
-/** Applied and unhealthy, with nothing older known to run. For a custom resource, `mayUse` looks closer. */
+/** Applied and unhealthy, with nothing older known to run. For a custom resource, `findPossibleUse` looks closer. */
 function isOnlyUnready({ ref, phase, refusal, version }: ObjectPlan, { look }: World): boolean {
   if ((phase !== "ApplyingChanges" && phase !== "Stalled") || refusal !== undefined) return false;
   const reading = look.readings.get(objectKey(ref.id));
@@ -131,15 +135,26 @@ function isOnlyUnready({ ref, phase, refusal, version }: ObjectPlan, { look }: W
   );
 }
 
-/** What this commit changed and nobody has read for this decision; asks for all of it. */
-function findUnread(resting: readonly ObjectPlan[], world: World): readonly ObjectPlan[] {
+/** The first object that this commit changed and that still needs a fresh read. */
+function findUnread(resting: readonly ObjectPlan[], world: World): Queried<ObjectPlan | undefined> {
   const { revision } = world.look.desired;
-  return resting
-    .filter(
-      (plan) =>
-        (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, world),
-    )
-    .filter((plan) => !isOnlyObserved(plan) && !isFresh(world, [plan.ref]));
+  const changed = resting.filter(
+    (plan) =>
+      (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, world),
+  );
+  return findFirstUnread(
+    changed.filter((plan) => !isOnlyObserved(plan)),
+    world,
+  );
+}
+
+/** The first of these objects that was not read in this pass, with the queries for all of them. */
+export function findFirstUnread(
+  plans: readonly ObjectPlan[],
+  world: World,
+): Queried<ObjectPlan | undefined> {
+  const reads = plans.map(({ ref }) => findFreshQueries(world, [ref]));
+  return { value: plans.find((_, index) => reads[index]?.length !== 0), queries: reads.flat() };
 }
 
 /** Its change never comes: what it uses is what its live object says. */
@@ -155,36 +170,50 @@ const UNUSED_BY_PODS: ReadonlySet<string> = new Set([
   "Job.batch",
 ]);
 
-/** Whether an unfinished rollout may use an orphan that no listed pod refers to. An unanswered query counts as use. */
-function mayUse(plan: ObjectPlan, orphan: JsonObject, world: World): boolean {
+/** A rollout may use the orphan. The results of the queries may rule that out. */
+interface PossibleUse {
+  readonly queries: readonly Question[];
+}
+
+function useIf(isPossible: boolean): PossibleUse | undefined {
+  return isPossible ? { queries: [] } : undefined;
+}
+
+/** Whether an unfinished rollout may use an orphan that no listed pod refers to. */
+function findPossibleUse(
+  plan: ObjectPlan,
+  orphan: JsonObject,
+  world: World,
+): PossibleUse | undefined {
   const id = idOf(orphan);
   const { readings, memos } = world.look;
   const reading = readings.get(objectKey(plan.ref.id));
-  if (reading === undefined) return true;
-  if (isBuiltInKind(reading.object)) return mayWorkloadUse(plan, reading, orphan, world);
-  // Nothing says which spec an operator runs, so this goes by the specs that are known and by the pods.
-  if (memos.call(namesIn, reading.object).has(id.name)) return true;
-  if (UNUSED_BY_PODS.has(kindKey(id))) return namedEarlier(plan, orphan, world);
-  return !isObserved(reading) || namedEarlier(plan, orphan, world) || mayPodsUse(plan, id, world);
+  if (reading === undefined) return useIf(true);
+  if (isBuiltInKind(reading.object)) return findWorkloadUse(plan, reading, orphan, world);
+  // It is unknown which spec an operator runs, so this checks the known specs and the pods.
+  if (memos.call(namesIn, reading.object).has(id.name)) return useIf(true);
+  if (UNUSED_BY_PODS.has(kindKey(id))) return findEarlierUse(plan, orphan, world);
+  if (!isObserved(reading)) return useIf(true);
+  return findEarlierUse(plan, orphan, world) ?? findOperatorPodUse(plan, id, world);
 }
 
-function mayWorkloadUse(
+function findWorkloadUse(
   plan: ObjectPlan,
   reading: RolloutReading,
   orphan: JsonObject,
   world: World,
-): boolean {
+): PossibleUse | undefined {
   const id = idOf(orphan);
-  if (UNUSED_BY_PODS.has(kindKey(id))) return false;
-  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(reading)) return true;
+  if (UNUSED_BY_PODS.has(kindKey(id))) return undefined;
+  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(reading)) return useIf(true);
   const templates = [
     reading.object,
     ...ownReplicaSets(reading).filter((each) => statusCount(each, "replicas") !== 0),
   ];
-  return (
-    templates.some((each) => world.look.memos.call(namesIn, each).has(id.name)) ||
-    (mayRunOlderSpec(reading) && namedEarlier(plan, orphan, world))
-  );
+  if (templates.some((each) => world.look.memos.call(namesIn, each).has(id.name))) {
+    return useIf(true);
+  }
+  return mayRunOlderSpec(reading) ? findEarlierUse(plan, orphan, world) : undefined;
 }
 
 /** A StatefulSet recreates a missing pod from its previous revision, whose template no listed object shows. */
@@ -199,12 +228,18 @@ function mayCreateOlderPod(reading: RolloutReading): boolean {
 }
 
 /** Whether the resource named the orphan at the commit that last wrote the orphan. */
-function namedEarlier({ ref }: ObjectPlan, orphan: JsonObject, world: World): boolean {
+function findEarlierUse(
+  { ref }: ObjectPlan,
+  orphan: JsonObject,
+  world: World,
+): PossibleUse | undefined {
   const commit = annotationOf(orphan, CONTROL_KEYS.revision);
-  if (commit === undefined) return false;
-  const earlier = findEarlier(ref, commit, world);
-  if (earlier === undefined || earlier === "unreachable") return true;
-  return earlier !== "lost" && world.look.memos.call(namesIn, earlier.body).has(idOf(orphan).name);
+  if (commit === undefined) return undefined;
+  const { value: earlier, queries } = findEarlier(ref, commit, world);
+  if (earlier === undefined || earlier === "unreachable") return { queries };
+  return useIf(
+    earlier !== "lost" && world.look.memos.call(namesIn, earlier.body).has(idOf(orphan).name),
+  );
 }
 
 /**
@@ -234,19 +269,26 @@ function textsIn(value: Json | undefined): readonly string[] {
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
 
-function mayPodsUse({ ref, version }: ObjectPlan, orphan: ObjectId, world: World): boolean {
+function findOperatorPodUse(
+  { ref, version }: ObjectPlan,
+  orphan: ObjectId,
+  world: World,
+): PossibleUse | undefined {
   const namespaces = [...new Set([ref.id.namespace, orphan.namespace])].filter(Boolean);
-  const lists = namespaces.map((namespace) => listPods(namespace, ref, world));
-  if (lists.length === 0 || !lists.every((each) => typeof each !== "string")) return true;
+  const results = namespaces.map((namespace) => listPods(namespace, ref, world));
+  const lists = results.map(({ value }) => value);
+  if (lists.length === 0 || !lists.every((each) => typeof each !== "string")) {
+    return { queries: results.flatMap(({ queries }) => queries) };
+  }
   const key = objectKey(orphan);
-  if (lists.some((each) => world.look.memos.call(indexUsers, each).has(key))) return true;
+  if (lists.some((each) => world.look.memos.call(indexUsers, each).has(key))) return useIf(true);
   const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isFinished(each));
   // A pod's spec shows what it mounts, but not what it connects to.
   if (pods.some((pod) => mayBelongTo(pod, ref.id, world))) {
-    return !USED_BY_PODS.has(kindKey(orphan));
+    return useIf(!USED_BY_PODS.has(kindKey(orphan)));
   }
   // A running version without pods means that it runs where we cannot see it.
-  return version.running.length > 0;
+  return useIf(version.running.length > 0);
 }
 
 /** Not every operator sets owner references, but pods are named or labelled after their resource. */

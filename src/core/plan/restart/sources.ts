@@ -5,11 +5,10 @@ import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../restart/ma
 import { isLabelled, restartChoice } from "../../restart/rules.ts";
 import { listKey, type SourceReading, sourceId } from "../../restart/source-view.ts";
 import type { UsedSource } from "../../restart/sources.ts";
-import type { Blocker } from "../../rollout/verdict.ts";
 import { ask, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { preflightKey } from "../model/look.ts";
-import { isBeside, type WriteStep } from "../model/plan.ts";
+import { isBeside, type Question, type WriteStep } from "../model/plan.ts";
 
 /** A source of one workload, as it is and as this pass makes it. */
 export interface SeenSource {
@@ -129,34 +128,16 @@ function isWorthAsking(used: UsedSource, { item, mark: marks }: User, world: Wor
 }
 
 /**
- * Whether the contents for which a workload restarts were read for this very decision; asks for those that were not. The cache
- * may be behind what another process saw, and would then restart it for a content of the past; and a source that came without its
- * label is known to the pods that are made now, so that its label is no reason to restart them again.
+ * The Secrets and ConfigMaps to read before a workload's pods are replaced. A stale cache would restart it for old content. And
+ * new pods see a source that was created without the watch label, so labelling it later must not restart them again.
  */
-export function areSourcesFresh({ mode, restart }: ObjectCase, world: World): boolean {
-  // What is only told may be a moment behind.
-  if (mode.mode !== "enforce") return true;
-  const asked = [...(restart.isDue ? restart.live : []), ...restart.missing];
-  const stale = asked.filter((id) => world.look.sources?.read.get(objectKey(id))?.isFresh !== true);
-  for (const id of stale) ask(world, { ask: "source", ref: { id, apiVersion: "v1" } });
-  return stale.length === 0;
-}
-
-/** The sources that keep a restart waiting: nobody can say what they hold now. What Git changes does not wait for that. */
-export function findUnreadSources({ restart }: ObjectCase, { look }: World): readonly Blocker[] {
-  return restart.live.flatMap((id): Blocker[] => {
-    const read = look.sources?.read.get(objectKey(id));
-    if (read?.isFresh !== true || read.sighting.kind !== "unreadable") return [];
-    const { reason } = read.sighting;
-    return [
-      {
-        to: id,
-        gate: "exists",
-        origin: `structure:${id.kind}`,
-        reason: "Unreadable",
-        want: "readable content for the restart",
-        have: reason,
-      },
-    ];
-  });
+export function findSourceQueries(
+  { mode, restart }: ObjectCase,
+  world: World,
+): readonly Question[] {
+  // A restart that is only reported may rely on the cache.
+  if (mode.mode !== "enforce") return [];
+  return [...(restart.isDue ? restart.live : []), ...restart.missing]
+    .filter((id) => world.look.sources?.read.get(objectKey(id))?.isFresh !== true)
+    .map((id) => ({ ask: "source", ref: { id, apiVersion: "v1" } }));
 }

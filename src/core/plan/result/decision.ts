@@ -27,6 +27,8 @@ export interface Decision {
   readonly fight: FightDecision | undefined;
   /** Its mode or a person says: hands off. */
   readonly isSkipped: boolean;
+  /** When the first timed hold ends. */
+  readonly untilMs: number | undefined;
 }
 
 export const NOTHING_DECIDED: Decision = {
@@ -42,4 +44,5 @@ export const NOTHING_DECIDED: Decision = {
   waitsForLook: false,
   fight: undefined,
   isSkipped: false,
+  untilMs: undefined,
 };

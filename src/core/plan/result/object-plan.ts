@@ -88,7 +88,7 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
     left: fight.left,
     waitsForLook: decision.waitsForLook && isWritable(item),
     isUnsettled: decision.drift.isUnsettled,
-    lookAgainAtMs: findLookAgain(item, [phase, fight, pace]),
+    lookAgainAtMs: earliest([decision.untilMs, findLookAgain(item, [phase, fight, pace])]),
     learned: learnLook(item, decision, learned, world.look),
   };
 }

@@ -1,18 +1,18 @@
 import { stackObjectName } from "../../base/stack-object-name.ts";
 import { RETRY_KEY } from "../../hooks/state.ts";
-import { type Hook, isHookTask } from "../../manifest/hook-annotations.ts";
+import type { Hook } from "../../manifest/hook-annotations.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
-import type { Blocker } from "../../rollout/verdict.ts";
-import { decideObject, findBackOff } from "../apply/object-decision.ts";
 import { planStep } from "../apply/step.ts";
-import { findStop } from "../apply/stop.ts";
 import type { World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
-import { decideGates } from "../gates/gates.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
-import { findEarlierRuns } from "./cleanup.ts";
+import { findBackOff } from "../rules/apply/backoff.ts";
+import { HOOK_RULES } from "../rules/apply/order.ts";
+import { runRules } from "../rules/rule.ts";
+import { decideGates } from "./gates.ts";
+import { decideObject } from "./object.ts";
 
 /** A post hook waits for every main object, and the status has a size limit. */
 const BLOCKERS_MAX = 20;
@@ -50,30 +50,14 @@ function describeFailure({ hook, key }: ObjectCase, { look }: World): string {
 }
 
 function planRun(item: ObjectCase, world: World): ObjectPlan {
-  const decision =
-    findStop(item, world) ?? findObstacle(item, world) ?? decideReplacement(item, world);
+  const {
+    holds: [hold],
+    untilMs,
+  } = runRules(HOOK_RULES, { item, world });
+  const decision = hold === undefined ? decideReplacement(item, world) : { ...hold, untilMs };
   return decision === undefined
     ? decideObject(item, world)
     : describePlan(item, world, { ...NOTHING_DECIDED, ...decision });
-}
-
-function findObstacle(item: ObjectCase, world: World): Partial<Decision> | undefined {
-  if (item.skipping.skip !== undefined) return { isSkipped: true };
-  if (item.live !== undefined && !item.isMember && !isHookTask(item.live)) {
-    const message = `${item.key} already exists and is not a hook; delete it or rename the hook`;
-    return { refusal: { code: "not-ours", message, retry: "after-change" } };
-  }
-  const blockers = findEarlierRuns(item, world).map(
-    (to): Blocker => ({
-      to,
-      gate: "ready",
-      origin: "hook:earlier-run",
-      reason: "NotReady",
-      want: "finished",
-      have: "an earlier run has not finished",
-    }),
-  );
-  return blockers.length === 0 ? undefined : { blockers };
 }
 
 /** The previous run and its logs stay until the next run may start. A later pass creates that one. */
@@ -82,12 +66,12 @@ function decideReplacement(item: ObjectCase, world: World): Partial<Decision> | 
   const write = { kind: "change", intent: item.wanted } as const;
   const refusal = findBackOff(item, write, world);
   if (refusal !== undefined) return { refusal };
-  const { blockers, isAsking, after } = decideGates(item, world, {
+  const { blockers, isAsking, after, untilMs } = decideGates(item, world, {
     kind: "change",
     body: item.wanted.body,
     isMadeAnew: true,
   });
-  if (blockers.length > 0) return { blockers };
+  if (blockers.length > 0) return { blockers, untilMs };
   const step = planStep(item, { ...write, drift: NOTHING_DECIDED.drift, after }, world.look);
   return { isAsking, step: { ...step, why: "recreate", transfer: [], stays: [], releases: [] } };
 }

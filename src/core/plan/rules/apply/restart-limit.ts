@@ -1,16 +1,18 @@
-import { compareText } from "../../base/text.ts";
-import type { Phase } from "../../documents/status-document.ts";
-import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { readMarks } from "../../restart/marks.ts";
-import { templateOf } from "../../restart/rules.ts";
-import { sourceId } from "../../restart/source-view.ts";
-import { findSources } from "../../restart/sources.ts";
-import { restsByStrategy } from "../../rollout/health/workloads.ts";
-import type { Blocker } from "../../rollout/verdict.ts";
-import { restsAsItIs, type World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import type { ObjectPlan } from "../model/plan.ts";
-import { phaseOfRollout } from "../result/phase.ts";
+import { compareText } from "../../../base/text.ts";
+import type { Phase } from "../../../documents/status-document.ts";
+import { type ObjectKey, objectKey } from "../../../object/object-id.ts";
+import { readMarks } from "../../../restart/marks.ts";
+import { templateOf } from "../../../restart/rules.ts";
+import { sourceId } from "../../../restart/source-view.ts";
+import { findSources } from "../../../restart/sources.ts";
+import { restsByStrategy } from "../../../rollout/health/workloads.ts";
+import type { Blocker } from "../../../rollout/verdict.ts";
+import { restsAsItIs, type World } from "../../context/world.ts";
+import type { ObjectCase } from "../../desired/object-case.ts";
+import type { ObjectPlan } from "../../model/plan.ts";
+import { phaseOfRollout } from "../../result/phase.ts";
+import { PASS } from "../rule.ts";
+import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
 
 /** The origin of a blocker that is a workload which rolls for a source's sake. */
 const ORIGIN = "limit:secrets.rollAtOnce";
@@ -20,22 +22,26 @@ const ORIGIN = "limit:secrets.rollAtOnce";
  * not come up with a content hold up the others that are to get it, too. One that is not rolled out itself waits for nobody: the new
  * content may be what it needs, and no more of them roll than before.
  */
-export function findRollLimit(item: ObjectCase, world: World): readonly Blocker[] {
-  if (!restsAsItIs(item.manifest.id, world)) return [];
+export function checkRestartLimit(subject: GateSubject): ApplyCheck {
+  const { item, world } = subject;
+  if (!isPlainRestart(subject) || !restsAsItIs(item.manifest.id, world)) return PASS;
   const { rollAtOnce } = world.look.rules.restarts;
   const restarting = world.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));
   const inTheWay = [...new Set([...restarting, ...findRollingInTheWay(item, world)])]
     .toSorted(compareText)
     .flatMap((key) => world.cases.get(key) ?? []);
-  if (inTheWay.length < rollAtOnce) return [];
-  return inTheWay.slice(0, rollAtOnce).map(({ manifest }) => ({
-    to: manifest.id,
-    gate: "rolled-out",
-    origin: ORIGIN,
-    reason: "RollingOut",
-    want: `at most ${rollAtOnce} restarting at a time`,
-    have: "it is also restarting",
-  }));
+  if (inTheWay.length < rollAtOnce) return PASS;
+  const blockers = inTheWay.slice(0, rollAtOnce).map(
+    ({ manifest }): Blocker => ({
+      to: manifest.id,
+      gate: "rolled-out",
+      origin: ORIGIN,
+      reason: "RollingOut",
+      want: `at most ${rollAtOnce} restarting at a time`,
+      have: "it is also restarting",
+    }),
+  );
+  return blockWith(blockers, "event");
 }
 
 function isRestarting({ step }: ObjectPlan): boolean {

@@ -1,27 +1,30 @@
-import { ask, type World } from "../context/world.ts";
+import {
+  decidePreflight,
+  isKnownImmutable,
+  type PreflightDecision,
+  type PreflightQuestion,
+} from "../apply/preflight.ts";
+import { explainImmutable, explainKept, mayRecreate, probeRecreation } from "../apply/recreate.ts";
+import { planRelease, planStep } from "../apply/step.ts";
+import { requestQueries, type World } from "../context/world.ts";
 import type { IntendedWrite, Intent } from "../desired/intent.ts";
 import { carriesWanted } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { type DriftDecision, decideDrift, isToRevert, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
 import { findReverted, isRevertAsked, planRevert, scopeOf } from "../drift/revert.ts";
-import { decideGates, findOverrides, type GateDecision } from "../gates/gates.ts";
-import { isOrphanGone, type WriteRefusal } from "../model/look.ts";
-import { isOfNoChange, type ObjectPlan } from "../model/plan.ts";
-import { areSourcesFresh } from "../restart/sources.ts";
+import { findOverrides } from "../gates/edges.ts";
+import { requestExternals } from "../gates/external.ts";
+import type { WriteRefusal } from "../model/look.ts";
+import { earliest, isOfNoChange, type ObjectPlan, type Question } from "../model/plan.ts";
+import { findSourceQueries } from "../restart/sources.ts";
 import { answerRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
-import { canKeepPods, findClaimsHold } from "../statefulsets/claims.ts";
-import {
-  decidePreflight,
-  isKnownImmutable,
-  type PreflightDecision,
-  type PreflightQuestion,
-} from "./preflight.ts";
-import { explainImmutable, explainKept, mayRecreate, probeRecreation } from "./recreate.ts";
-import { planRelease, planStep } from "./step.ts";
-import { findStop } from "./stop.ts";
+import { OBJECT_RULES, WRITE_RULES } from "../rules/apply/order.ts";
+import { runRules } from "../rules/rule.ts";
+import { canKeepPods } from "../statefulsets/claims.ts";
+import { decideGates, type GateDecision } from "./gates.ts";
 
 /**
  * Decides one object: what it would write (Git's change first, else the last applied intent against drift), and what stands
@@ -29,11 +32,16 @@ import { findStop } from "./stop.ts";
  */
 export function decideObject(item: ObjectCase, world: World): ObjectPlan {
   if (item.ended !== undefined) return describePlan(item, world, NOTHING_DECIDED);
-  const stop = findStop(item, world);
-  if (stop !== undefined) {
-    return describePlan(item, world, withHeldStep(item, { ...NOTHING_DECIDED, ...stop }, world));
+  const {
+    holds: [hold],
+    untilMs,
+  } = runRules(OBJECT_RULES, { item, world });
+  if (hold !== undefined) {
+    const held = { ...NOTHING_DECIDED, ...hold, untilMs };
+    return describePlan(item, world, withHeldStep(item, held, world));
   }
   const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, world);
+  requestQueries(world, drift.queries);
   if (item.skipping.skip !== undefined) {
     const skipped = { ...NOTHING_DECIDED, drift, isAsking: drift.isAsking, isSkipped: true };
     return describePlan(item, world, skipped);
@@ -59,7 +67,8 @@ function withRelease(item: ObjectCase, decision: Decision, { look }: World): Dec
 
 /** The first of the intended writes that may go, or what stands against them. */
 function decideWrites(item: ObjectCase, drift: DriftDecision, world: World): Decision {
-  const overrides = item.isPending ? [] : findOverrides(item, world);
+  const { overrides = [], externals = [] } = item.isPending ? {} : findOverrides(item, world);
+  requestExternals(world, externals);
   const fight = decideFights(item, drift, world.look);
   const start = { drift, fight, overrides, scope: scopeOf(item), refusal: drift.refusal };
   return intendedWrites(item, { drift, fight }).reduce<Decision>(
@@ -120,27 +129,25 @@ interface WriteQuestion extends Pick<PreflightQuestion, "item" | "write" | "drif
 }
 
 function decideWrite(question: WriteQuestion, world: World): Decision {
-  const { item, write } = question;
-  const claimsHold = write.kind === "change" ? findClaimsHold(item, world) : undefined;
-  if (claimsHold !== undefined) return { ...question.before, refusal: claimsHold };
-  return decideAttempt(question, world);
+  const { item, write, before } = question;
+  const {
+    holds: [hold],
+    untilMs,
+  } = runRules(WRITE_RULES, { item, write, earlierError: before.refusal, world });
+  if (hold === undefined) return decideAttempt(question, world);
+  return { ...before, ...hold, untilMs: earliest([before.untilMs, untilMs]) };
 }
 
 function decideAttempt(question: WriteQuestion, world: World): Decision {
   const { item, write } = question;
   const isRecreatable = mayRecreate(item, write, world.look.rules);
-  const waiting = findBackOff(item, write, world);
-  if (waiting !== undefined && !(isRecreatable && isWayToRecreation(waiting))) {
-    const refusal =
-      question.before.refusal ?? explainImmutable(item, write, waiting, world.look.rules);
-    return { ...question.before, refusal };
-  }
   // Where it can only be made anew, the server is asked again once that may be done.
   const isMadeAnew = isRecreatable && isKnownImmutable(item, write);
   const body = write.intent.expected;
   const gates = decideGates(item, world, { kind: write.kind, body, isMadeAnew });
   const isReleased = isOpen(gates);
   const preflight = decidePreflight({ ...question, isReleased, isRecreatable }, world);
+  if (preflight.kind === "asking") requestQueries(world, preflight.queries);
   const refusal = refusalOf(preflight);
   if (isRecreatable && refusal?.code === "immutable") {
     return decideRecreation(question, { preflight, refusal }, world);
@@ -160,6 +167,8 @@ function addFindings(
   return {
     ...before,
     blockers: before.blockers.length > 0 ? before.blockers : gates.blockers,
+    untilMs:
+      before.blockers.length > 0 ? before.untilMs : earliest([before.untilMs, gates.untilMs]),
     overrides: before.overrides.length > 0 ? before.overrides : gates.overrides,
     preflight: preflight.learned ?? before.preflight,
     isAsking: gates.isAsking || preflight.kind === "asking",
@@ -194,14 +203,17 @@ function takeWrite(
   free: { readonly seen: Decision; readonly gates: GateDecision },
   world: World,
 ): Decision {
-  const isUnseen = item.live === undefined && !world.look.freshlySeen.has(item.key);
-  if (isUnseen) ask(world, { ask: "object", ref: item.ref });
-  const isUnheard = write.kind === "change" && !areSourcesFresh(item, world);
+  const isAbsenceCached = item.live === undefined && !world.look.freshlySeen.has(item.key);
+  const queries: readonly Question[] = [
+    ...(isAbsenceCached ? [{ ask: "object", ref: item.ref } as const] : []),
+    ...(write.kind === "change" ? findSourceQueries(item, world) : []),
+  ];
+  requestQueries(world, queries);
   return {
     ...free.seen,
     // What the server says of the last applied intent is no news once the next one goes.
     refusal: write.kind === "change" ? undefined : free.seen.refusal,
-    isAsking: free.seen.isAsking || isUnseen || isUnheard,
+    isAsking: free.seen.isAsking || queries.length > 0,
     step: planStep(item, { ...write, drift, after: free.gates.after }, world.look),
   };
 }
@@ -221,17 +233,13 @@ function decideRecreation(
   const gates = decideGates(item, world, { kind, body: intent.body, isMadeAnew: true });
   const held = { ...addFindings(question, gates, seen.preflight, world), refusal: before.refusal };
   if (!isOpen(gates) || isToGoBackFirst(question)) return held;
-  const probe = probeRecreation(item, intent, world);
+  const { value: probe, queries } = probeRecreation(item, intent, world);
+  requestQueries(world, queries);
   if (probe === undefined) return { ...held, isAsking: true };
   if (probe.kind === "impossible") return { ...held, refusal: explainKept(seen.refusal, probe) };
   const step = planStep(item, { ...write, drift, after: gates.after }, world.look);
   const pods = canKeepPods(item) ? { keepsPods: true } : {};
   return { ...held, refusal: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };
-}
-
-/** That it cannot be changed is why it is made anew; only when the new one was refused, too, does it wait. */
-function isWayToRecreation({ code, keepsOld }: WriteRefusal): boolean {
-  return code === "immutable" && keepsOld !== true;
 }
 
 /**
@@ -241,18 +249,4 @@ function isWayToRecreation({ code, keepsOld }: WriteRefusal): boolean {
 function isToGoBackFirst({ item, drift }: WriteQuestion): boolean {
   const isForeign = drift.moves.length > 0 && drift.found.some(isToRevert);
   return isForeign && item.lastApplied.kind === "known" && !drift.isUnchangeable;
-}
-
-/** A refused write is not tried again before its time, unless the intent changed. */
-export function findBackOff(
-  item: ObjectCase,
-  write: IntendedWrite,
-  world: World,
-): WriteRefusal | undefined {
-  const { refused } = item.memory;
-  const isWaiting =
-    refused?.intentHash === write.intent.hash &&
-    world.look.nowMs < refused.retryAtMs &&
-    !isOrphanGone(refused, world.look);
-  return isWaiting ? refused.refusal : undefined;
 }

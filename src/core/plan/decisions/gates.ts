@@ -1,0 +1,97 @@
+import { explainSkip } from "../../messages/outcomes.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import type { GateOverride } from "../../rollout/gates/finding.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
+import { requestQueries, type World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { evaluateEdges, type GatedWrite } from "../gates/edges.ts";
+import { requestExternals } from "../gates/external.ts";
+import { originText } from "../model/mode.ts";
+import { earliest } from "../model/plan.ts";
+import { CONFIRMATION_RULES, GATE_RULES } from "../rules/apply/order.ts";
+import { checkStackDependencies } from "../rules/apply/stack-dependencies.ts";
+import { runRules } from "../rules/rule.ts";
+
+/** What the gates say about one intended write. */
+export interface GateDecision {
+  readonly blockers: readonly Blocker[];
+  readonly overrides: readonly GateOverride[];
+  /** Open by what the cache says, but a fresh read was asked for: nothing may be written yet. */
+  readonly isAsking: boolean;
+  /**
+   * What nothing but the order holds: the target of a revert is made again in this pass and has to be seen first, or a source of
+   * a change is written and nobody knows yet what it will hold.
+   */
+  readonly waitsForLook: boolean;
+  /** Targets with a write in this plan that must succeed first. */
+  readonly after: readonly ObjectKey[];
+  /** When the first timed blocker ends. */
+  readonly untilMs: number | undefined;
+}
+
+const STACKS_UNREAD: GateDecision = {
+  blockers: [],
+  overrides: [],
+  isAsking: true,
+  waitsForLook: true,
+  after: [],
+  untilMs: undefined,
+};
+
+/** Runs `GATE_RULES` for one write, and `CONFIRMATION_RULES` if no gate blocks it. */
+export function decideGates(item: ObjectCase, world: World, write: GatedWrite): GateDecision {
+  // The stacks of `dependsOn` are read in a round of their own, before any target.
+  const stacks = checkStackDependencies({ item, write, world });
+  if (stacks.kind === "needs") {
+    requestQueries(world, stacks.queries);
+    return STACKS_UNREAD;
+  }
+  const edges = evaluateEdges(item, world, write);
+  requestExternals(world, edges.externals);
+  const subject = { item, write, edges, world };
+  const gates = runRules(GATE_RULES, subject);
+  const isHeld = gates.holds.some(({ blockers }) => blockers !== undefined);
+  const results = isHeld ? [gates] : [gates, runRules(CONFIRMATION_RULES, subject)];
+  const holds = results.flatMap((each) => each.holds);
+  const found = holds.flatMap((each) => each.blockers ?? []);
+  const blockers =
+    write.kind === "change" ? found : found.filter(({ to }) => !isBeingRestored(to, world));
+  const waitsForCreate = found.length > 0 && blockers.length === 0;
+  return {
+    blockers: blockers.map((each) => withNote(each, world)),
+    overrides: [...edges.gates, edges.skew].flatMap((each) => each.overrides),
+    isAsking: results.some(({ hasQueries }) => hasQueries),
+    waitsForLook: waitsForCreate || holds.some((each) => each.waitsForLook === true),
+    after: edges.targets.flatMap(({ party }) =>
+      party.change === "sent" ? [objectKey(party.id)] : [],
+    ),
+    untilMs: earliest(results.map(({ untilMs }) => untilMs)),
+  };
+}
+
+/**
+ * Whether the object is gone and comes back now: in this very pass, or in one that follows at once because its own target
+ * comes back in this one. What it runs then is not known before it was seen.
+ */
+function isBeingRestored(id: ObjectId, world: World): boolean {
+  const key = objectKey(id);
+  const plan = world.decided.get(key);
+  if (plan === undefined || world.cases.get(key)?.live !== undefined) return false;
+  return plan.waitsForLook || plan.step !== undefined;
+}
+
+/** What nobody changes never opens a gate by itself: that is to be seen where somebody waits for it. */
+function withNote(blocker: Blocker, world: World): Blocker {
+  const item = world.cases.get(objectKey(blocker.to));
+  const note = item === undefined ? undefined : explainNotUpdated(item);
+  return note === undefined ? blocker : { ...blocker, note };
+}
+
+/** Why we do not change an object whatever Git says, in words about it; `undefined`: we do. */
+function explainNotUpdated({ live, mode, skipping }: ObjectCase): string | undefined {
+  if (mode.mode === "off") return `its mode is off${originText(mode)}`;
+  if (skipping.skip !== undefined) return explainSkip(skipping.skip);
+  if (mode.mode === "observe") return `it is not updated in mode observe${originText(mode)}`;
+  const isMade = mode.mode === "create-only" && live !== undefined;
+  return isMade ? `it is not updated in mode create-only${originText(mode)}` : undefined;
+}

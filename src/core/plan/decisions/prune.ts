@@ -1,0 +1,151 @@
+import { once } from "../../base/memoize.ts";
+import { BEING_DELETED } from "../../base/stored-phrases.ts";
+import { type JsonObject, listAt } from "../../object/json.ts";
+import { isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
+import { type ObjectKey, objectKey, parseObjectId } from "../../object/object-id.ts";
+import { requestQueries, type World } from "../context/world.ts";
+import type { OrphanPlan } from "../model/plan.ts";
+import { findSkip } from "../model/skip.ts";
+import type { OrphanKnot } from "../prune/cycles.ts";
+import type { Orphan } from "../prune/dependents.ts";
+import { buildPruneInputs, type PruneInputs } from "../prune/inputs.ts";
+import { findOrphans, selectUnreadable } from "../prune/orphans.ts";
+import { findOrphanWaits } from "../prune/waits.ts";
+import { PRUNE_RULES } from "../rules/prune/order.ts";
+import { runRules } from "../rules/rule.ts";
+
+/**
+ * Decides what becomes of the members that Git no longer has: deleted, dependents before their targets, unless something
+ * protects them. Nothing is deleted while anything that may depend on it is not known.
+ */
+export function decidePrune(world: World): readonly OrphanPlan[] {
+  const { value: orphans, queries } = findOrphans(world);
+  requestQueries(world, queries);
+  const plans = decideOrphans(orphans, new Set(), world);
+  // A claim keeps its place in the order, because deleting it may need a storage driver that goes after it.
+  const inUse = new Set(
+    plans.flatMap(({ ref: { id }, user }) =>
+      user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
+    ),
+  );
+  const isAwaited = plans.some(
+    ({ waits, step }) => (waits ?? step?.after)?.some((key) => inUse.has(key)) === true,
+  );
+  return [...(isAwaited ? decideOrphans(orphans, inUse, world) : plans), ...holdUnreadable(world)];
+}
+
+/** @param inUse Orphans that pods hold. */
+function decideOrphans(
+  orphans: readonly Orphan[],
+  inUse: ReadonlySet<ObjectKey>,
+  world: World,
+): readonly OrphanPlan[] {
+  // Graphs of all that lives are not made for claims that stay for years.
+  const inputs = once(() => {
+    const built = buildPruneInputs(orphans, inUse, world);
+    requestQueries(world, built.queries);
+    return built;
+  });
+  return orphans.map(
+    (orphan) => decideKeptOrTerminating(orphan, world) ?? decideDelete(orphan, inputs()),
+  );
+}
+
+/** What goes already, or stays whatever happens; `undefined`: it is free to go, if nobody needs it. */
+function decideKeptOrTerminating(orphan: Orphan, world: World): OrphanPlan | undefined {
+  const { ref, object, keep } = orphan;
+  const plan = { ref, behind: [], step: undefined, ...carryOverHistory(orphan, world) };
+  if (isTerminating(object)) {
+    return { ...plan, action: "prune", reason: describeTerminating(object) };
+  }
+  return keep === undefined ? undefined : { ...plan, action: "keep", reason: keep };
+}
+
+function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
+  const { key, ref, object } = orphan;
+  const plan = { ref, behind: [], ...carryOverHistory(orphan, inputs.world) };
+  const {
+    holds: [hold],
+    untilMs,
+  } = runRules(PRUNE_RULES, { orphan, inputs, world: inputs.world });
+  if (hold !== undefined) {
+    return { ...plan, action: "hold", step: undefined, lookAgainAtMs: untilMs, ...hold };
+  }
+  const knot = inputs.knots.get(key);
+  return {
+    ...plan,
+    action: "prune",
+    reason: ["removed from Git", ...explainCycles(orphan, inputs)].join("; "),
+    step: {
+      ref,
+      uid: uidOf(object),
+      resourceVersion: resourceVersionOf(object),
+      after: knot === undefined ? [] : findEarlierInCycle(key, knot, inputs),
+    },
+  };
+}
+
+function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] {
+  const knot = inputs.knots.get(key);
+  const needing = findOrphanWaits(key, inputs)?.waits ?? [];
+  return [
+    ...(knot === undefined
+      ? []
+      : [`it is pruned with the rest of the dependency cycle ${knot.text}`]),
+    ...(needing.length === 0
+      ? []
+      : [`it is pruned before ${needing.join(", ")}, which wait for it`]),
+  ];
+}
+
+/** In a knot one goes after the other, in text order. */
+function findEarlierInCycle(
+  key: ObjectKey,
+  { keys }: OrphanKnot,
+  inputs: PruneInputs,
+): readonly ObjectKey[] {
+  return keys.slice(0, keys.indexOf(key)).filter((each) => {
+    const object = inputs.orphans.get(each)?.object;
+    return object !== undefined && !isTerminating(object);
+  });
+}
+
+function carryOverHistory(
+  { key, object }: Orphan,
+  { look }: World,
+): Pick<OrphanPlan, "lookAgainAtMs" | "ownMode" | "unappliedMark"> {
+  const { ownMode, unappliedMark } = look.memory.get(key) ?? {};
+  return {
+    ...(unappliedMark === undefined ? {} : { unappliedMark }),
+    ...(ownMode === undefined ? {} : { ownMode }),
+    lookAgainAtMs: findSkip(object, look.rules, look.nowMs).skip?.endsAtMs,
+  };
+}
+
+function describeTerminating(object: JsonObject): string {
+  const finalizers = listAt(object, "metadata", "finalizers").map(String).join(", ");
+  return finalizers === ""
+    ? BEING_DELETED
+    : `${BEING_DELETED} and waits for finalizers: ${finalizers}`;
+}
+
+/** An orphan that cannot be read is not gone: it keeps its place in the status, and what is remembered about it. */
+function holdUnreadable(world: World): readonly OrphanPlan[] {
+  return [...world.select(selectUnreadable)].flatMap(([key, cause]): OrphanPlan[] => {
+    const id = world.cases.has(key) ? undefined : parseObjectId(key);
+    if (id === undefined) return [];
+    const ownMode = world.look.memory.get(key)?.ownMode;
+    return [
+      {
+        // The API version is unknown, and only a step would need it.
+        ref: { id, apiVersion: "" },
+        action: "hold",
+        reason: `it cannot be read (${cause})`,
+        ...(ownMode === undefined ? {} : { ownMode }),
+        behind: [],
+        lookAgainAtMs: undefined,
+        step: undefined,
+      },
+    ];
+  });
+}

@@ -1,0 +1,33 @@
+import type { ObjectId } from "../../../object/object-id.ts";
+import type { Blocker } from "../../../rollout/verdict.ts";
+import { type Queried, selectOrphan, type World } from "../../context/world.ts";
+import { findActiveTask } from "../../hooks/cleanup.ts";
+import { holdWith, PASS } from "../rule.ts";
+import type { ApplyCheck, ObjectSubject } from "./subject.ts";
+
+/** A task must not overlap an unfinished run: its own, or one of a hook that Git has since renamed or removed. */
+export function checkEarlierRuns({ item, world }: ObjectSubject): ApplyCheck {
+  const orphans = world.shared(findActiveOrphans);
+  const own = findActiveTask(item.key, world);
+  const runs = own === undefined ? orphans : [own, ...orphans];
+  if (runs.length === 0) return PASS;
+  const blockers = runs.map(
+    ({ value: to }): Blocker => ({
+      to,
+      gate: "ready",
+      origin: "hook:earlier-run",
+      reason: "NotReady",
+      want: "finished",
+      have: "an earlier run has not finished",
+    }),
+  );
+  return holdWith(
+    { blockers },
+    "event",
+    [...orphans, ...(own ? [own] : [])].flatMap(({ queries }) => queries),
+  );
+}
+
+function findActiveOrphans(world: World): readonly Queried<ObjectId>[] {
+  return [...world.select(selectOrphan).keys()].flatMap((key) => findActiveTask(key, world) ?? []);
+}

@@ -1,0 +1,10 @@
+import { isHookTask } from "../../../manifest/hook-annotations.ts";
+import { holdWith, PASS } from "../rule.ts";
+import type { ApplyCheck, ObjectSubject } from "./subject.ts";
+
+/** A run deletes the object that has its name, which must not be an unrelated one. */
+export function checkHookName({ item }: ObjectSubject): ApplyCheck {
+  if (item.live === undefined || item.isMember || isHookTask(item.live)) return PASS;
+  const message = `${item.key} already exists and is not a hook; delete it or rename the hook`;
+  return holdWith({ refusal: { code: "not-ours", message, retry: "after-change" } }, "event");
+}

@@ -1,0 +1,46 @@
+import { type JsonObject, listAt, textAt, valueAt } from "../../../object/json.ts";
+import { objectKey } from "../../../object/object-id.ts";
+import type { Blocker } from "../../../rollout/verdict.ts";
+import type { World } from "../../context/world.ts";
+import type { ObjectCase } from "../../desired/object-case.ts";
+import { findStackBlockers } from "../../gates/stacks.ts";
+import { holdWith, PASS } from "../rule.ts";
+import { type ApplyCheck, type ObjectSubject, ownBlocker } from "./subject.ts";
+
+const CRD_ORIGIN = "structure:CustomResourceDefinition";
+
+/** Holds an object whose kind the cluster does not serve. An unfinished stack of `dependsOn` is named first: it may bring the CRD. */
+export function checkKindServed({ item, world }: ObjectSubject): ApplyCheck {
+  if (item.sighting?.kind !== "not-served") return PASS;
+  const { value: stacks, queries } = findStackBlockers(item.ref, world);
+  return holdWith(
+    { blockers: stacks.length > 0 ? stacks : [notServed(item, world)] },
+    "event",
+    queries,
+  );
+}
+
+/** A kind whose CRD is in Git comes when the server has taken the CRD in; for any other kind somebody has to do something. */
+function notServed(item: ObjectCase, world: World): Blocker {
+  const want = item.ref.apiVersion;
+  const edge = (world.edgesFrom.get(item.key) ?? []).find(({ origin }) => origin === CRD_ORIGIN);
+  const crd = edge === undefined ? undefined : world.cases.get(objectKey(edge.target));
+  if (crd !== undefined && servesVersion(crd.manifest.body, want)) {
+    const have = "the cluster does not serve this kind yet";
+    const { id } = crd.manifest;
+    return { to: id, gate: "exists", origin: CRD_ORIGIN, reason: "NotServed", want, have };
+  }
+  const have =
+    crd === undefined
+      ? "the cluster does not serve this kind; install its CRD, or add it to the repository"
+      : `the CRD in Git does not serve ${want}`;
+  return ownBlocker(item, { reason: "NotServed", want, have });
+}
+
+function servesVersion(crd: JsonObject, apiVersion: string): boolean {
+  return listAt(crd, "spec", "versions").some(
+    (version) =>
+      apiVersion.endsWith(`/${textAt(version, "name") ?? ""}`) &&
+      valueAt(version, "served") === true,
+  );
+}

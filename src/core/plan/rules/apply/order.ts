@@ -1,0 +1,65 @@
+import type { RuleList } from "../rule.ts";
+import { checkWriteBackoff } from "./backoff.ts";
+import { checkClaimTemplates } from "./claim-templates.ts";
+import { checkDependencyGates } from "./dependency-gates.ts";
+import { checkEarlierRuns } from "./earlier-runs.ts";
+import { checkFreshReads } from "./fresh-reads.ts";
+import { checkHookName } from "./hook-name.ts";
+import { checkHookSkipped } from "./hook-skipped.ts";
+import { checkKindServed } from "./kind-served.ts";
+import { checkManifest } from "./manifest.ts";
+import { checkModeOff } from "./mode-off.ts";
+import { checkOwner } from "./owner.ts";
+import { checkPendingSources } from "./pending-sources.ts";
+import { checkReadable } from "./readable.ts";
+import { checkRestartLimit } from "./restart-limit.ts";
+import { checkStackDependencies } from "./stack-dependencies.ts";
+import type { ApplyHold, GateSubject, ObjectSubject, WriteSubject } from "./subject.ts";
+import { checkTerminating } from "./terminating.ts";
+import { checkUnknownDependents } from "./unknown-dependents.ts";
+import { checkUnreadableSources } from "./unreadable-sources.ts";
+import { checkVersionSkew } from "./version-skew.ts";
+
+/** Checked first. A hold here stops every write of the object, and its drift check. */
+export const OBJECT_RULES: RuleList<ObjectSubject, ApplyHold> = {
+  stopAt: ["hold"],
+  rules: [
+    checkModeOff,
+    checkManifest,
+    checkKindServed,
+    checkReadable,
+    checkOwner,
+    checkTerminating,
+  ],
+};
+
+/** Checked before a hook task runs. */
+export const HOOK_RULES: RuleList<ObjectSubject, ApplyHold> = {
+  stopAt: ["hold"],
+  rules: [...OBJECT_RULES.rules, checkHookSkipped, checkHookName, checkEarlierRuns],
+};
+
+/** Checked for each change or revert, before its gates. */
+export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
+  stopAt: ["hold"],
+  rules: [checkClaimTemplates, checkWriteBackoff],
+};
+
+/** All of these run, so that the status lists every blocker. They may use the cache. */
+export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
+  stopAt: [],
+  rules: [
+    checkStackDependencies,
+    checkDependencyGates,
+    checkVersionSkew,
+    checkRestartLimit,
+    checkUnreadableSources,
+    checkPendingSources,
+  ],
+};
+
+/** Checked once no gate blocks the write. Each costs requests, so it runs only after the one before it has passed. */
+export const CONFIRMATION_RULES: RuleList<GateSubject, ApplyHold> = {
+  stopAt: ["hold", "needs"],
+  rules: [checkFreshReads, checkUnknownDependents],
+};

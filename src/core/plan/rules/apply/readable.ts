@@ -1,0 +1,19 @@
+import { PASS } from "../rule.ts";
+import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
+
+/** Holds an object that cannot be read, or whose last applied commit cannot. That commit may be newer than ours. */
+export function checkReadable({ item }: ObjectSubject): ApplyCheck {
+  const { sighting, lastApplied } = item;
+  if (sighting?.kind === "unreadable") {
+    return blockWith(
+      [ownBlocker(item, { reason: "Unreadable", want: "readable", have: sighting.reason })],
+      "event",
+    );
+  }
+  if (lastApplied.kind !== "unreachable") return PASS;
+  const have = `it was last applied from commit ${lastApplied.revision.slice(0, 10)}, which cannot be read because the repository is unreachable`;
+  return blockWith(
+    [ownBlocker(item, { reason: "Unreadable", want: "a known commit", have })],
+    "event",
+  );
+}

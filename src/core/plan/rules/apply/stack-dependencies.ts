@@ -1,0 +1,14 @@
+import { findChangeBlockers } from "../../gates/stacks.ts";
+import { needs, PASS } from "../rule.ts";
+import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
+
+/** Holds a change until the stacks of `dependsOn` have rolled out. */
+export function checkStackDependencies({
+  item,
+  write,
+  world,
+}: Omit<GateSubject, "edges">): ApplyCheck {
+  if (write.kind !== "change") return PASS;
+  const { value, queries } = findChangeBlockers(item, world);
+  return queries.length > 0 ? needs(queries) : blockWith(value, "event");
+}

@@ -1,0 +1,49 @@
+import { type Blocker, OWN_ORIGIN } from "../../../rollout/verdict.ts";
+import type { World } from "../../context/world.ts";
+import type { IntendedWrite } from "../../desired/intent.ts";
+import type { ObjectCase } from "../../desired/object-case.ts";
+import type { GatedWrite, WriteEdges } from "../../gates/edges.ts";
+import type { WriteRefusal } from "../../model/look.ts";
+import type { Decision } from "../../result/decision.ts";
+import { type Check, holdWith, PASS, type Until } from "../rule.ts";
+
+/** What a rule about an apply puts into the object's decision. */
+export type ApplyHold = Partial<
+  Pick<Decision, "blockers" | "refusal" | "isSkipped" | "waitsForLook">
+>;
+
+export type ApplyCheck = Check<ApplyHold>;
+
+export interface ObjectSubject {
+  readonly item: ObjectCase;
+  readonly world: World;
+}
+
+export interface WriteSubject extends ObjectSubject {
+  readonly write: IntendedWrite;
+  /** The error of the drift check or of the write that was tried before this one. */
+  readonly earlierError: WriteRefusal | undefined;
+}
+
+export interface GateSubject extends ObjectSubject {
+  readonly write: GatedWrite;
+  readonly edges: WriteEdges;
+}
+
+/** Passes if there are no blockers. */
+export function blockWith(blockers: readonly Blocker[], until: Until): ApplyCheck {
+  return blockers.length === 0 ? PASS : holdWith({ blockers }, until);
+}
+
+/** A blocker that names the object itself. */
+export function ownBlocker(
+  { manifest }: ObjectCase,
+  cause: Pick<Blocker, "reason" | "want" | "have">,
+): Blocker {
+  return { to: manifest.id, gate: "exists", origin: OWN_ORIGIN, ...cause };
+}
+
+/** Whether the write only restarts pods for a changed Secret or ConfigMap. */
+export function isPlainRestart({ item: { restart }, write }: GateSubject): boolean {
+  return write.kind === "change" && restart.isDue && restart.isAlone;
+}

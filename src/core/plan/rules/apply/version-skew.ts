@@ -1,0 +1,6 @@
+import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
+
+/** Holds any write that would take the object's version above that of a lockstep target, or below that of a dependent. */
+export function checkVersionSkew({ edges }: GateSubject): ApplyCheck {
+  return blockWith(edges.skew.blockers, "event");
+}

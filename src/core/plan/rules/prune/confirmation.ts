@@ -1,0 +1,33 @@
+import type { ObjectKey } from "../../../object/object-id.ts";
+import { findMissingConfirmation } from "../../policy/confirmation.ts";
+import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
+import { holdWith, PASS } from "../rule.ts";
+import type { PruneCheck, PruneSubject } from "./subject.ts";
+
+/** Holds a prune that exceeds the prune limit, or whose object asks for confirmation, until the commit is confirmed. */
+export function checkConfirmation({
+  orphan: { key, ref },
+  inputs,
+  world,
+}: PruneSubject): PruneCheck {
+  const reason = inputs.brake ?? findUnconfirmed(key, inputs);
+  if (reason === undefined) return PASS;
+  const { siblings, heard, desired } = world.look;
+  // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
+  const mayMove = siblings.length > 0 && !heard.has(key);
+  return holdWith(
+    { reason, confirm: desired.revision },
+    "event",
+    mayMove ? [{ ask: "siblings", ref }] : [],
+  );
+}
+
+/** The members of a cycle are deleted together, so one that needs confirmation holds them all. */
+function findUnconfirmed(key: ObjectKey, inputs: PruneInputs): string | undefined {
+  return findCycleMembers(key, inputs)
+    .map(({ key: member, object }) => {
+      const reason = findMissingConfirmation(object, inputs.world.look);
+      return reason && (member === key ? reason : `it is pruned with ${member}, whose ${reason}`);
+    })
+    .find((reason) => reason !== undefined);
+}

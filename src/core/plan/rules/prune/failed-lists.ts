@@ -1,0 +1,13 @@
+import { PASS } from "../rule.ts";
+import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
+
+/** Holds every prune while a kind of the stack cannot be listed. */
+export function checkFailedLists({ world }: PruneSubject): PruneCheck {
+  const [first] = world.look.unlisted;
+  if (first === undefined) return PASS;
+  const [kind, reason] = first;
+  return holdFor(
+    `${kind} cannot be listed (${reason}), so the object's dependents are unknown`,
+    "event",
+  );
+}

@@ -1,0 +1,37 @@
+import type { RuleList } from "../rule.ts";
+import { checkDeleteBackoff } from "./backoff.ts";
+import { checkConfirmation } from "./confirmation.ts";
+import { checkDependents } from "./dependents.ts";
+import { checkFailedLists } from "./failed-lists.ts";
+import { checkForbiddenLists } from "./forbidden-lists.ts";
+import { checkInvalidOrder } from "./invalid-order.ts";
+import { checkOtherStacks } from "./other-stacks.ts";
+import { checkPendingHooks } from "./pending-hooks.ts";
+import { checkPodUse } from "./pod-use.ts";
+import { checkRollouts } from "./rollouts.ts";
+import { checkRunningHook } from "./running-hook.ts";
+import { checkStackRollouts } from "./stack-rollouts.ts";
+import type { PruneHold, PruneSubject } from "./subject.ts";
+import { checkUnparsedFiles } from "./unparsed-files.ts";
+import { checkUnreadableObjects } from "./unreadable-objects.ts";
+
+/** The first hold is the orphan's reason. Rules that need requests come late, so that an orphan that is held anyway costs none. */
+export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
+  stopAt: ["hold"],
+  rules: [
+    checkFailedLists,
+    checkUnparsedFiles,
+    checkUnreadableObjects,
+    checkInvalidOrder,
+    checkPendingHooks,
+    checkRunningHook,
+    checkConfirmation,
+    checkDependents,
+    checkForbiddenLists,
+    checkDeleteBackoff,
+    checkStackRollouts,
+    checkPodUse,
+    checkRollouts,
+    checkOtherStacks,
+  ],
+};

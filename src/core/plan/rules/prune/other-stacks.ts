@@ -1,0 +1,34 @@
+import { holdWith, PASS } from "../rule.ts";
+import type { PruneCheck, PruneSubject } from "./subject.ts";
+
+/** How long to wait before checking a stack again whose manifests or live objects are not loaded. */
+const RECHECK_MS = 30_000;
+
+/**
+ * Holds a prune until the other stacks' repositories were checked in this pass. One commit may move an object to another stack,
+ * which may not have fetched that commit yet.
+ */
+export function checkOtherStacks({ orphan: { key, ref }, world }: PruneSubject): PruneCheck {
+  const { siblings, heard, nowMs } = world.look;
+  if (siblings.length === 0) return PASS;
+  const last = heard.get(key);
+  const unloaded = siblings.find(
+    ({ keys, readings }) => keys === undefined || readings === undefined,
+  );
+  // A check from an earlier pass can keep the hold, but not end it.
+  if (
+    last === undefined ||
+    !(last.isNow || (unloaded !== undefined && nowMs - last.atMs < RECHECK_MS))
+  ) {
+    return holdWith({ reason: "checking whether another stack uses it" }, "event", [
+      { ask: "siblings", ref },
+    ]);
+  }
+  if (unloaded === undefined) return PASS;
+  const { name, keys } = unloaded;
+  const reason =
+    keys === undefined
+      ? `it may be moving to stack ${name}, whose manifests are not loaded yet`
+      : `it may be used by stack ${name}, which has not read the cluster yet`;
+  return holdWith({ reason, behind: [name] }, last.atMs + RECHECK_MS);
+}

@@ -1,0 +1,55 @@
+import { findNeeds } from "../../../graph/structure/needs.ts";
+import { idOf } from "../../../object/live-object.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../../object/object-id.ts";
+import { findKeptPods } from "../../../rollout/owned/workloads.ts";
+import type { World } from "../../context/world.ts";
+import type { Orphan } from "../../prune/dependents.ts";
+import { indexUsers, listPods, POD_USE_RECHECK_MS, USED_BY_PODS } from "../../prune/pod-use.ts";
+import { holdWith, PASS } from "../rule.ts";
+import type { PruneCheck, PruneSubject } from "./subject.ts";
+
+/**
+ * Holds an orphan while a pod that exists, or that a controller is about to create, uses it. It does not matter who owns
+ * the pod. A user from an earlier pass keeps the hold, but only a list of this pass ends it.
+ */
+export function checkPodUse({ orphan, inputs: { orphans }, world }: PruneSubject): PruneCheck {
+  const untilMs = world.look.nowMs + POD_USE_RECHECK_MS;
+  let user = world.look.podUsers?.get(orphan.key);
+  for (const id of user === undefined ? findUsedIds(orphan, orphans) : []) {
+    const { value: listed, queries } = listPods(id.namespace, orphan.ref, world);
+    if (listed === "unreadable") {
+      const reason = `the pods in namespace ${id.namespace} cannot be listed, and may use it`;
+      return holdWith({ reason }, untilMs, queries);
+    }
+    if (listed === "forbidden") continue;
+    user ??= world.look.memos.call(indexUsers, listed).get(objectKey(id));
+  }
+  if (user === undefined) return PASS;
+  const who = user.key.startsWith("Pod/") ? "which" : "whose next pod";
+  const endsByItself =
+    user.isTerminating || [...world.select(selectKeptPods).values()].flat().includes(user.key);
+  return holdWith({ reason: `waits for ${user.key}, ${who} uses it`, user, endsByItself }, untilMs);
+}
+
+function selectKeptPods(key: ObjectKey, { look }: World): readonly ObjectKey[] | undefined {
+  const reading = look.readings.get(key);
+  return reading?.owned && findKeptPods(reading).map((pod) => objectKey(idOf(pod)));
+}
+
+/**
+ * What a pod's spec names if it uses the orphan. A binding is used through a ServiceAccount that is dropped with it.
+ * Dropping the binding alone revokes a permission, which must not wait.
+ */
+function findUsedIds(
+  { ref: { id }, object }: Orphan,
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
+): readonly ObjectId[] {
+  if (USED_BY_PODS.has(kindKey(id))) return [id];
+  if (id.group !== "rbac.authorization.k8s.io") return [];
+  return findNeeds({ id, body: object, where: "" }, new Map())
+    .map((need) => need.id)
+    .filter((target) => {
+      const account = target.kind === "ServiceAccount" ? orphans.get(objectKey(target)) : undefined;
+      return account !== undefined && account.keep === undefined;
+    });
+}

@@ -1,0 +1,40 @@
+import { objectKey } from "../../../object/object-id.ts";
+import { answered, type Queried } from "../../context/world.ts";
+import { findRoomDeadlock } from "../../prune/contention.ts";
+import type { Orphan } from "../../prune/dependents.ts";
+import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
+import { causesOutage } from "../../webhooks/repair.ts";
+import { holdWith, needs, PASS } from "../rule.ts";
+import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
+
+/**
+ * Holds a prune until the orphan's successor can serve its traffic, and while an unfinished rollout may use it. The members of a
+ * cycle are deleted together, so a use of one holds them all.
+ */
+export function checkRollouts({ orphan, inputs, world }: PruneSubject): PruneCheck {
+  // Rollouts may be unable to complete until a dead webhook or APIService is gone, so its whole cycle is exempt.
+  // `findUnsettled` separately exempts every admission object, healthy or not, but not the rest of its cycle.
+  if (causesOutage(orphan.object, world)) return PASS;
+  const results = findCycleMembers(orphan.key, inputs).map((each) => findRolloutHold(each, inputs));
+  const queries = results.flatMap((each) => each.queries);
+  const hold = results.find(({ value }) => value !== undefined)?.value;
+  return hold === undefined ? needs(queries) : holdWith(hold, "event", queries);
+}
+
+function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold | undefined> {
+  const successor = inputs.unready(orphan);
+  const rollout = successor.value === undefined ? inputs.unsettled(orphan) : answered(undefined);
+  const queries = [...successor.queries, ...rollout.queries];
+  const plan = successor.value ?? rollout.value;
+  if (plan === undefined) return { value: undefined, queries };
+  const id = objectKey(plan.ref.id);
+  const reason =
+    successor.value === undefined
+      ? `waits for ${id}, which may use it until its rollout completes`
+      : `waits for its successor ${id} to become ready`;
+  const deadlock = findRoomDeadlock(plan, orphan.object, inputs.world);
+  return {
+    value: deadlock === undefined ? { reason } : { reason: deadlock.message, deadlock },
+    queries,
+  };
+}

@@ -1,0 +1,15 @@
+import { findStackBlockers } from "../../gates/stacks.ts";
+import { holdWith } from "../rule.ts";
+import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
+
+/** Holds a prune until the stacks of `dependsOn` have rolled out. */
+export function checkStackRollouts({ orphan, world }: PruneSubject): PruneCheck {
+  const {
+    value: [first],
+    queries,
+  } = findStackBlockers(orphan.ref, world);
+  if (queries.length > 0) {
+    return holdWith({ reason: "checking the stacks that it depends on" }, "event", queries);
+  }
+  return holdFor(first && `waits for Stack/${first.to.name}: ${first.have}`, "event");
+}

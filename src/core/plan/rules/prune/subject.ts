@@ -1,0 +1,22 @@
+import type { World } from "../../context/world.ts";
+import type { OrphanPlan } from "../../model/plan.ts";
+import type { Orphan } from "../../prune/dependents.ts";
+import type { PruneInputs } from "../../prune/inputs.ts";
+import { type Check, holdWith, PASS, type Until } from "../rule.ts";
+
+export interface PruneSubject {
+  readonly orphan: Orphan;
+  readonly inputs: PruneInputs;
+  readonly world: World;
+}
+
+/** What a rule about a prune puts into the orphan's plan. */
+export type PruneHold = Pick<OrphanPlan, "reason"> &
+  Partial<Pick<OrphanPlan, "behind" | "confirm" | "deadlock" | "endsByItself" | "user" | "waits">>;
+
+export type PruneCheck = Check<PruneHold>;
+
+/** Passes if there is no reason. */
+export function holdFor(reason: string | undefined, until: Until): PruneCheck {
+  return reason === undefined ? PASS : holdWith({ reason }, until);
+}

@@ -1,0 +1,73 @@
+import { requestQueries, type World } from "../context/world.ts";
+import { earliest, type Question } from "../model/plan.ts";
+
+/**
+ * When a hold ends. A number is a time in epoch milliseconds, at which the stack is requeued. `"event"`: a watch event, a commit
+ * or another stack's pass. `"backoff"`: the retry time in the object's history, which the agent schedules.
+ */
+export type Until = number | "event" | "backoff";
+
+/** The result of a rule. `needs` passes provisionally: a plan with queries is never executed, but planned again with the results. */
+export type Check<Hold> =
+  | { readonly kind: "pass" }
+  | { readonly kind: "needs"; readonly queries: readonly Question[] }
+  | {
+      readonly kind: "hold";
+      readonly hold: Hold;
+      readonly until: Until;
+      readonly queries: readonly Question[];
+    };
+
+/** One reason to hold an apply or a prune. It returns the reads that it needs, and `runRules` requests them. */
+export type Rule<Subject, Hold> = (subject: Subject) => Check<Hold>;
+
+export interface RuleList<Subject, Hold> {
+  /** The results after which the remaining rules are not run. */
+  readonly stopAt: readonly ("hold" | "needs")[];
+  readonly rules: readonly Rule<Subject, Hold>[];
+}
+
+export const PASS: Check<never> = { kind: "pass" };
+
+/** Passes if there are no queries. */
+export function needs(queries: readonly Question[]): Check<never> {
+  return queries.length === 0 ? PASS : { kind: "needs", queries };
+}
+
+/** @param queries Reads whose results may end the hold. */
+export function holdWith<Hold>(
+  hold: Hold,
+  until: Until,
+  queries: readonly Question[] = [],
+): Check<Hold> {
+  return { kind: "hold", hold, until, queries };
+}
+
+export interface RuleResults<Hold> {
+  readonly holds: readonly Hold[];
+  readonly hasQueries: boolean;
+  /** When the first timed hold ends. */
+  readonly untilMs: number | undefined;
+}
+
+/** Runs the rules in order, and adds their queries to the plan. */
+export function runRules<Subject extends { readonly world: World }, Hold>(
+  { rules, stopAt }: RuleList<Subject, Hold>,
+  subject: Subject,
+): RuleResults<Hold> {
+  const holds: Hold[] = [];
+  let hasQueries = false;
+  let untilMs: number | undefined;
+  for (const rule of rules) {
+    const check = rule(subject);
+    if (check.kind === "pass") continue;
+    requestQueries(subject.world, check.queries);
+    hasQueries ||= check.queries.length > 0;
+    if (check.kind === "hold") {
+      holds.push(check.hold);
+      if (typeof check.until === "number") untilMs = earliest([untilMs, check.until]);
+    }
+    if (stopAt.includes(check.kind)) break;
+  }
+  return { holds, hasQueries, untilMs };
+}

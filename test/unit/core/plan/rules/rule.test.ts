@@ -1,0 +1,52 @@
+import { expect, test } from "vitest";
+import { PlanState } from "../../../../../src/core/plan/incremental/state.ts";
+import type { Question } from "../../../../../src/core/plan/model/plan.ts";
+import {
+  type Check,
+  holdWith,
+  needs,
+  PASS,
+  runRules,
+} from "../../../../../src/core/plan/rules/rule.ts";
+import { lookOf } from "../../../../support/plan/look-builder.ts";
+
+function read(name: string): Question {
+  return {
+    ask: "object",
+    ref: { id: { group: "", kind: "ConfigMap", namespace: "shop", name }, apiVersion: "v1" },
+  };
+}
+
+function run(stopAt: readonly ("hold" | "needs")[], checks: readonly Check<string>[]) {
+  const { world } = new PlanState(lookOf({ git: [] }));
+  const results = runRules({ stopAt, rules: checks.map((check) => () => check) }, { world });
+  return { ...results, reads: [...world.questions.values()].map(({ ref }) => ref.id.name) };
+}
+
+const CHECKS = [
+  PASS,
+  needs([read("a")]),
+  holdWith("first", 2_000, [read("b")]),
+  holdWith("second", 1_000, [read("a"), read("c")]),
+];
+
+test.each([
+  { stopAt: [], holds: ["first", "second"], untilMs: 1_000, reads: ["a", "b", "c"] },
+  { stopAt: ["hold"], holds: ["first"], untilMs: 2_000, reads: ["a", "b"] },
+  { stopAt: ["hold", "needs"], holds: [], untilMs: undefined, reads: ["a"] },
+] as const)(
+  "a list that stops at $stopAt requests only the reads $reads",
+  ({ stopAt, ...expected }) => {
+    expect(run(stopAt, CHECKS)).toEqual({ ...expected, hasQueries: true });
+  },
+);
+
+test("a rule that needs no reads passes, and only a timed hold sets a time", () => {
+  const checks = [needs([]), holdWith("watched", "event"), holdWith("rejected", "backoff")];
+  expect(run(["needs"], checks)).toEqual({
+    holds: ["watched", "rejected"],
+    hasQueries: false,
+    untilMs: undefined,
+    reads: [],
+  });
+});
