@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
-import { bundleStory } from "./test/property/simulation/bundle-story.ts";
+import { bundleScenario } from "./test/property/simulation/bundle-story.ts";
 import { SummaryReporter } from "./test/support/runner/summary-reporter.ts";
 
 const COMMON = {
@@ -37,7 +37,7 @@ export default defineConfig({
     projects: [
       { test: { ...IN_MEMORY, name: "unit", include: ["{,simulator/}test/unit/**/*.test.ts"] } },
       {
-        plugins: [bundleStory()],
+        plugins: [bundleScenario()],
         test: {
           ...IN_MEMORY,
           name: "property",

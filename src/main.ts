@@ -7,32 +7,36 @@ import type { OpenEmbedded } from "../simulator/src/open-embedded.ts";
 import { cronSchedule } from "./adapters/clock/cron-schedule.ts";
 import { createSystemClock } from "./adapters/clock/system-clock.ts";
 import { digests, sha256 } from "./adapters/digest/digests.ts";
-import { createExternal } from "./adapters/external/client.ts";
-import { createConfigFile, readConfigFile, watchText } from "./adapters/files/config-file.ts";
-import { openFolder, openSnapshot, withoutLostCommits } from "./adapters/files/folder-source.ts";
-import { typedPath } from "./adapters/files/paths.ts";
-import { openHookSecret } from "./adapters/files/secrets.ts";
+import { createExternalClient } from "./adapters/external/client.ts";
+import { createConfigFile, readConfigFile, watchConfigFile } from "./adapters/files/config-file.ts";
+import {
+  openFolder,
+  openFolderRevision,
+  withoutLostCommitWarnings,
+} from "./adapters/files/folder-source.ts";
+import { displayPath } from "./adapters/files/paths.ts";
+import { openWebhookSecret } from "./adapters/files/secrets.ts";
 import { makeTemporaryFolder } from "./adapters/files/temporary-folder.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
-import { openForge, openGitHubApp, openOffers } from "./adapters/forge/connection.ts";
+import { openForge, openGitHubApp, openProposalPorts } from "./adapters/forge/connection.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
-import { NO_REPORT_BRANCH, openLedger } from "./adapters/git/branches/report-branch.ts";
-import { openDemoStage } from "./adapters/git/example/demo-stage.ts";
+import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/report-branch.ts";
+import { openDemoEnvironment } from "./adapters/git/example/demo-stage.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
 import {
-  chooseSurroundings,
   openSource,
-  type SourceSurroundings,
+  resolveSourceOptions,
+  type SourceOptions,
   seedExample,
 } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
-import { createLog, openLogOutlet } from "./adapters/log/log.ts";
+import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
-import { abandonRenders } from "./adapters/render/process/exit.ts";
+import { abortRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
 import type { PreviewPorts } from "./agent/previews/planner.ts";
@@ -40,13 +44,13 @@ import { PreviewPublisher } from "./agent/previews/publisher.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/siblings/registry.ts";
-import type { Command, PreviewOf } from "./cli/arguments/command.ts";
+import type { Command, PreviewSource } from "./cli/arguments/command.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
-import type { OpenedStack, Outside, StackToOpen } from "./cli/context/outside.ts";
+import type { CommandContext, OpenedStack, OpenStackOptions } from "./cli/context/outside.ts";
 import { openLogScreen, openScreen } from "./cli/context/screen.ts";
-import { siblingPreview } from "./cli/context/stacks.ts";
+import { previewOfOtherStack } from "./cli/context/stacks.ts";
 import { runCommand } from "./cli/dispatch.ts";
-import { detailOf, renderProblems, showRefusal } from "./cli/output/errors.ts";
+import { renderValidationErrors, showApiError, stackTraceOf } from "./cli/output/errors.ts";
 import { EXIT_CODES } from "./cli/output/exit-code.ts";
 import { choosePalette } from "./cli/terminal/palette.ts";
 import { AgentError } from "./core/base/errors.ts";
@@ -59,10 +63,10 @@ const environment = readEnvironment(process.env);
 
 const clock = createSystemClock();
 const metrics = createMetrics();
-const ending = new AbortController();
+const shutdown = new AbortController();
 /** Log lines go above the frame while one is drawn. */
 let screen = openScreen(process.stderr, environment);
-const outlet = openLogOutlet((text) => {
+const outlet = createLogSink((text) => {
   process.stderr.write(text);
 });
 const log = createLog({
@@ -75,7 +79,7 @@ const log = createLog({
  * The time from the first signal to a forced exit. Supervisors usually kill after ten seconds or
  * more.
  */
-const END_MS = 4_000;
+const SHUTDOWN_TIMEOUT_MS = 4_000;
 
 const registry = new StackRegistry();
 
@@ -87,7 +91,7 @@ const sources = new SourcePool();
 let embedded: Promise<OpenEmbedded> | undefined;
 
 export function rejectArguments(problems: readonly Problem[]): number {
-  screen.write(renderProblems(problems, screen.palette));
+  screen.write(renderValidationErrors(problems, screen.palette));
   return EXIT_CODES.problem;
 }
 
@@ -99,17 +103,17 @@ export async function main(
   reduceMemoryUse(process.versions.node);
   if (command.logFormat !== undefined) useLogFormat(command.logFormat);
   // An uncaught error, such as one from a timer, is an internal error.
-  process.on("uncaughtException", (error) => process.exit(endWith(error, "text")));
-  process.once("exit", abandonRenders);
+  process.on("uncaughtException", (error) => process.exit(handleError(error, "text")));
+  process.once("exit", abortRenders);
   // A signal is the normal way to stop `run`. For any other command it means that the work is
   // incomplete.
   listenForSignals(command.name === "run" ? EXIT_CODES.inSync : EXIT_CODES.open);
   // The clock's timers do not keep the process alive, so this one does while a command runs.
-  const heart = setInterval(() => undefined, 60_000);
+  const keepAlive = setInterval(() => undefined, 60_000);
   try {
-    return await runCommand(command, makeOutside(command, version));
+    return await runCommand(command, createCommandContext(command, version));
   } catch (error) {
-    return endWith(error, command.output);
+    return handleError(error, command.output);
   } finally {
     await connection?.cluster.close();
     await embedded?.then(
@@ -117,7 +121,7 @@ export async function main(
       // A failure to start has already been reported.
       () => undefined,
     );
-    clearInterval(heart);
+    clearInterval(keepAlive);
   }
 }
 
@@ -137,22 +141,22 @@ function useLogFormat(format: "text" | "json"): void {
  * Prints an API, Git or forge error as one sentence, and anything else as an internal error.
  * @returns the exit code.
  */
-function endWith(error: unknown, output: "text" | "json"): number {
+function handleError(error: unknown, output: "text" | "json"): number {
   if (error instanceof AgentError || error instanceof EmbeddedError) {
     const refusal = { id: "", code: error.code, message: error.message };
-    return showRefusal({ output }, refusal, { stdout, stderr: screen });
+    return showApiError({ output }, refusal, { stdout, stderr: screen });
   }
-  log.error(`internal error; please report it: ${detailOf(error)}`);
+  log.error(`internal error; please report it: ${stackTraceOf(error)}`);
   return EXIT_CODES.defect;
 }
 
 /** The first signal starts a graceful shutdown. A second signal, or the time-out, exits at once. */
-function listenForSignals(endCode: number): void {
+function listenForSignals(exitCode: number): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (ending.signal.aborted) process.exit(EXIT_CODES.refused);
-      ending.abort();
-      setTimeout(endInTime, END_MS, endCode).unref();
+      if (shutdown.signal.aborted) process.exit(EXIT_CODES.refused);
+      shutdown.abort();
+      setTimeout(forceExit, SHUTDOWN_TIMEOUT_MS, exitCode).unref();
     });
   }
 }
@@ -161,24 +165,27 @@ function listenForSignals(endCode: number): void {
  * Abandoning requests is safe, because all state is in the cluster and the repository, and the
  * Lease expires.
  */
-function endInTime(endCode: number): void {
+function forceExit(exitCode: number): void {
   log.warn("shutdown timed out; abandoning pending requests");
-  process.exit(endCode);
+  process.exit(exitCode);
 }
 
-function makeOutside(command: { readonly config: string }, version: string): Outside {
+function createCommandContext(
+  command: { readonly config: string },
+  version: string,
+): CommandContext {
   const configFolder = dirname(resolve(command.config));
   return {
     readConfig: readConfigFile,
-    watchConfig: watchText,
+    watchConfig: watchConfigFile,
     async disconnect() {
       await connection?.cluster.close();
       connection = undefined;
     },
     openStack: async (config, stack, preview) =>
-      openWholeStack({ config, stack, configFolder, version, preview }),
+      openStack({ config, stack, configFolder, version, preview }),
     openSource: (config, stack, preview = {}) =>
-      sourceOf(stack, surroundingsOf(config, stack, configFolder), preview),
+      sourceOf(stack, sourceOptionsOf(config, stack, configFolder), preview),
     inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
     openForge: (forge) => openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
     locateSource: async (typed, folders) =>
@@ -189,14 +196,14 @@ function makeOutside(command: { readonly config: string }, version: string): Out
         token: tokenOf(typed),
       }),
     checkPush: async (config, stack) =>
-      checkPushAccess(stack.source, surroundingsOf(config, stack, configFolder)),
+      checkPushAccess(stack.source, sourceOptionsOf(config, stack, configFolder)),
     createFile: createConfigFile,
     temporaryFolder,
     sha256,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
     openRenderers: (config, stack) =>
-      openRenderers(stack, surroundingsOf(config, stack, configFolder), process.env),
+      openRenderers(stack, sourceOptionsOf(config, stack, configFolder), process.env),
     findFolder: openFolder,
     openWorkTree: async (stacks, typed) =>
       chooseWorkTree(stacks, typed, configFolder, process.cwd()),
@@ -206,17 +213,19 @@ function makeOutside(command: { readonly config: string }, version: string): Out
       if (example === "made") {
         log.info(`created the example repository ${url} from manifests-example`);
       }
-      return example === "other" ? undefined : typedPath(resolve(configFolder, url), process.cwd());
+      return example === "other"
+        ? undefined
+        : displayPath(resolve(configFolder, url), process.cwd());
     },
     openEmbedded: async (config) => {
       const { kubeconfig, isOwn } = await startEmbedded(config, configFolder);
-      return { kubeconfig: typedPath(kubeconfig, process.cwd()), isOwn };
+      return { kubeconfig: displayPath(kubeconfig, process.cwd()), isOwn };
     },
     // The folder is removed on exit: after the embedded cluster in it has stopped, and also after a
     // forced exit.
-    openDemo: async () => openDemoStage(await temporaryFolder("lockstep-demo-")),
+    openDemo: async () => openDemoEnvironment(await temporaryFolder("lockstep-demo-")),
     serve: async ({ agent }, live) => {
-      const readSecret = openHookSecret(agent.hooks, {
+      const readSecret = openWebhookSecret(agent.hooks, {
         configFolder,
         read: (variable) => process.env[variable],
         mask: (secret) => log.maskSecrets([secret]),
@@ -231,7 +240,7 @@ function makeOutside(command: { readonly config: string }, version: string): Out
     stderr: screen,
     palette: choosePalette({ isTerminal: process.stdout.isTTY, ...environment }),
     now: () => clock.now(),
-    signal: ending.signal,
+    signal: shutdown.signal,
   };
 }
 
@@ -253,37 +262,37 @@ function homeFolder(): string {
 
 function sourceOf(
   { source }: StackConfig,
-  surroundings: SourceSurroundings,
-  preview: PreviewOf,
+  options: SourceOptions,
+  preview: PreviewSource,
 ): SourcePort {
   return preview.adHoc === "working-tree"
-    ? openSnapshot(source.url, source.path)
-    : sources.openPreviewed(source, surroundings, preview);
+    ? openFolderRevision(source.url, source.path)
+    : sources.openPreviewed(source, options, preview);
 }
 
-async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
-  const { config, stack, configFolder, version, preview } = to;
-  const { cluster, clusterAs, lease, findServer } = await connectOnce(to);
-  const surroundings = surroundingsOf(config, stack, configFolder);
+async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
+  const { config, stack, configFolder, version, preview } = request;
+  const { cluster, clusterAs, lease, findServer } = await connectOnce(request);
+  const options = sourceOptionsOf(config, stack, configFolder);
   const commits = chooseCommitter(config, stack, configFolder);
   const setup = makeSetup(config, stack, {
     ports: {
       cluster,
-      source: sourceOf(stack, surroundings, preview),
+      source: sourceOf(stack, options, preview),
       ledger:
         preview.adHoc === undefined
-          ? openLedger(stack.source, { branch: stack.reports.branch, ...commits }, surroundings)
+          ? openReportBranch(stack.source, { branch: stack.reports.branch, ...commits }, options)
           : NO_REPORT_BRANCH,
-      proposals: openOffers(stack, commits, {
-        ...surroundings,
+      proposals: openProposalPorts(stack, commits, {
+        ...options,
         forgeToken: tokenOf(stack.reports.pullRequest),
       }),
-      promotion: stack.promote && openPromotion(stack.source, surroundings),
-      external: createExternal({ findServer }),
+      promotion: stack.promote && openPromotion(stack.source, options),
+      external: createExternalClient({ findServer }),
       clock,
-      log: preview.adHoc === "working-tree" ? withoutLostCommits(log) : log,
+      log: preview.adHoc === "working-tree" ? withoutLostCommitWarnings(log) : log,
       metrics,
-      receivers: openReceivers(to),
+      receivers: openReceivers(request),
       ...digests,
     },
     version,
@@ -291,12 +300,12 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
     memos: registry.memos,
     clusterAs,
     openRenderers: (each) =>
-      openRenderers(each, surroundingsOf(config, each, configFolder), process.env),
-    openSibling: (sibling) =>
+      openRenderers(each, sourceOptionsOf(config, each, configFolder), process.env),
+    openOtherSource: (other) =>
       sources.openPreviewed(
-        sibling.source,
-        surroundingsOf(config, sibling, configFolder),
-        siblingPreview(sibling, to),
+        other.source,
+        sourceOptionsOf(config, other, configFolder),
+        previewOfOtherStack(other, request),
       ),
   });
   const reconciler = new Reconciler(setup, registry);
@@ -305,19 +314,19 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
     stack: reconciler,
     lease,
     openPreviews:
-      previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(to, previews))),
+      previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(request, previews))),
   };
 }
 
 /** Previews have clones and downloads of their own, so that the sync neither waits for them nor reads what they fetched. */
 function openPreviewPorts(
-  { config, stack, configFolder }: StackToOpen,
+  { config, stack, configFolder }: OpenStackOptions,
   forge: PullRequestConfig,
 ): PreviewPorts {
-  const { workDir } = surroundingsOf(config, stack, configFolder);
-  function apart(each: StackConfig): SourceSurroundings {
+  const { workDir } = sourceOptionsOf(config, stack, configFolder);
+  function isolatedOptions(each: StackConfig): SourceOptions {
     return {
-      ...surroundingsOf(config, each, configFolder),
+      ...sourceOptionsOf(config, each, configFolder),
       workDir: resolve(workDir, "previews", each.name),
     };
   }
@@ -325,12 +334,13 @@ function openPreviewPorts(
     forge: openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
     ledger: NO_REPORT_BRANCH,
     // Often only the merge is signed, and a pull request is untrusted either way.
-    openSource: (each) => openSource({ ...each.source, verify: undefined }, apart(each)),
-    openRenderers: (each) => openRenderers(each, { ...apart(each), isUnmerged: true }, process.env),
+    openSource: (each) => openSource({ ...each.source, verify: undefined }, isolatedOptions(each)),
+    openRenderers: (each) =>
+      openRenderers(each, { ...isolatedOptions(each), isUnmerged: true }, process.env),
   };
 }
 
-function openReceivers({ config, stack, configFolder }: StackToOpen): readonly Receiver[] {
+function openReceivers({ config, stack, configFolder }: OpenStackOptions): readonly Receiver[] {
   const options = {
     ...environment,
     cluster: config.cluster.name,
@@ -345,12 +355,14 @@ function openReceivers({ config, stack, configFolder }: StackToOpen): readonly R
   );
 }
 
-type ClusterToOpen = Pick<StackToOpen, "config" | "configFolder" | "version">;
+type ClusterToOpen = Pick<OpenStackOptions, "config" | "configFolder" | "version">;
 
-async function connectOnce(to: ClusterToOpen): Promise<NonNullable<typeof connection>> {
-  const isEmbedded = to.config.cluster.connect === "embedded";
-  const running = isEmbedded ? await startEmbedded(to.config, to.configFolder) : undefined;
-  connection ??= connect(to, running?.kubeconfig);
+async function connectOnce(request: ClusterToOpen): Promise<NonNullable<typeof connection>> {
+  const isEmbedded = request.config.cluster.connect === "embedded";
+  const running = isEmbedded
+    ? await startEmbedded(request.config, request.configFolder)
+    : undefined;
+  connection ??= connect(request, running?.kubeconfig);
   return connection;
 }
 
@@ -388,8 +400,8 @@ async function startEmbedded(config: AgentConfig, configFolder: string): Promise
     workDir: resolve(configFolder, config.agent.workDir),
     listen,
     podStartMs,
-    onDefect: (error) => {
-      log.error(`internal error in the embedded cluster; please report it: ${detailOf(error)}`);
+    onInternalError: (error) => {
+      log.error(`internal error in the embedded cluster; please report it: ${stackTraceOf(error)}`);
     },
     report: log.warn.bind(log),
   });
@@ -403,16 +415,16 @@ function tokenOf(from: { readonly tokenEnv?: string | undefined } | undefined): 
   return token;
 }
 
-function surroundingsOf(
+function sourceOptionsOf(
   config: AgentConfig,
   stack: StackConfig,
   configFolder: string,
-): SourceSurroundings {
+): SourceOptions {
   const token = tokenOf(stack.source);
   const { githubApp } = stack.source;
-  const surroundings = chooseSurroundings(
+  const options = resolveSourceOptions(
     { config, stack, configFolder },
     { ...environment, token, clock },
   );
-  return { ...surroundings, githubApp: githubApp && openGitHubApp(githubApp, surroundings) };
+  return { ...options, githubApp: githubApp && openGitHubApp(githubApp, options) };
 }

@@ -1,6 +1,6 @@
 import { randomInt, randomUUID } from "node:crypto";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { keepCredentials } from "./api/credentials/credentials.ts";
+import { loadOrCreateCredentials } from "./api/credentials/credentials.ts";
 import { type ClusterAddress, writeKubeconfig } from "./api/credentials/kubeconfig.ts";
 import { startApiServer } from "./api/server.ts";
 import { StatusError } from "./base/status-error.ts";
@@ -9,8 +9,8 @@ import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { systemTimers } from "./controllers/runtime/timers.ts";
 import { executeWrite } from "./controllers/runtime/write-executor.ts";
 import { openCatalogue } from "./kinds/catalogue.ts";
-import type { World } from "./kinds/model/resource.ts";
-import { answerCall } from "./requests/dispatch.ts";
+import type { ClusterContext } from "./kinds/model/resource.ts";
+import { handleCall } from "./requests/dispatch.ts";
 import { openStore } from "./store/memory-store.ts";
 import type { ObjectStore } from "./store/object-store.ts";
 
@@ -35,7 +35,7 @@ interface EmbeddedClusterOptions {
    * Receives internal errors, after which the cluster keeps running. By default they are thrown as
    * uncaught exceptions.
    */
-  readonly onDefect?: (error: unknown) => void;
+  readonly onInternalError?: (error: unknown) => void;
   /** Receives one sentence for each repair made at startup. */
   readonly report?: (message: string) => void;
 }
@@ -75,27 +75,27 @@ async function startOn(
   store: ObjectStore,
   options: EmbeddedClusterOptions,
 ): Promise<EmbeddedCluster> {
-  const { folder, listen, kubeconfig, onDefect = throwLater } = options;
-  const world: World = {
+  const { folder, listen, kubeconfig, onInternalError = throwLater } = options;
+  const context: ClusterContext = {
     store,
     catalogue: openCatalogue(store),
     now: () => Date.now(),
     randomText,
     newUid: () => randomUUID(),
   };
-  const { certificate, token } = await keepCredentials(folder, world.now());
-  seedCluster(world);
-  const server = await startApiServer({ world, listen, token, certificate, onDefect });
+  const { certificate, token } = await loadOrCreateCredentials(folder, context.now());
+  seedCluster(context);
+  const server = await startApiServer({ context, listen, token, certificate, onInternalError });
   try {
     const client = { url: urlOf(listen.host, server.port), token, ca: certificate.cert };
     if (kubeconfig !== undefined) writeKubeconfig(kubeconfig, client);
     const controllers = startControllers({
-      world,
+      context,
       timers: systemTimers(),
       pace: options.pace ?? HUMAN_PACE,
       scope: options.controllers ?? "cluster",
       rootCa: certificate.cert,
-      onDefect,
+      onInternalError,
     });
     return {
       ...client,
@@ -161,12 +161,12 @@ const API_SERVICE: JsonObject = {
 };
 
 /** Creates the built-in objects of a new cluster, unless they exist. */
-function seedCluster(world: World): void {
+function seedCluster(context: ClusterContext): void {
   for (const name of NAMESPACES) {
-    ensure({ apiVersion: "v1", kind: "Namespace", metadata: { name } }, world);
+    ensure({ apiVersion: "v1", kind: "Namespace", metadata: { name } }, context);
   }
-  for (const each of PRIORITY_CLASSES) ensure(each, world);
-  ensure(API_SERVICE, world);
+  for (const each of PRIORITY_CLASSES) ensure(each, context);
+  ensure(API_SERVICE, context);
 }
 
 function priorityClass(
@@ -182,9 +182,9 @@ function priorityClass(
   };
 }
 
-function ensure(object: JsonObject, world: World): void {
+function ensure(object: JsonObject, context: ClusterContext): void {
   try {
-    executeWrite({ kind: "create", object }, USER_AGENT, { world, answer: answerCall });
+    executeWrite({ kind: "create", object }, USER_AGENT, { context, answer: handleCall });
   } catch (error) {
     if (!(error instanceof StatusError) || error.code !== 409) throw error;
   }

@@ -15,12 +15,12 @@ export interface OpenEmbedded {
   close(): Promise<void>;
 }
 
-interface EmbeddedPlace {
+interface EmbeddedOptions {
   /** The state is in `<workDir>/cluster`, and the kubeconfig is `<workDir>/kubeconfig`. */
   readonly workDir: string;
   readonly listen: { readonly host: string; readonly port: number };
   readonly podStartMs: number;
-  readonly onDefect: (error: unknown) => void;
+  readonly onInternalError: (error: unknown) => void;
   readonly report: (message: string) => void;
 }
 
@@ -37,29 +37,29 @@ const JOIN_POLL_MS = 100;
  * or stopping.
  * @throws {EmbeddedError} If it can do neither.
  */
-export async function openEmbedded(place: EmbeddedPlace): Promise<OpenEmbedded> {
-  const kubeconfig = join(place.workDir, "kubeconfig");
+export async function openEmbedded(options: EmbeddedOptions): Promise<OpenEmbedded> {
+  const kubeconfig = join(options.workDir, "kubeconfig");
   for (const deadline = Date.now() + JOIN_MS_MAX; ; ) {
     try {
-      return await startOwn(place, kubeconfig);
+      return await startOwn(options, kubeconfig);
     } catch (error) {
       const isShared = error instanceof EmbeddedError && error.code === "in-use";
       if (!isShared) throw error;
-      if (await answers(kubeconfig)) return { kubeconfig, isOwn: false, close: async () => {} };
+      if (await isListening(kubeconfig)) return { kubeconfig, isOwn: false, close: async () => {} };
       if (Date.now() > deadline) throw error;
     }
     await delay(JOIN_POLL_MS);
   }
 }
 
-async function startOwn(place: EmbeddedPlace, kubeconfig: string): Promise<OpenEmbedded> {
-  const { workDir, listen, podStartMs, onDefect, report } = place;
+async function startOwn(options: EmbeddedOptions, kubeconfig: string): Promise<OpenEmbedded> {
+  const { workDir, listen, podStartMs, onInternalError, report } = options;
   const cluster = await startEmbeddedCluster({
     folder: join(workDir, "cluster"),
     listen,
     kubeconfig,
     pace: paceOf(podStartMs),
-    onDefect,
+    onInternalError,
     report,
   });
   return { kubeconfig, isOwn: true, close: async () => cluster.close() };
@@ -69,7 +69,7 @@ async function startOwn(place: EmbeddedPlace, kubeconfig: string): Promise<OpenE
  * Whether the kubeconfig's server accepts connections. The file may be left over from an earlier
  * run.
  */
-async function answers(kubeconfig: string): Promise<boolean> {
+async function isListening(kubeconfig: string): Promise<boolean> {
   const url = readServer(kubeconfig);
   if (url === undefined) return false;
   return new Promise((resolve) => {

@@ -8,7 +8,7 @@ import { showDrift } from "./commands/drift.ts";
 import { showGraph } from "./commands/graph.ts";
 import { showPlan } from "./commands/plan.ts";
 import { releaseObjects } from "./commands/release/command.ts";
-import { keepRunning } from "./commands/run.ts";
+import { runUntilStopped } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
 import { suspendStacks } from "./commands/suspend.ts";
 import { syncStacks } from "./commands/sync.ts";
@@ -16,12 +16,12 @@ import { validateManifests } from "./commands/validate.ts";
 import { waitForStacks } from "./commands/wait.ts";
 import { loadConfig } from "./context/config.ts";
 import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
-import type { Outside } from "./context/outside.ts";
-import { loadTypedSource } from "./context/typed-source.ts";
-import { showProblems } from "./output/errors.ts";
+import type { CommandContext } from "./context/outside.ts";
+import { loadAdHocConfig } from "./context/typed-source.ts";
+import { showValidationErrors } from "./output/errors.ts";
 import { withTextWarnings } from "./output/warnings.ts";
 
-type Doing = Exclude<Command, { readonly text: string }>;
+type RunnableCommand = Exclude<Command, { readonly text: string }>;
 
 /**
  * Runs a command.
@@ -29,86 +29,92 @@ type Doing = Exclude<Command, { readonly text: string }>;
  * @returns the exit code.
  * @throws {AgentError} for an API, Git or forge error that ends the command. `main.ts` prints it.
  */
-export async function runCommand(command: Doing, outside: Outside): Promise<number> {
+export async function runCommand(
+  command: RunnableCommand,
+  context: CommandContext,
+): Promise<number> {
   if (command.name === "demo") {
-    return (await import("./commands/demo/command.ts")).runDemo(command, outside);
+    return (await import("./commands/demo/command.ts")).runDemo(command, context);
   }
   if (command.name === "init") {
-    return (await import("./commands/setup/init.ts")).initConfig(command, outside);
+    return (await import("./commands/setup/init.ts")).initConfig(command, context);
   }
   if (command.name === "plan" || command.name === "sync") {
-    return runOnSource(command, withTextWarnings(command, outside));
+    return runOnSource(command, withTextWarnings(command, context));
   }
-  if (command.name === "validate") return runOnStacks(command, withTextWarnings(command, outside));
+  if (command.name === "validate") return runOnStacks(command, withTextWarnings(command, context));
   const namesObjects = "id" in command || "ids" in command || "target" in command;
-  return namesObjects ? runOnObjects(command, outside) : runOnStacks(command, outside);
+  return namesObjects ? runOnObjects(command, context) : runOnStacks(command, context);
 }
 
-async function runOnSource(command: CommandOf<"plan" | "sync">, outside: Outside): Promise<number> {
+async function runOnSource(
+  command: CommandOf<"plan" | "sync">,
+  context: CommandContext,
+): Promise<number> {
   const { source, mayBeStack } = command;
-  const file = mayBeStack === true ? await outside.readConfig(command.config) : undefined;
+  const file = mayBeStack === true ? await context.readConfig(command.config) : undefined;
   const isStack =
     source === undefined || (file !== undefined && (!file.ok || file.value !== undefined));
   const options = isStack ? { ...command, stack: source?.location ?? command.stack } : command;
   const loaded = await (isStack
-    ? loadConfig(options, outside)
-    : loadTypedSource({ ...command, source }, outside));
-  if (!loaded.ok) return showProblems(command, loaded.problems, outside);
+    ? loadConfig(options, context)
+    : loadAdHocConfig({ ...command, source }, context));
+  if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
   return options.name === "plan"
-    ? showPlan(options, loaded.value, outside)
-    : syncStacks(options, loaded.value, outside);
+    ? showPlan(options, loaded.value, context)
+    : syncStacks(options, loaded.value, context);
 }
 
-async function runOnObjects(typed: ObjectCommand, outside: Outside): Promise<number> {
+async function runOnObjects(typed: ObjectCommand, context: CommandContext): Promise<number> {
   // With an id, --namespace is the object's, and selects no stacks.
   const namespace = "ids" in typed && typed.ids.length === 0 ? typed.namespace : undefined;
-  const loaded = await loadConfig({ ...typed, namespace }, outside);
-  if (!loaded.ok) return showProblems(typed, loaded.problems, outside);
-  const resolved = await withFullIds(typed, loaded.value.config, outside);
-  if (!resolved.ok) return showProblems(typed, resolved.problems, outside);
+  const loaded = await loadConfig({ ...typed, namespace }, context);
+  if (!loaded.ok) return showValidationErrors(typed, loaded.problems, context);
+  const resolved = await withFullIds(typed, loaded.value.config, context);
+  if (!resolved.ok) return showValidationErrors(typed, resolved.problems, context);
   const command = resolved.value;
   switch (command.name) {
     case "adopt":
-      return adoptDrift(command, loaded.value, outside);
+      return adoptDrift(command, loaded.value, context);
     case "blame":
-      return showBlame(command, loaded.value, outside);
+      return showBlame(command, loaded.value, context);
     case "consumers":
-      return showConsumers(command, loaded.value, outside);
+      return showConsumers(command, loaded.value, context);
     case "disown":
-      return showDisowned(command, loaded.value, outside);
+      return showDisowned(command, loaded.value, context);
     case "release":
-      return releaseObjects(command, loaded.value, outside);
+      return releaseObjects(command, loaded.value, context);
   }
 }
 
 async function runOnStacks(
-  command: Exclude<Doing, ObjectCommand | { name: "demo" | "init" | "plan" | "sync" }>,
-  outside: Outside,
+  command: Exclude<RunnableCommand, ObjectCommand | { name: "demo" | "init" | "plan" | "sync" }>,
+  context: CommandContext,
 ): Promise<number> {
-  const parsed = await loadConfig(command, outside);
-  if (!parsed.ok) return showProblems(command, parsed.problems, outside);
+  const parsed = await loadConfig(command, context);
+  if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const loaded = parsed.value;
   switch (command.name) {
     case "run":
-      return keepRunning(command, loaded, outside);
+      return runUntilStopped(command, loaded, context);
     case "status":
-      return showStatus(command, loaded, outside);
+      return showStatus(command, loaded, context);
     case "wait":
-      return waitForStacks(command, loaded, outside);
+      return waitForStacks(command, loaded, context);
     case "drift":
-      return showDrift(command, loaded, outside);
+      return showDrift(command, loaded, context);
     case "graph":
-      return showGraph(command, loaded, outside);
+      return showGraph(command, loaded, context);
     case "validate":
-      return validateManifests(command, loaded, outside);
+      return validateManifests(command, loaded, context);
     case "suspend":
     case "resume":
-      return suspendStacks(command, loaded, outside);
+      return suspendStacks(command, loaded, context);
     case "cluster":
-      return runCluster(loaded.config, outside);
+      return runCluster(loaded.config, context);
     case "check":
-      return (await import("./commands/setup/check.ts")).checkSetup(command, loaded, outside);
+      return (await import("./commands/setup/check.ts")).checkSetup(command, loaded, context);
     case "install":
-      return (await import("./commands/setup/install.ts")).printInstall(command, loaded, outside);
+      return (await import("./commands/setup/install.ts")).printInstall(command, loaded, context);
   }
 }

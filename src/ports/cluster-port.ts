@@ -1,9 +1,9 @@
 import type { Operation } from "fast-json-patch";
 import type { ClusterErrorCode } from "../core/base/errors.ts";
-import type { SeenEdit } from "../core/drift/seen-edits.ts";
+import type { WatchedEdit } from "../core/drift/seen-edits.ts";
 import type { JsonObject } from "../core/object/json.ts";
 import type { ObjectId, ObjectKey, ObjectRef } from "../core/object/object-id.ts";
-import type { Sighting } from "../core/object/sighting.ts";
+import type { Observation } from "../core/object/sighting.ts";
 import type { Capabilities } from "../core/render/rendered-file.ts";
 import type { KindFacts } from "../core/rollout/reading.ts";
 
@@ -36,7 +36,7 @@ export interface Selection {
 export type WatchHandler = (key: ObjectKey | undefined) => void;
 
 /** A list that is kept up to date by a watch. Reading it costs no request. */
-export interface Following {
+export interface ResourceWatch {
   readonly selection: Selection;
   /**
    * `syncing`: the first list has not completed. `unreadable`: the list fails and is being retried;
@@ -45,7 +45,7 @@ export interface Following {
    * The call takes constant time. Its maps are updated in place, so copy what must survive an
    * `await`.
    */
-  state(): FollowingState;
+  state(): WatchState;
   /** Discards the watch and lists again. A synced state becomes `syncing` at once, and keeps its objects meanwhile. */
   relist(): void;
   stop(): void;
@@ -56,7 +56,7 @@ interface WriteGuard {
   readonly mayWrite?: () => boolean;
 }
 
-export interface FollowingState {
+export interface WatchState {
   readonly kind: "syncing" | "synced" | "not-served" | "unreadable";
   /** Why the watch is not synced, in one sentence. Empty when it is. */
   readonly reason: string;
@@ -72,7 +72,7 @@ export interface FollowingState {
    * The removals and applies that were seen in individual writes since the last list. If unset,
    * none were seen.
    */
-  readonly edits?: ReadonlyMap<ObjectKey, readonly SeenEdit[]>;
+  readonly edits?: ReadonlyMap<ObjectKey, readonly WatchedEdit[]>;
   /** The newest resource version seen in a list, event or bookmark of this selection; empty before the first list. */
   readonly resourceVersion: string;
   /** Replaces `resourceVersion` in a state that joins several watches, each of which advances by itself. */
@@ -84,7 +84,7 @@ export interface FollowingState {
 }
 
 /** Sorted lists of kinds, such as `Deployment.apps`. */
-export interface KindsOf {
+export interface KindSearchResult {
   /** Kinds with at least one matching object. */
   readonly kinds: readonly string[];
   /** Kinds that we are forbidden to list. */
@@ -110,7 +110,7 @@ export interface DeleteRequest extends WriteGuard {
   readonly keepsDependents?: boolean;
 }
 
-export interface ApplyAnswer {
+export interface ApplyResult {
   readonly object: JsonObject;
   /** The server created it (201) rather than changed it (200). */
   readonly isCreated: boolean;
@@ -150,9 +150,9 @@ export interface ClusterPort {
    */
   readCapabilities(
     isFresh: boolean,
-  ): Promise<Capabilities & { readonly silentGroups: readonly string[] }>;
+  ): Promise<Capabilities & { readonly unavailableGroups: readonly string[] }>;
   /** One fresh GET by name. */
-  read(ref: ObjectRef): Promise<Sighting>;
+  read(ref: ObjectRef): Promise<Observation>;
   /**
    * Fresh reads by name, with bounded concurrency. An API error becomes `unreadable`.
    *
@@ -160,8 +160,8 @@ export interface ClusterPort {
    */
   readMany(
     refs: readonly ObjectRef[],
-    read?: (ref: ObjectRef) => Promise<Sighting>,
-  ): Promise<ReadonlyMap<ObjectKey, Sighting>>;
+    read?: (ref: ObjectRef) => Promise<Observation>,
+  ): Promise<ReadonlyMap<ObjectKey, Observation>>;
   /** One fresh, paged LIST (from etcd, not the server's watch cache). */
   list(selection: Selection): Promise<readonly JsonObject[]>;
   /**
@@ -172,8 +172,8 @@ export interface ClusterPort {
     labelSelector: string,
     group?: string,
     namespaces?: readonly string[],
-  ): Promise<KindsOf>;
-  apply(request: ApplyRequest): Promise<ApplyAnswer>;
+  ): Promise<KindSearchResult>;
+  apply(request: ApplyRequest): Promise<ApplyResult>;
   /**
    * Creates by POST, so the second of two concurrent creates gets `conflict`. It is for objects
    * without a manifest.
@@ -195,7 +195,7 @@ export interface ClusterPort {
    * Starts a watch. `onChange` runs after the state is updated, and never before this call has
    * returned.
    */
-  follow(selection: Selection, onChange: WatchHandler): Following;
+  watch(selection: Selection, onChange: WatchHandler): ResourceWatch;
   recordEvent(event: ClusterEvent): Promise<void>;
   /** The number of requests sent so far, for metrics and tests. */
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number };

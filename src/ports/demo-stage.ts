@@ -1,7 +1,7 @@
 import type { JsonObject } from "../core/object/json.ts";
 
 /** What the demo needs beyond the normal command context. */
-export interface DemoStage {
+export interface DemoEnvironment {
   /** A temporary folder, which is removed when the process ends. */
   readonly folder: string;
   /** Creates the example repository from the manifests that ship with Lockstep. */
@@ -10,7 +10,7 @@ export interface DemoStage {
     readonly branch: string;
   }) => Promise<unknown>;
   /** Edits files of a repository and commits them. */
-  readonly commitEdit: (edit: EditToCommit) => Promise<CommittedEdit>;
+  readonly commitEdit: (edit: WorkTreeEdit) => Promise<CommittedEdit>;
   /** Writes to the cluster as another field manager. @throws {ClusterError} */
   readonly patchAs: (write: ForeignPatch) => Promise<void>;
 }
@@ -32,7 +32,7 @@ export interface ForeignPatch {
 }
 
 /** An edit of a work tree, followed by `git commit -a`. */
-export interface EditToCommit {
+export interface WorkTreeEdit {
   /** A repository with a work tree and a configured author. */
   readonly repository: string;
   readonly message: string;

@@ -1,9 +1,9 @@
 import type { EndpointEntry } from "../core/catalogue/schema/integration.ts";
 import type { ExternalHost } from "../core/config/agent-config.ts";
 import type { JsonObject } from "../core/object/json.ts";
-import type { ExternalAnswer } from "../core/rollout/versions/external.ts";
+import type { ExternalResult } from "../core/rollout/versions/external.ts";
 
-export interface ExternalQuestion {
+export interface ExternalQuery {
   /** The target's kind: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
   /** The Secret with the URL, credentials and CA. Its content never appears in the result. */
@@ -21,5 +21,5 @@ export interface ExternalPort {
    * Queries one target's version once, with a timeout. Network and HTTP errors are returned as
    * results, not thrown.
    */
-  ask(question: ExternalQuestion): Promise<ExternalAnswer>;
+  ask(query: ExternalQuery): Promise<ExternalResult>;
 }

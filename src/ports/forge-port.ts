@@ -4,7 +4,7 @@ export interface ForgePort {
    * The pull request from `head`: an open one into any branch, else the newest that targeted `base`
    * or is `known`. Those from forks are ignored.
    */
-  findPullRequest(wanted: WantedPullRequest): Promise<PullRequest | undefined>;
+  findPullRequest(wanted: PullRequestQuery): Promise<PullRequest | undefined>;
   /** Opens a pull request. If one was opened concurrently, returns that one unchanged. */
   createPullRequest(request: NewPullRequest): Promise<PullRequest>;
   updatePullRequest(
@@ -42,7 +42,7 @@ export interface BranchFile {
   readonly path: string;
 }
 
-export interface WantedPullRequest {
+export interface PullRequestQuery {
   readonly head: string;
   /** If several are open, the one into this branch is preferred. */
   readonly base: string;

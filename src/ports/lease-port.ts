@@ -29,12 +29,12 @@ export interface Heartbeat {
   readonly webhooks: number;
 }
 
-export type LeaseState = Ownership & {
+export type LeaseState = LeaseHolder & {
   /** The Lease vanished or went back in time, so the cluster may have been rebuilt or restored. */
   readonly wasReset?: boolean;
 };
 
-type Ownership =
+type LeaseHolder =
   | {
       readonly kind: "held";
       readonly renewBeforeMs: number;

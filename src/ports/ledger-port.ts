@@ -1,5 +1,5 @@
 /** The branch that holds drift reports, append-only. Every method throws `SourceError`. */
-export interface LedgerPort {
+export interface ReportBranchPort {
   /** The texts of these files at the branch's tip. Missing files are left out. */
   readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /**
@@ -8,11 +8,11 @@ export interface LedgerPort {
    *
    * @returns the new commit's id, or `undefined` if the tip already has these files.
    */
-  commit(change: LedgerChange): Promise<string | undefined>;
+  commit(change: ReportBranchChange): Promise<string | undefined>;
   close(): Promise<void>;
 }
 
-export interface LedgerChange {
+export interface ReportBranchChange {
   /** Text by path. */
   readonly files: ReadonlyMap<string, string>;
   readonly message: string;

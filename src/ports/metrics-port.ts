@@ -4,18 +4,18 @@
  */
 export interface MetricsPort {
   passStarted(stack: string): void;
-  passEnded(facts: {
+  passEnded(sample: {
     readonly stack: string;
     readonly outcome: "in-sync" | "out-of-sync" | "problem" | "refusal";
     readonly durationMs: number;
   }): void;
-  written(facts: {
+  written(sample: {
     readonly stack: string;
     /** `answer` removes a request annotation from a live object after the request was handled. */
     readonly verb: "apply" | "transfer" | "delete" | "answer";
     readonly count: number;
   }): void;
-  driftFound(facts: {
+  driftFound(sample: {
     readonly stack: string;
     readonly class: string;
     readonly action: string;
@@ -26,14 +26,14 @@ export interface MetricsPort {
    * Gauges: the current fights, with their numbers of reverts. A series is removed when its fight
    * ends.
    */
-  contested(stack: string, fights: readonly ContestedPlace[]): void;
+  contested(stack: string, fights: readonly ContestedField[]): void;
 }
 
 /**
  * A field in a fight. `manager` is the first one seen, so a manager that changes its name adds no
  * series.
  */
-interface ContestedPlace {
+interface ContestedField {
   readonly object: string;
   readonly path: string;
   readonly manager: string;
@@ -41,7 +41,7 @@ interface ContestedPlace {
 }
 
 /** The outcome of a webhook request. `rung` means that it triggered a fetch. */
-export type HookOutcome =
+export type WebhookOutcome =
   | "rung"
   /** It names a repository that no stack uses. */
   | "no-stack"
@@ -58,12 +58,12 @@ export type HookOutcome =
   /** Our own secret cannot be read. */
   | "no-secret";
 
-export interface HookMetrics {
-  hookAnswered(outcome: HookOutcome): void;
+export interface WebhookMetrics {
+  webhookHandled(outcome: WebhookOutcome): void;
 }
 
 export interface NotificationMetrics {
-  notified(facts: { readonly stack: string; readonly outcome: "sent" | "dropped" }): void;
+  notified(sample: { readonly stack: string; readonly outcome: "sent" | "dropped" }): void;
 }
 
 /** The state of a stack at the time of a scrape. */

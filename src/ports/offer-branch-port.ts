@@ -2,18 +2,18 @@
  * The branch of a pull request. It is one commit on the source branch's tip, rebuilt when the
  * proposal or that tip changes. Every method throws `SourceError`.
  */
-export interface OfferBranchPort {
+export interface ProposalBranchPort {
   /** The tip on the remote, or `undefined` if the branch does not exist. */
-  findTip(): Promise<OfferTip | undefined>;
+  findTip(): Promise<ProposalTip | undefined>;
   /**
    * Creates the commit and moves the branch to it, unless it is up to date. The push succeeds only
    * if the branch is still at `expected`.
    */
-  rebuild(change: OfferChange): Promise<RebuiltOffer>;
+  rebuild(change: ProposalChange): Promise<RebuildResult>;
   close(): Promise<void>;
 }
 
-export interface OfferTip {
+export interface ProposalTip {
   readonly commit: string;
   /**
    * Whether the configured author committed it. If not, a user has taken over the branch, unless we
@@ -22,7 +22,7 @@ export interface OfferTip {
   readonly isOurs: boolean;
 }
 
-export interface OfferChange {
+export interface ProposalChange {
   /** The parent commit, which is the source branch's tip. */
   readonly base: string;
   /** Text by path from the repository's root. */
@@ -36,6 +36,6 @@ export interface OfferChange {
  * `empty`: the base already has these files. `lost`: one of the two branches has moved, so the
  * caller must retry.
  */
-export type RebuiltOffer =
+export type RebuildResult =
   | { readonly kind: "pushed" | "same"; readonly commit: string }
   | { readonly kind: "empty" | "lost" };

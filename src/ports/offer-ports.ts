@@ -1,8 +1,8 @@
 import type { ForgePort } from "./forge-port.ts";
-import type { OfferBranchPort } from "./offer-branch-port.ts";
+import type { ProposalBranchPort } from "./offer-branch-port.ts";
 
 /** The ports for a stack that has a pull request configured. */
-export interface OfferPorts {
+export interface ProposalPorts {
   readonly forge: ForgePort;
-  readonly branch: OfferBranchPort;
+  readonly branch: ProposalBranchPort;
 }

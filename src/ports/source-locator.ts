@@ -1,5 +1,5 @@
 /** A source as the command line names it. */
-export interface TypedSource {
+export interface SourceArgument {
   /** A URL, or a local folder or file. */
   readonly location: string;
   /** A branch, tag or commit. If unset, the repository's default branch. */
@@ -22,6 +22,6 @@ export interface LocatedSource {
  * @throws {SourceError} when the repository or the ref cannot be found.
  */
 export type SourceLocator = (
-  typed: TypedSource,
+  typed: SourceArgument,
   folders: "working-tree" | "committed",
 ) => Promise<LocatedSource>;

@@ -1,7 +1,7 @@
 import type { TreeEntry } from "../core/manifest/files/source-tree.ts";
 
 /** How one commit relates to another. `unknown` means that the available history is too short. */
-export type Relation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";
+export type CommitRelation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";
 
 /** A folder or file of the working tree that stands in for a stack's source. */
 export interface LocalPath {
@@ -40,7 +40,7 @@ export interface SourcePort {
     readonly committedAtMs?: number;
   }>;
   /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */
-  relate(commit: string, other: string): Promise<Relation>;
+  relate(commit: string, other: string): Promise<CommitRelation>;
   /**
    * Calls back when the ref of a local repository changes, and never for a remote one. Returns a
    * function that stops it.

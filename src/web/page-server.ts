@@ -3,10 +3,10 @@ import type { LiveView } from "../agent/reconcile/live-view.ts";
 import type { Listen } from "../core/config/agent-config.ts";
 import { isLoopback } from "../core/config/values/network.ts";
 import { openFrameSeries } from "./events/frames.ts";
-import { EventHub, type HubPace } from "./events/hub.ts";
+import { EventHub, type HubTiming } from "./events/hub.ts";
 import type { RunningServer } from "./http/listener.ts";
-import { type Answer, textAnswer } from "./http/response.ts";
-import { type Request, type Streaming, startServer } from "./http/server.ts";
+import { type HttpResponse, textResponse } from "./http/response.ts";
+import { type Request, type StreamingResponse, startServer } from "./http/server.ts";
 import { renderDocument } from "./views/document.ts";
 
 /**
@@ -37,7 +37,7 @@ export interface PageOptions {
   readonly assets: ReadonlyMap<string, PageAsset>;
   /** Epoch milliseconds. */
   readonly now: () => number;
-  readonly pace?: Partial<HubPace>;
+  readonly pace?: Partial<HubTiming>;
 }
 
 /**
@@ -57,8 +57,8 @@ export async function startPageServer(
       key: "agent.page",
       answer: (request) =>
         isAllowedHost(request.host, listen)
-          ? answerPage(request, hub, options)
-          : textAnswer(421, "Host name not allowed. Open this page by its IP address."),
+          ? handlePage(request, hub, options)
+          : textResponse(421, "Host name not allowed. Open this page by its IP address."),
     });
     return {
       port: server.port,
@@ -73,33 +73,40 @@ export async function startPageServer(
   }
 }
 
-function answerPage(request: Request, hub: EventHub, options: PageOptions): Answer | Streaming {
+function handlePage(
+  request: Request,
+  hub: EventHub,
+  options: PageOptions,
+): HttpResponse | StreamingResponse {
   switch (request.path) {
     case "/": {
       const frame = hub.current();
       const html = renderDocument(frame.document, { ...frame, nowMs: options.now() });
-      return pageAnswer("text/html; charset=utf-8", html);
+      return pageResponse("text/html; charset=utf-8", html);
     }
     case "/events":
-      return answerEvents(request, hub);
+      return handleEvents(request, hub);
     case "/status.json": {
       const stacks = options.view.read().stacks.map(({ status }) => status);
       const text = `${JSON.stringify({ stacks }, undefined, 2)}\n`;
-      return pageAnswer("application/json; charset=utf-8", text);
+      return pageResponse("application/json; charset=utf-8", text);
     }
     default: {
       const asset = options.assets.get(request.path);
       return asset === undefined
-        ? textAnswer(404, "Not found. Available paths: /, /events and /status.json.")
-        : pageAnswer(asset.contentType, asset.body);
+        ? textResponse(404, "Not found. Available paths: /, /events and /status.json.")
+        : pageResponse(asset.contentType, asset.body);
     }
   }
 }
 
-function answerEvents({ query, lastEventId }: Request, hub: EventHub): Answer | Streaming {
+function handleEvents(
+  { query, lastEventId }: Request,
+  hub: EventHub,
+): HttpResponse | StreamingResponse {
   if (hub.isFull()) {
     return {
-      ...textAnswer(503, "Too many open connections to this page. Close another tab and retry."),
+      ...textResponse(503, "Too many open connections to this page. Close another tab and retry."),
       headers: { ...PAGE_HEADERS, "Retry-After": "10" },
     };
   }
@@ -113,7 +120,7 @@ function answerEvents({ query, lastEventId }: Request, hub: EventHub): Answer | 
   };
 }
 
-function pageAnswer(contentType: string, body: string): Answer {
+function pageResponse(contentType: string, body: string): HttpResponse {
   return { status: 200, contentType, body, headers: PAGE_HEADERS };
 }
 

@@ -1,14 +1,14 @@
 import type { LiveView } from "../agent/reconcile/live-view.ts";
 import type { AgentConfig, Listen } from "../core/config/agent-config.ts";
 import type { RunningServer } from "./http/listener.ts";
-import { type Answer, textAnswer } from "./http/response.ts";
+import { type HttpResponse, textResponse } from "./http/response.ts";
 import { startServer } from "./http/server.ts";
 import { readPageAssets, startPageServer } from "./page-server.ts";
-import { type Hooks, startHooksServer } from "./webhooks/server.ts";
+import { startWebhookServer, type WebhookOptions } from "./webhooks/server.ts";
 
-interface AgentServers extends Probes, Omit<Hooks, "readSecret"> {
+interface AgentServers extends Probes, Omit<WebhookOptions, "readSecret"> {
   readonly view: LiveView;
-  readonly metrics: Probes["metrics"] & Hooks["metrics"];
+  readonly metrics: Probes["metrics"] & WebhookOptions["metrics"];
   /** Reads the webhook secret. `undefined` if webhooks are not configured. */
   readonly readSecret: (() => Promise<string>) | undefined;
 }
@@ -30,7 +30,7 @@ export async function serveAgent(
     const { view, now, readSecret } = servers;
     running.push(await startPageServer(at.page, { view, now, assets: await readPageAssets() }));
     if (at.hooks !== undefined && readSecret !== undefined) {
-      running.push(await startHooksServer(at.hooks.listen, { ...servers, readSecret }));
+      running.push(await startWebhookServer(at.hooks.listen, { ...servers, readSecret }));
     }
     return stop;
   } catch (error) {
@@ -60,23 +60,26 @@ export async function startProbesServer(listen: Listen, probes: Probes): Promise
   return startServer({
     listen,
     key: "agent.probes",
-    answer: async ({ path }) => answerProbe(path, probes),
+    answer: async ({ path }) => handleProbe(path, probes),
   });
 }
 
-async function answerProbe(path: string, { findStuck, isReady, metrics }: Probes): Promise<Answer> {
+async function handleProbe(
+  path: string,
+  { findStuck, isReady, metrics }: Probes,
+): Promise<HttpResponse> {
   switch (path) {
     case "/healthz": {
       const stuck = findStuck();
       return stuck.length === 0
-        ? textAnswer(200, "ok")
-        : textAnswer(503, `stuck: ${stuck.join(", ")}`);
+        ? textResponse(200, "ok")
+        : textResponse(503, `stuck: ${stuck.join(", ")}`);
     }
     case "/readyz":
-      return isReady() ? textAnswer(200, "ok") : textAnswer(503, "not ready");
+      return isReady() ? textResponse(200, "ok") : textResponse(503, "not ready");
     case "/metrics":
       return { status: 200, contentType: metrics.contentType, body: await metrics.text() };
     default:
-      return textAnswer(404, "Not found. Available paths: /healthz, /readyz and /metrics.");
+      return textResponse(404, "Not found. Available paths: /healthz, /readyz and /metrics.");
   }
 }

@@ -3,7 +3,7 @@ import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import { decide } from "../support/plan/decide.ts";
 import { planPass } from "../support/plan/full-pass.ts";
 import { manifest } from "../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../support/plan/look-builder.ts";
 import { median } from "./median.ts";
 
 /** What one size of a stack costs, in milliseconds. */
@@ -30,16 +30,16 @@ function measurePlan(objects: number): PlanFigures {
   const before = stackOf(objects, "1");
   const after = stackOf(objects, "2");
   const live = before.map((each) => appliedAt(each, OLD));
-  const changed = lookOf({ git: after, before, live });
-  const { look } = decide(
-    lookOf({ git: before, live: before.map((each) => appliedAt(each, NEW)) }),
+  const changed = snapshotOf({ git: after, before, live });
+  const { snapshot } = decide(
+    snapshotOf({ git: before, live: before.map((each) => appliedAt(each, NEW)) }),
   );
   return {
     objects,
     edges: changed.desired.graph.edges.length,
     graph: timeOf(() => buildGraph({ manifests: after, associations: [] })),
     change: timeOf(() => planPass(changed)),
-    converged: timeOf(() => planPass(look)),
+    converged: timeOf(() => planPass(snapshot)),
   };
 }
 

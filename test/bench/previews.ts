@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { admin, provideCluster } from "../support/cluster/real-cluster.ts";
-import { makeGiteaWorld } from "../support/forge/forge-world.ts";
+import { makeGiteaFixture } from "../support/forge/forge-world.ts";
 import { openPreviewedStack } from "../support/forge/previewed-stack.ts";
 import { manifestText } from "../support/manifests/manifest-text.ts";
 import { startControlPlane } from "../support/real/start-control-plane.ts";
@@ -76,7 +76,7 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
   }
   print(`renders of ${OPEN} unchanged pull requests`, await countOtherRenders("running"));
   await shop.stop();
-  await rm(join(shop.place.folder, ".lockstep"), { recursive: true });
+  await rm(join(shop.location.folder, ".lockstep"), { recursive: true });
   shop.start();
   print(
     "the same after a restart with an empty work directory",
@@ -84,10 +84,10 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
   );
 }
 
-const [plane, world] = await Promise.all([startControlPlane(), makeGiteaWorld()]);
+const [plane, context] = await Promise.all([startControlPlane(), makeGiteaFixture()]);
 try {
   await provideCluster(async () => plane.address);
-  const shop = await openPreviewedStack(world);
+  const shop = await openPreviewedStack(context);
   try {
     await measure(shop);
   } finally {
@@ -95,5 +95,5 @@ try {
   }
 } finally {
   await admin().close();
-  await Promise.all([world.close(), plane.stop()]);
+  await Promise.all([context.close(), plane.stop()]);
 }

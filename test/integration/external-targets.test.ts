@@ -2,16 +2,16 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:net";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
-  type Asking,
-  askServer,
   fetchNamed,
   named,
+  queryServer,
+  type RequestOptions,
   SERVER_PASSWORD,
 } from "../support/network/ask-external.ts";
 import {
-  saysJson,
-  saysStatus,
-  saysVersion,
+  respondWithJson,
+  respondWithStatus,
+  respondWithVersion,
   startVersionServer,
   type VersionServer,
 } from "../support/network/version-server.ts";
@@ -22,50 +22,58 @@ const AT_9 = { kind: "version", version: "9.1.0" };
 describe("querying a target outside the cluster", () => {
   test("sends basic authentication to the root of Elasticsearch", async () => {
     const server = await startVersionServer();
-    server.handle = saysVersion("9.1.0");
-    expect(await askServer(server)).toEqual(AT_9);
+    server.handle = respondWithVersion("9.1.0");
+    expect(await queryServer(server)).toEqual(AT_9);
     const basic = Buffer.from(`elastic:${SERVER_PASSWORD}`, "utf8").toString("base64");
     expect(server.requests).toEqual([`/ Basic ${basic}`]);
   });
 
   test("sends an API key to Kibana's status endpoint, below the URL's path", async () => {
     const server = await startVersionServer();
-    server.handle = saysVersion("9.1.0");
+    server.handle = respondWithVersion("9.1.0");
     const keys = { url: `https://127.0.0.1:${server.port}/kibana/`, "api-key": "aGVsbG8=\n" };
-    expect(await askServer(server, { kind: KIBANA, keys })).toEqual(AT_9);
+    expect(await queryServer(server, { kind: KIBANA, keys })).toEqual(AT_9);
     expect(server.requests).toEqual(["/kibana/api/status ApiKey aGVsbG8="]);
   });
 
   test.each([
-    ["200 without a version", saysJson({ status: "ok" }), "no-version"],
-    ["200 with a password for a version", saysVersion(`9.1.0-${SERVER_PASSWORD}`), "no-version"],
+    ["200 without a version", respondWithJson({ status: "ok" }), "no-version"],
+    [
+      "200 with a password for a version",
+      respondWithVersion(`9.1.0-${SERVER_PASSWORD}`),
+      "no-version",
+    ],
     ["200 with a page", saysText("<html>"), "no-version"],
-    ["200 compressed", saysStatus(200, { "content-encoding": "gzip" }), "no-version"],
-    ["202", saysStatus(202), "other-status"],
-    ["301", saysStatus(301, { location: "/" }), "redirected"],
-    ["307 elsewhere", saysStatus(307, { location: "https://es.example/" }), "redirected"],
-    ["401", saysStatus(401, { "www-authenticate": "Basic" }), "unauthorized"],
-    ["403", saysStatus(403), "forbidden"],
-    ["404", saysStatus(404), "other-status"],
-    ["503", saysStatus(503), "other-status"],
+    ["200 compressed", respondWithStatus(200, { "content-encoding": "gzip" }), "no-version"],
+    ["202", respondWithStatus(202), "other-status"],
+    ["301", respondWithStatus(301, { location: "/" }), "redirected"],
+    ["307 elsewhere", respondWithStatus(307, { location: "https://es.example/" }), "redirected"],
+    ["401", respondWithStatus(401, { "www-authenticate": "Basic" }), "unauthorized"],
+    ["403", respondWithStatus(403), "forbidden"],
+    ["404", respondWithStatus(404), "other-status"],
+    ["503", respondWithStatus(503), "other-status"],
     ["70 KiB", saysText(largeAnswer(70)), "too-large"],
     ["70 KiB without an end", streamsWithoutEnd, "too-large"],
     ["a redirect with a body without an end", redirectsWithoutEnd, "redirected"],
     ["nothing at all", () => undefined, "timed-out"],
     ["half an answer", saysHalf, "timed-out"],
     ["a cut connection", cuts, "not-connected"],
-    ["headers of 20 KiB", saysStatus(200, { "x-long": "x".repeat(20_000) }), "not-connected"],
+    [
+      "headers of 20 KiB",
+      respondWithStatus(200, { "x-long": "x".repeat(20_000) }),
+      "not-connected",
+    ],
   ] as const)("%s", async (_name, handle, fault) => {
     const server = await startVersionServer();
     server.handle = handle;
-    expect(await askServer(server, { timeoutMs: 700 })).toEqual({ kind: "unreachable", fault });
+    expect(await queryServer(server, { timeoutMs: 700 })).toEqual({ kind: "unreachable", fault });
     expect(server.requests).toHaveLength(1);
   });
 
   test("reads a response of up to 64 KiB", async () => {
     const server = await startVersionServer();
     server.handle = saysText(largeAnswer(63));
-    expect(await askServer(server)).toEqual(AT_9);
+    expect(await queryServer(server)).toEqual(AT_9);
   });
 
   test("times out on a response that trickles in", async () => {
@@ -75,14 +83,14 @@ describe("querying a target outside the cluster", () => {
       const timer = setInterval(() => response.write(" "), 50);
       response.on("close", () => clearInterval(timer));
     };
-    expect(await askServer(server, { timeoutMs: 500 })).toMatchObject({ fault: "timed-out" });
+    expect(await queryServer(server, { timeoutMs: 500 })).toMatchObject({ fault: "timed-out" });
   });
 
   test("aborting the signal ends the request", async () => {
     const server = await startVersionServer();
     server.handle = () => undefined;
     const ended = new AbortController();
-    const answer = askServer(server, { timeoutMs: 60_000, signal: ended.signal });
+    const answer = queryServer(server, { timeoutMs: 60_000, signal: ended.signal });
     await vi.waitUntil(() => server.requests.length === 1);
     ended.abort();
     expect(await answer).toMatchObject({ fault: "timed-out" });
@@ -96,9 +104,9 @@ describe("TLS", () => {
     ["no certificate", brokenCa, "bad-ca"],
   ] as const)("%s", async (_name, caOf, fault) => {
     const server = await startVersionServer();
-    server.handle = saysVersion("9.1.0");
+    server.handle = respondWithVersion("9.1.0");
     const keys = { "ca.crt": await caOf() };
-    expect(await askServer(server, { keys })).toEqual({ kind: "unreachable", fault });
+    expect(await queryServer(server, { keys })).toEqual({ kind: "unreachable", fault });
     expect(server.requests).toEqual([]);
   });
 
@@ -108,14 +116,14 @@ describe("TLS", () => {
       vi.unstubAllEnvs();
     });
     const server = await startVersionServer();
-    expect(await askServer(server, { keys: { "ca.crt": "" } })).toMatchObject({
+    expect(await queryServer(server, { keys: { "ca.crt": "" } })).toMatchObject({
       fault: "tls-failed",
     });
   });
 
   test("connects to the checked address, and rejects a host name that is not in the certificate", async () => {
     const server = await startVersionServer();
-    server.handle = saysVersion("9.1.0");
+    server.handle = respondWithVersion("9.1.0");
     expect([
       await fetchNamed(server, "localhost"),
       await fetchNamed(server, "es.example"),
@@ -135,14 +143,14 @@ describe("TLS", () => {
     const address = plain.address();
     const port = typeof address === "object" && address !== null ? address.port : 0;
     const url = `https://127.0.0.1:${port}`;
-    expect(await askServer(server, { keys: { url }, allow: ["127.0.0.1"] })).toMatchObject({
+    expect(await queryServer(server, { keys: { url }, allow: ["127.0.0.1"] })).toMatchObject({
       fault: "tls-failed",
     });
   });
 });
 
 describe("the allow list", () => {
-  test.each<readonly [string, Asking, string]>([
+  test.each<readonly [string, RequestOptions, string]>([
     ["a host that is not listed", { allow: ["es.example"] }, "not-allowed"],
     ["another port", { allow: ["127.0.0.1:1"] }, "not-allowed"],
     ["no host at all", { allow: [] }, "not-allowed"],
@@ -171,15 +179,15 @@ describe("the allow list", () => {
     ["a kind that has no version", { kind: "Deployment.apps" }, "unknown-kind"],
   ])("%s", async (_name, asking, fault) => {
     const server = await startVersionServer();
-    server.handle = saysVersion("9.1.0");
-    expect(await askServer(server, asking)).toEqual({ kind: "unreachable", fault });
+    server.handle = respondWithVersion("9.1.0");
+    expect(await queryServer(server, asking)).toEqual({ kind: "unreachable", fault });
     expect(server.requests).toEqual([]);
   });
 
   test("resolves a name once, and ignores later DNS answers", async () => {
     const server = await startVersionServer();
     const resolved: string[] = [];
-    await askServer(server, {
+    await queryServer(server, {
       ...named("192.0.2.1"),
       timeoutMs: 300,
       resolve: async (host) => {

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { abandonRenders } from "../../src/adapters/render/process/exit.ts";
+import { abortRenders } from "../../src/adapters/render/process/exit.ts";
 import type { PassOutcome } from "../../src/agent/reconcile/reconciler.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/agent/fake-stack.ts";
 import {
@@ -108,7 +108,7 @@ test("the exit handler kills a running program", async () => {
   const { render, starts } = await withScript("sleep 100");
   const rendering = render(APP);
   await expect.poll(starts, { timeout: 30_000 }).toBe(1);
-  abandonRenders();
+  abortRenders();
   expect((await rendering).errors).toEqual([expect.stringContaining("killed by SIGKILL")]);
 });
 

@@ -41,7 +41,7 @@ async function startStacks({ isWideForbidden = false } = {}) {
   const pool = new InformerPool({ client, findKind: async () => KIND, log: SILENT_LOG });
   onTestFinished(() => pool.stop());
   function follow(set: string) {
-    return pool.follow({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${set}` }, () => {});
+    return pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${set}` }, () => {});
   }
   function add(set: string, name: string, resourceVersion: string): void {
     const object = {
@@ -58,11 +58,11 @@ async function startStacks({ isWideForbidden = false } = {}) {
     );
   }
   await allAt("10");
-  return { server, stacks, follow, add, allAt };
+  return { server, stacks, watch: follow, add, allAt };
 }
 
 test("a stack that joins gets the events that are newer than its list, and no older ones", async () => {
-  const { server, follow, add, allAt } = await startStacks();
+  const { server, watch: follow, add, allAt } = await startStacks();
   server.version = "12";
   server.beforeList = async () => {
     add("late", "older", "11");
@@ -92,7 +92,7 @@ test("stacks watch separately if the wide watch is forbidden", async () => {
 });
 
 test("equal selections share one cache, which outlives the first to stop", async () => {
-  const { stacks, follow, add, allAt } = await startStacks();
+  const { stacks, watch: follow, add, allAt } = await startStacks();
   const twin = follow("a");
   expect(twin.state().objects).toBe(stacks[0].state().objects);
   stacks[0].stop();

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { stringify } from "yaml";
 import { openSourceCache } from "../../src/agent/render/source-cache.ts";
 import { type CheckOutOptions, checkOut, readManifests } from "../../src/agent/source/checkout.ts";
-import type { Desired } from "../../src/core/plan/model/look.ts";
+import type { DesiredState } from "../../src/core/plan/model/look.ts";
 import { FakeSource } from "../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../support/agent/plain-renderers.ts";
 import { runs } from "../support/runner/property-runs.ts";
@@ -158,7 +158,7 @@ it("gives the result of a cold checkout after any history, and keeps the identit
       const source = new FakeSource();
       const cache = openSourceCache();
       let state = INITIAL;
-      let active: Desired | undefined;
+      let active: DesiredState | undefined;
       for (const each of [{}, ...changes]) {
         const next = { ...state, ...each };
         const commit = source.commit(filesOf(next));

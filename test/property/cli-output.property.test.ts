@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseArguments } from "../../src/cli/arguments/parser.ts";
 import { renderJson } from "../../src/cli/output/document.ts";
-import { renderProblems } from "../../src/cli/output/errors.ts";
+import { renderValidationErrors } from "../../src/cli/output/errors.ts";
 import { progressFrame } from "../../src/cli/progress/frame.ts";
 import { progressLines } from "../../src/cli/progress/lines.ts";
 import { renderPlan } from "../../src/cli/status/plan.ts";
@@ -10,7 +10,7 @@ import { renderStatus } from "../../src/cli/status/report.ts";
 import { fitLine, textWidth } from "../../src/cli/terminal/fit.ts";
 import { type Line, paintLine, type Span } from "../../src/cli/terminal/line.ts";
 import { choosePalette, PLAIN } from "../../src/cli/terminal/palette.ts";
-import { redactAgain } from "../../src/core/documents/redaction.ts";
+import { redactStored } from "../../src/core/documents/redaction.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { NOW_MS } from "../support/documents/status-builder.ts";
 
@@ -63,7 +63,7 @@ const object = fc.record({
   cause: fc.record({ pod: hostile, reason: hostile, message: hostile }),
 });
 
-const value = fc.oneof(hostile, fc.dictionary(hostile, hostile, { maxKeys: 2 })).map(redactAgain);
+const value = fc.oneof(hostile, fc.dictionary(hostile, hostile, { maxKeys: 2 })).map(redactStored);
 
 const drift = fc.record({
   id: hostile,
@@ -111,7 +111,7 @@ test("no control or invisible character reaches the output, whatever names and v
       const rendered = [
         renderStatus({ stacks: [previous, next] }, view),
         renderPlan({ stacks: [next] }, view),
-        renderProblems(next.problems, PLAIN),
+        renderValidationErrors(next.problems, PLAIN),
         renderJson({ stacks: [next] }),
       ].flatMap((text) => text.split("\n"));
       const frame = progressFrame([next], { ...view, columns: 60, rows: 12 });

@@ -7,7 +7,7 @@ import type { ObjectPlan } from "../../src/core/plan/model/plan.ts";
 import { withStatus } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
 import { long, manifest } from "../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD, runningAt } from "../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, runningAt, snapshotOf } from "../support/plan/look-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const RUNS = runs(60, { sample: 20 });
@@ -108,8 +108,8 @@ function rollingOf(wanted: Manifest, was: JsonObject | undefined): JsonObject {
 }
 
 /** A model cluster in which a write is rolled out two passes later. */
-function openWorld(drawn: readonly Member[]): {
-  readonly look: () => ReturnType<typeof lookOf>;
+function openFixture(drawn: readonly Member[]): {
+  readonly snapshot: () => ReturnType<typeof snapshotOf>;
   readonly write: (keys: readonly string[]) => void;
   readonly isMoving: () => boolean;
 } {
@@ -122,9 +122,9 @@ function openWorld(drawn: readonly Member[]): {
   }
   let moving = new Set<string>();
   return {
-    look: () => {
+    snapshot: () => {
       const absent = git.map(({ id }) => objectKey(id)).filter((key) => !live.has(key));
-      return lookOf({ git, before, live: [...live.values()], absent });
+      return snapshotOf({ git, before, live: [...live.values()], absent });
     },
     write: (keys) => {
       for (const [index, wanted] of git.entries()) {
@@ -141,33 +141,33 @@ function openWorld(drawn: readonly Member[]): {
 test("an object reported as deadlocked is never written, and every permanent hold leads to a deadlock or to an object that is not held", () => {
   fc.assert(
     fc.property(members, (drawn) => {
-      expect(play(drawn)).toEqual({ belied: [], unexplained: [] });
+      expect(runScenario(drawn)).toEqual({ belied: [], unexplained: [] });
     }),
     RUNS,
   );
 });
 
 /** Runs passes until nothing changes. */
-function play(drawn: readonly Member[]): {
+function runScenario(drawn: readonly Member[]): {
   /** Reported as deadlocked, but written later. */
   readonly belied: readonly string[];
   /** Held forever without an explanation. */
   readonly unexplained: readonly string[];
 } {
-  const world = openWorld(drawn);
+  const context = openFixture(drawn);
   const told = new Set<string>();
   const belied: string[] = [];
   for (let pass = 0; pass < PASSES_MAX; pass += 1) {
-    const { objects } = decide(world.look()).plan;
+    const { objects } = decide(context.snapshot()).plan;
     const steps = objects.flatMap(({ ref, step }) => (step ? [objectKey(ref.id)] : []));
     belied.push(...steps.filter((key) => told.has(key)));
     for (const { conditions, ref } of objects) {
       if (conditions.some(({ type }) => type === "Deadlock")) told.add(objectKey(ref.id));
     }
-    if (steps.length === 0 && !world.isMoving()) {
+    if (steps.length === 0 && !context.isMoving()) {
       return { belied, unexplained: findUnexplained(objects, told) };
     }
-    world.write(steps);
+    context.write(steps);
   }
   throw new Error("it never ends");
 }

@@ -21,7 +21,7 @@ import {
   unionSets,
 } from "../../src/core/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
-import { playWrites, type Write } from "../support/ownership/ownership-history.ts";
+import { runWrites, type Write } from "../support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET } from "../support/ownership/tracked-kinds.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
@@ -133,7 +133,7 @@ describe("histories", () => {
     fc.assert(
       fc.property(HISTORY, WRITE, (history, last) => {
         if (last.apply === undefined) return;
-        const { object } = playWrites(WIDGET, [...history, last]);
+        const { object } = runWrites(WIDGET, [...history, last]);
         const own = fieldsOf(object, `${last.by}/Apply`);
         expect(textsOf(own)).toEqual(textsOf(ownedSet({ spec: last.apply["spec"] ?? {} }, schema)));
         expect(isEmptySet(differenceSets(own, everyPath(object, schema)))).toBe(true);
@@ -146,10 +146,10 @@ describe("histories", () => {
     fc.assert(
       fc.property(HISTORY, WRITE, (history, last) => {
         if (last.apply === undefined) return;
-        const once = playWrites(WIDGET, [...history, last]).object;
+        const once = runWrites(WIDGET, [...history, last]).object;
         // A map or a list that was emptied is null here; the server refuses it or leaves it out.
         if (JSON.stringify(once).includes(":null")) return;
-        const twice = playWrites(WIDGET, [...history, last, last]).object;
+        const twice = runWrites(WIDGET, [...history, last, last]).object;
         expect(twice).toEqual(once);
       }),
       runs(60),
@@ -160,8 +160,8 @@ describe("histories", () => {
     fc.assert(
       fc.property(HISTORY, WRITE, (history, last) => {
         if (last.update === undefined) return;
-        const before = playWrites(WIDGET, history).object;
-        const { object } = playWrites(WIDGET, [...history, last]);
+        const before = runWrites(WIDGET, history).object;
+        const { object } = runWrites(WIDGET, [...history, last]);
         expect(object["spec"]).toEqual(last.update["spec"]);
         const changes = compareValues(specOf(before), specOf(object), schema);
         const changed = unionSets(changes.added, changes.modified);
@@ -180,7 +180,7 @@ describe("histories", () => {
   test("entries come in the server's order, each identity once, none empty", () => {
     fc.assert(
       fc.property(HISTORY, (history) => {
-        const { object } = playWrites(WIDGET, history);
+        const { object } = runWrites(WIDGET, history);
         const entries = listAt(object, "metadata", "managedFields");
         const identities = entries.map(whoOf);
         expect(new Set(identities).size).toBe(identities.length);

@@ -6,7 +6,7 @@ import {
   HOUR_MS,
   MINUTE_MS,
   type Move,
-  playFight,
+  simulateFight,
 } from "../support/drift/play-fight.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
@@ -50,7 +50,7 @@ function mostIn(times: readonly number[], windowMs: number): number {
 test("reverts of an object never exceed the budget plus the slow rate", () => {
   fc.assert(
     fc.property(opponent, rules, (moves, given) => {
-      const { reverts } = playFight(moves, 12 * HOUR_MS, given);
+      const { reverts } = simulateFight(moves, 12 * HOUR_MS, given);
       // After the budget, the waits are 1, 2 and 5 minutes, so four more reverts start within ten
       // minutes.
       expect(mostIn(reverts, WINDOW_MS)).toBeLessThanOrEqual(given.budget * 4 + 4);
@@ -62,7 +62,7 @@ test("reverts of an object never exceed the budget plus the slow rate", () => {
 test("in slow mode, every foreign change is still reverted within half a window", () => {
   fc.assert(
     fc.property(opponent, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
-      const { reverts } = playFight(moves, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
+      const { reverts } = simulateFight(moves, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
       for (const { atMs } of moves) {
         const answered = reverts.some((at) => at >= atMs && at <= atMs + WINDOW_MS / 2);
         expect(answered).toBe(true);
@@ -75,7 +75,7 @@ test("in slow mode, every foreign change is still reverted within half a window"
 test("an object is no longer contested after one window without foreign changes", () => {
   fc.assert(
     fc.property(opponent, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
-      const { contested, reverts } = playFight(moves, 24 * HOUR_MS, { ...FIGHT_RULES, budget });
+      const { contested, reverts } = simulateFight(moves, 24 * HOUR_MS, { ...FIGHT_RULES, budget });
       const lastMs = Math.max(...reverts);
       expect(Math.max(0, ...contested.map(([, to]) => to))).toBeLessThanOrEqual(lastMs + WINDOW_MS);
     }),

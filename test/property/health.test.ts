@@ -6,7 +6,7 @@ import type { Expression } from "../../src/core/expression/expression.ts";
 import { parseExpression } from "../../src/core/expression/parser.ts";
 import type { Json, JsonObject } from "../../src/core/object/json.ts";
 import { assessHealth } from "../../src/core/rollout/health/health.ts";
-import { assessProgress } from "../../src/core/rollout/health/progress.ts";
+import { fingerprintProgress } from "../../src/core/rollout/health/progress.ts";
 import { readVersions } from "../../src/core/rollout/versions/running.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
@@ -123,7 +123,7 @@ describe("health", () => {
     fc.assert(
       fc.property(reading, (drawn) => {
         const verdict = assessHealth(drawn);
-        assessProgress(drawn, options);
+        fingerprintProgress(drawn, options);
         readVersions(drawn, options);
         expect(verdict.kind === "ok" || verdict.message.length > 0).toBe(true);
       }),

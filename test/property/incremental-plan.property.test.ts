@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { learnChanges } from "../../src/core/plan/memory.ts";
+import { findHistoryUpdates } from "../../src/core/plan/memory.ts";
 import { emptyStatus } from "../../src/core/status/empty-status.ts";
 import { StatusSummarizer } from "../../src/core/status/summary.ts";
 import { checkedPlanner, decide } from "../support/plan/decide.ts";
@@ -7,7 +7,7 @@ import { summarizePass } from "../support/plan/full-pass.ts";
 import { passRecord } from "../support/plan/plan-builder.ts";
 import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
-import { takeDice } from "./simulation/dice.ts";
+import { seededRandom } from "./simulation/dice.ts";
 
 const SEEDS = Array.from({ length: suiteSize({ sample: 10, soak: 300 }) }, (_, seed) => seed);
 const PASSES = 40;
@@ -15,21 +15,23 @@ const PASSES = 40;
 test.each(SEEDS)(
   "incremental and full planning agree on plan, object history and status (seed %i)",
   (seed) => {
-    const stack = new RandomStack(takeDice(seed));
+    const stack = new RandomStack(seededRandom(seed));
     const replan = checkedPlanner();
     const summarizer = new StatusSummarizer();
     let previous = emptyStatus("shop");
     for (let pass = 0; pass < PASSES; pass += 1) {
       stack.changeSomething();
-      const { plan, look } = decide(stack.observe(), { live: stack.live }, replan);
-      if (plan.questions.length > 0) continue;
-      const results = stack.execute(plan, look);
+      const { plan, snapshot } = decide(stack.observe(), { live: stack.live }, replan);
+      if (plan.queries.length > 0) continue;
+      const results = stack.execute(plan, snapshot);
       const everything = { ...plan, active: plan.objects };
-      expect(learnChanges(plan, results, look)).toEqual(learnChanges(everything, results, look));
+      expect(findHistoryUpdates(plan, results, snapshot)).toEqual(
+        findHistoryUpdates(everything, results, snapshot),
+      );
       const record = passRecord(plan, {
         results,
         previous,
-        now: new Date(look.nowMs).toISOString(),
+        now: new Date(snapshot.nowMs).toISOString(),
       });
       previous = summarizer.summarize(record).status;
       expect(previous).toEqual(summarizePass({ ...record, plan: everything }).status);

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { base64Of } from "../../src/core/base/encoding.ts";
 import { selectFiles } from "../../src/core/manifest/files/selection.ts";
 import type { TreeEntry } from "../../src/core/manifest/files/source-tree.ts";
-import type { WrittenManifest } from "../../src/core/manifest/manifest.ts";
+import type { ParsedManifest } from "../../src/core/manifest/manifest.ts";
 import { assembleManifests } from "../../src/core/manifest/parsing/assembly.ts";
 import { parseFile } from "../../src/core/manifest/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
@@ -134,7 +134,7 @@ test("base64Of agrees with Node", () => {
   );
 });
 
-const writtenManifest: fc.Arbitrary<WrittenManifest> = fc
+const writtenManifest: fc.Arbitrary<ParsedManifest> = fc
   .record({
     kind: fc.constantFrom("ConfigMap", "Namespace", "Thing"),
     namespace: fc.constantFrom("", "n", "shop"),
@@ -146,13 +146,13 @@ const writtenManifest: fc.Arbitrary<WrittenManifest> = fc
     id: { group: "", kind, namespace, name },
     apiVersion: "v1",
     body: { apiVersion: "v1", kind, metadata: { name, namespace } },
-    place: { file, line, column: 1 },
+    location: { file, line, column: 1 },
   }));
 
 test("the desired state does not depend on the order of files", () => {
   const revision = fc.uniqueArray(writtenManifest, {
     maxLength: 6,
-    selector: ({ place }) => `${place.file}:${String(place.line)}`,
+    selector: ({ location: place }) => `${place.file}:${String(place.line)}`,
   });
   const shuffled = revision.chain((written) =>
     fc.tuple(

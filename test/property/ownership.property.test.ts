@@ -61,9 +61,9 @@ const write: fc.Arbitrary<Write> = fc.record({
 });
 
 /** Our apply of a desired object, then writes by other managers. */
-const history = fc.record({ intent: tree, writes: fc.array(write, { maxLength: 5 }) });
+const history = fc.record({ desired: tree, writes: fc.array(write, { maxLength: 5 }) });
 
-function play(live: JsonObject, { manager, how, config }: Write): JsonObject {
+function runHistory(live: JsonObject, { manager, how, config }: Write): JsonObject {
   switch (how) {
     case "apply":
       return applyAs(manager, live, config);
@@ -76,16 +76,16 @@ function play(live: JsonObject, { manager, how, config }: Write): JsonObject {
   }
 }
 
-function look(live: JsonObject, intent: JsonObject): DriftFinding {
+function snapshot(live: JsonObject, desired: JsonObject): DriftFinding {
   return findDrift({
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
     live,
-    intent,
+    desired,
     rules: { manager: "lockstep", renamedFrom: [], allow: [] },
     neverTouched: { revert: [], labels: [] },
     released: [],
-    clean: intent,
-    applied: applyAs("lockstep", live, intent),
+    clean: desired,
+    applied: applyAs("lockstep", live, desired),
   });
 }
 
@@ -138,17 +138,17 @@ function expectedAfter(who: string, fields: FieldSet, found: readonly FoundDrift
 describe("drift and its revert, on a model of the API server", () => {
   test("an object that only we wrote has no drift", () => {
     fc.assert(
-      fc.property(tree, (intent) => {
-        expect(look(applyAs("lockstep", {}, intent), intent).found).toEqual([]);
+      fc.property(tree, (desired) => {
+        expect(snapshot(applyAs("lockstep", {}, desired), desired).found).toEqual([]);
       }),
     );
   });
 
   test("the transfer takes exactly the moved paths out of the foreign entries, and none gets lost", () => {
     fc.assert(
-      fc.property(history, ({ intent, writes }) => {
-        const live = writes.reduce(play, applyAs("lockstep", {}, intent));
-        const found = look(live, intent).found;
+      fc.property(history, ({ desired, writes }) => {
+        const live = writes.reduce(runHistory, applyAs("lockstep", {}, desired));
+        const found = snapshot(live, desired).found;
         const after = ownedBy(patched(live, found));
         const ours = after.get("lockstep/Apply") ?? EMPTY_SET;
         for (const [who, fields] of ownedBy(live)) {
@@ -162,15 +162,15 @@ describe("drift and its revert, on a model of the API server", () => {
 
   test("transfer and apply restore exactly what Git says after any foreign writes, and leave no drift", () => {
     fc.assert(
-      fc.property(history, ({ intent, writes }) => {
-        const live = writes.reduce(play, applyAs("lockstep", {}, intent));
+      fc.property(history, ({ desired, writes }) => {
+        const live = writes.reduce(runHistory, applyAs("lockstep", {}, desired));
         const reverted = applyAs(
           "lockstep",
-          patched(live, valueDrifts(look(live, intent))),
-          intent,
+          patched(live, valueDrifts(snapshot(live, desired))),
+          desired,
         );
-        expect(sorted(bodyOf(reverted))).toEqual(sorted(intent));
-        expect(valueDrifts(look(reverted, intent))).toEqual([]);
+        expect(sorted(bodyOf(reverted))).toEqual(sorted(desired));
+        expect(valueDrifts(snapshot(reverted, desired))).toEqual([]);
       }),
       runs(80),
     );

@@ -12,9 +12,9 @@ import {
   appliedAt,
   keyFrom,
   keyOf,
-  lookOf,
   NEW,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../support/plan/look-builder.ts";
 import { planLines } from "../support/plan/plan-lines.ts";
 import { runs } from "../support/runner/property-runs.ts";
@@ -71,7 +71,7 @@ function liveOf(each: Written): readonly JsonObject[] {
   }
 }
 
-function worldOf(all: readonly Written[]): WrittenLook {
+function contextOf(all: readonly Written[]): WrittenSnapshot {
   return {
     git: all.map(manifestOf),
     live: all.flatMap(liveOf),
@@ -87,10 +87,13 @@ describe("planPass", () => {
   test("the plan and its queries do not depend on the order of the manifests", () => {
     fc.assert(
       fc.property(written, fc.nat(), (all, turn) => {
-        const world = worldOf(all);
+        const context = contextOf(all);
         const pivot = turn % all.length;
-        const turned = [...world.git.slice(pivot), ...world.git.slice(0, pivot)].toReversed();
-        const [one, other] = [decide(lookOf(world)), decide(lookOf({ ...world, git: turned }))];
+        const turned = [...context.git.slice(pivot), ...context.git.slice(0, pivot)].toReversed();
+        const [one, other] = [
+          decide(snapshotOf(context)),
+          decide(snapshotOf({ ...context, git: turned })),
+        ];
         expect(other.lines).toEqual(one.lines);
         expect(other.asked).toEqual(one.asked);
       }),
@@ -101,7 +104,7 @@ describe("planPass", () => {
   test("no query is sent twice in one pass", () => {
     fc.assert(
       fc.property(written, (all) => {
-        const { asked } = decide(lookOf(worldOf(all)));
+        const { asked } = decide(snapshotOf(contextOf(all)));
         expect(asked).toEqual([...new Set(asked)]);
       }),
       RUNS,
@@ -111,20 +114,20 @@ describe("planPass", () => {
   test("after a pass whose writes all succeeded, the next one has no queries and no writes", () => {
     fc.assert(
       fc.property(written, (all) => {
-        const world = worldOf(all);
-        const first = decide(lookOf(world));
+        const context = contextOf(all);
+        const first = decide(snapshotOf(context));
         const results = new Map(
           first.plan.objects.flatMap(({ ref, step }) =>
             step === undefined ? [] : [[objectKey(ref.id), writtenBy(step)] as const],
           ),
         );
-        const memory = learnOutcomes(first.plan, results, first.look);
+        const memory = learnOutcomes(first.plan, results, first.snapshot);
         const live = new Map([
-          ...(world.live ?? []).map((object) => [keyOf(object), object] as const),
+          ...(context.live ?? []).map((object) => [keyOf(object), object] as const),
           ...[...results].map(([key, { object }]) => [key, object] as const),
         ]);
-        const absent = (world.absent ?? []).filter((id) => !live.has(keyFrom(id)));
-        const next = planPass(lookOf({ ...world, live: [...live.values()], absent, memory }));
+        const absent = (context.absent ?? []).filter((id) => !live.has(keyFrom(id)));
+        const next = planPass(snapshotOf({ ...context, live: [...live.values()], absent, memory }));
         expect(planLines(next).filter((line) => !/^(?:keep|hold) /.test(line))).toEqual([]);
         expect(next.objects).toHaveLength(all.length);
       }),
@@ -136,5 +139,5 @@ describe("planPass", () => {
 function writtenBy(step: WriteStep): { readonly kind: "written"; readonly object: JsonObject } {
   const isMoved = step.live !== undefined && step.transfer.length > 0;
   const onto = isMoved ? patchOwners(step.live, step.transfer) : step.live;
-  return { kind: "written", object: applyObject(onto, step.intent) };
+  return { kind: "written", object: applyObject(onto, step.desired) };
 }

@@ -27,7 +27,7 @@ const secretPath = fc.oneof(
 );
 
 const quietInput = {
-  place: { path: "r", cluster: "demo", stack: "shop" },
+  location: { path: "r", cluster: "demo", stack: "shop" },
   queue: EMPTY_QUEUE,
   nowMs: 0,
   lastCommitAtMs: undefined,

@@ -3,43 +3,47 @@ import { describe, expect, test } from "vitest";
 import {
   edit,
   isConverged,
+  type ModelObject,
+  type ModelSpec,
+  type ModelWrite,
   roll,
   runPass,
   trueCeil,
   trueFloor,
   vanish,
-  type Wish,
-  type WorldObject,
-  type WorldWrite,
 } from "../support/rollout/rollout-world.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 /** One event in a scenario. */
-type Happening =
-  | { readonly kind: "commit"; readonly wishes: readonly Wish[]; readonly isSatisfiable: boolean }
+type ModelEvent =
+  | {
+      readonly kind: "commit";
+      readonly edits: readonly ModelSpec[];
+      readonly isSatisfiable: boolean;
+    }
   | { readonly kind: "pass"; readonly order: readonly number[] }
   | { readonly kind: "roll"; readonly objects: readonly number[]; readonly times: number }
-  | { readonly kind: "edit"; readonly object: number; readonly wish: Wish }
+  | { readonly kind: "edit"; readonly object: number; readonly wish: ModelSpec }
   | { readonly kind: "delete"; readonly object: number };
 
 const SIZE_MAX = 6;
 const indexes = [...Array(SIZE_MAX).keys()];
 
-const wish: fc.Arbitrary<Wish> = fc.record({
+const spec: fc.Arbitrary<ModelSpec> = fc.record({
   version: fc.integer({ min: 1, max: 4 }),
   config: fc.integer({ min: 0, max: 1 }),
   bad: fc.oneof({ weight: 4, arbitrary: fc.constant(false) }, fc.boolean()),
 });
-const wishes = fc.array(wish, { minLength: SIZE_MAX, maxLength: SIZE_MAX });
+const specs = fc.array(spec, { minLength: SIZE_MAX, maxLength: SIZE_MAX });
 const order = fc.shuffledSubarray(indexes, { minLength: SIZE_MAX });
 const someObject = fc.nat({ max: SIZE_MAX - 1 });
 
-const happening: fc.Arbitrary<Happening> = fc.oneof(
+const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
   {
     weight: 3,
     arbitrary: fc.record({
       kind: fc.constant("commit" as const),
-      wishes,
+      edits: specs,
       isSatisfiable: fc.oneof({ weight: 4, arbitrary: fc.constant(true) }, fc.boolean()),
     }),
   },
@@ -54,13 +58,13 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   },
   {
     weight: 2,
-    arbitrary: fc.record({ kind: fc.constant("edit" as const), object: someObject, wish }),
+    arbitrary: fc.record({ kind: fc.constant("edit" as const), object: someObject, wish: spec }),
   },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("delete" as const), object: someObject }) },
 );
 
 /** Chains and other graphs of two to six objects: each depends on some of those before it. */
-const graph: fc.Arbitrary<() => WorldObject[]> = fc
+const graph: fc.Arbitrary<() => ModelObject[]> = fc
   .record({
     size: fc.oneof(fc.integer({ min: 2, max: 3 }), fc.integer({ min: 2, max: SIZE_MAX })),
     kinds: fc.array(fc.constantFrom("pods" as const, "status" as const), {
@@ -72,7 +76,7 @@ const graph: fc.Arbitrary<() => WorldObject[]> = fc
       maxLength: SIZE_MAX * SIZE_MAX,
     }),
     isChain: fc.boolean(),
-    wishes,
+    edits: specs,
   })
   .map(
     (drawn) => () =>
@@ -82,7 +86,7 @@ const graph: fc.Arbitrary<() => WorldObject[]> = fc
         targets: indexes
           .slice(0, index)
           .filter((at) => (drawn.isChain ? at === index - 1 : drawn.edges[index * SIZE_MAX + at])),
-        git: drawn.wishes[index] ?? { version: 1, config: 0, bad: false },
+        git: drawn.edits[index] ?? { version: 1, config: 0, bad: false },
         applied: undefined,
         live: undefined,
         pods: [],
@@ -90,53 +94,53 @@ const graph: fc.Arbitrary<() => WorldObject[]> = fc
   );
 
 function commit(
-  world: readonly WorldObject[],
-  drawn: readonly Wish[],
+  model: readonly ModelObject[],
+  drawn: readonly ModelSpec[],
   isSatisfiable: boolean,
 ): void {
-  for (const each of world) {
+  for (const each of model) {
     const asked = drawn[each.index] ?? each.git;
-    const highest = Math.min(...each.targets.map((index) => world[index]?.git.version ?? 0));
+    const highest = Math.min(...each.targets.map((index) => model[index]?.git.version ?? 0));
     each.git = isSatisfiable ? { ...asked, version: Math.min(asked.version, highest) } : asked;
   }
 }
 
-function happen(
-  world: readonly WorldObject[],
-  what: Happening,
-  onWrite: (write: WorldWrite) => void,
+function applyEvent(
+  model: readonly ModelObject[],
+  what: ModelEvent,
+  onWrite: (write: ModelWrite) => void,
 ): void {
   switch (what.kind) {
     case "commit":
-      commit(world, what.wishes, what.isSatisfiable);
+      commit(model, what.edits, what.isSatisfiable);
       return;
     case "pass":
-      runPass(world, what.order, onWrite);
+      runPass(model, what.order, onWrite);
       return;
     case "roll":
-      for (const index of what.objects) rollTimes(world[index], what.times);
+      for (const index of what.objects) rollTimes(model[index], what.times);
       return;
     case "edit":
-      edit(world[what.object], what.wish);
+      edit(model[what.object], what.wish);
       return;
     case "delete":
-      vanish(world[what.object]);
+      vanish(model[what.object]);
   }
 }
 
-function rollTimes(object: WorldObject | undefined, times: number): void {
+function rollTimes(object: ModelObject | undefined, times: number): void {
   if (object === undefined) return;
   for (let time = 0; time < times; time += 1) roll(object);
 }
 
 /** The edges that a write made worse: the dependent is above its target now and the write moved it there. */
 function violations(
-  world: readonly WorldObject[],
-  { object: written, before }: WorldWrite,
+  model: readonly ModelObject[],
+  { object: written, before }: ModelWrite,
 ): string[] {
-  return world.flatMap((dependent) =>
+  return model.flatMap((dependent) =>
     dependent.targets.flatMap((index) => {
-      const target = world[index];
+      const target = model[index];
       if (target === undefined || dependent.live === undefined) return [];
       const isAbove = trueCeil(dependent) > trueFloor(target);
       const isRaised = written === dependent && trueCeil(dependent) > before.ceil;
@@ -147,15 +151,15 @@ function violations(
 }
 
 describe("the version skew rule in a small model", () => {
-  const story = fc.array(happening, { minLength: 20, maxLength: 60 });
+  const scenario = fc.array(modelEvent, { minLength: 20, maxLength: 60 });
 
   test("no write of ours makes a dependent run above its target's lowest version", () => {
     fc.assert(
-      fc.property(graph, story, (start, happenings) => {
-        const world = start();
+      fc.property(graph, scenario, (start, events) => {
+        const model = start();
         const found: string[] = [];
-        for (const what of happenings) {
-          happen(world, what, (write) => found.push(...violations(world, write)));
+        for (const what of events) {
+          applyEvent(model, what, (write) => found.push(...violations(model, write)));
         }
         expect(found).toEqual([]);
       }),
@@ -165,19 +169,19 @@ describe("the version skew rule in a small model", () => {
 
   test("every satisfiable stack converges when commits stop", () => {
     fc.assert(
-      fc.property(graph, story, wishes, order, (start, happenings, ...[last, passOrder]) => {
-        const world = start();
-        for (const what of happenings) happen(world, what, () => undefined);
+      fc.property(graph, scenario, specs, order, (start, events, ...[last, passOrder]) => {
+        const model = start();
+        for (const what of events) applyEvent(model, what, () => undefined);
         commit(
-          world,
+          model,
           last.map((each) => ({ ...each, bad: false })),
           true,
         );
-        for (let round = 0; round < 80 && !world.every(isConverged); round += 1) {
-          runPass(world, passOrder, () => undefined);
-          for (const each of world) roll(each);
+        for (let round = 0; round < 80 && !model.every(isConverged); round += 1) {
+          runPass(model, passOrder, () => undefined);
+          for (const each of model) roll(each);
         }
-        expect(world.filter((each) => !isConverged(each)).map((each) => each.index)).toEqual([]);
+        expect(model.filter((each) => !isConverged(each)).map((each) => each.index)).toEqual([]);
       }),
       { seed: 2, ...runs(80) },
     );

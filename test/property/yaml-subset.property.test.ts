@@ -60,7 +60,7 @@ function summarize(documents: Iterable<YamlDocument>): unknown {
   if (all.some(({ isBroken }) => isBroken)) return "syntax error";
   return all
     .filter(({ value, problems }) => value !== null || problems.length > 0)
-    .map(({ value, placeOf, ...rest }) => ({
+    .map(({ value, positionOf: placeOf, ...rest }) => ({
       ...rest,
       json: JSON.stringify(value),
       places: [placeOf([]), ...Object.keys(value ?? {}).map((key) => placeOf([key, 0]))],

@@ -8,20 +8,25 @@ import {
 } from "../../../src/core/object/json.ts";
 import { apiVersionOf } from "../../../src/core/object/object-id.ts";
 import { badRequest, StatusError } from "../base/status-error.ts";
-import type { Resource, World } from "../kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../kinds/model/resource.ts";
 import { inVersion } from "../requests/call/identity.ts";
-import type { ObjectAnswer } from "../requests/call/object-call.ts";
-import { answerCall } from "../requests/dispatch.ts";
+import type { CallResult } from "../requests/call/object-call.ts";
+import { handleCall } from "../requests/dispatch.ts";
 import { readSelection } from "../requests/read/reads.ts";
 import { scaleColumns } from "../tables/built-in-columns.ts";
 import { partialMetadata, renderTable } from "../tables/table.ts";
 import type { ApiRequest } from "./http/api-request.ts";
-import { checkContentType, chooseForm, type Form, PROTOBUF } from "./http/negotiation.ts";
+import {
+  checkContentType,
+  negotiateFormat,
+  PROTOBUF,
+  type ResponseFormat,
+} from "./http/negotiation.ts";
 import { objectReply, type Reply, textReply, warningHeaders } from "./http/reply.ts";
 import type { ObjectsTarget } from "./http/target.ts";
 import type { Verb } from "./http/verb.ts";
 import { type ProtobufDecoder, WireError } from "./protobuf/protobuf-decoder.ts";
-import type { ToldLines } from "./watch/watch-events.ts";
+import type { WatchLineCache } from "./watch/watch-events.ts";
 import { readWatchOptions } from "./watch/watch-options.ts";
 import { startWatch, type WatchClient } from "./watch/watch-stream.ts";
 
@@ -33,29 +38,29 @@ interface ObjectsRequest {
 }
 
 interface ObjectsContext {
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly protobuf: ProtobufDecoder;
 }
 
 /** @throws {StatusError} */
-export function answerObjects(asked: ObjectsRequest, context: ObjectsContext): Reply {
-  const { request, target, verb } = asked;
-  const { world } = context;
+export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsContext): Reply {
+  const { request, target, verb } = objectsRequest;
+  const { context: world } = context;
   const { resource, namespace, subresource } = target;
   // Custom kinds also accept a create at an object's path, and take the name from the body.
   const name = verb === "create" && subresource === "" ? "" : target.name;
   const { isCustom } = resource;
   const { query, userAgent } = request;
-  const hasBody = asked.body.length > 0;
+  const hasBody = objectsRequest.body.length > 0;
   checkContentType({ verb, isCustom, contentType: request.contentType, hasBody });
-  const form = chooseForm(request.accept, { isCustom, verb });
+  const form = negotiateFormat(request.accept, { isCustom, verb });
   if (form.shape === "table") readIncluded(query);
-  const { contentType, body } = textOf(asked, context);
-  const answer = answerCall(
+  const { contentType, body } = textOf(objectsRequest, context);
+  const result = handleCall(
     { verb, resource, namespace, name, subresource, query, contentType, body, userAgent },
     world,
   );
-  return replyOf(answer, { asked, form, now: world.now() });
+  return replyOf(result, { asked: objectsRequest, form, now: world.now() });
 }
 
 /** The body as text, with protobuf converted to JSON. @throws {StatusError} 400. */
@@ -78,23 +83,27 @@ function textOf(
 }
 
 function replyOf(
-  answer: ObjectAnswer,
-  { asked, form, now }: { asked: ObjectsRequest; form: Form; now: number },
+  result: CallResult,
+  {
+    asked: objectsRequest,
+    form,
+    now,
+  }: { asked: ObjectsRequest; form: ResponseFormat; now: number },
 ): Reply {
-  const { request, target } = asked;
-  if (answer.text !== undefined) return textReply(answer.code, answer.text);
-  const resource = shapedAs(target);
+  const { request, target } = objectsRequest;
+  if (result.text !== undefined) return textReply(result.code, result.text);
+  const resource = resourceToFormat(target);
   const body =
     resource === undefined
-      ? answer.body
-      : shapeAnswer(answer.body, { form, resource, query: request.query, now });
-  const reply = objectReply(body, { status: answer.code, syntax: form.syntax, request });
-  const warning = warningHeaders(answer.warnings);
+      ? result.body
+      : formatResult(result.body, { form, resource, query: request.query, now });
+  const reply = objectReply(body, { status: result.code, syntax: form.syntax, request });
+  const warning = warningHeaders(result.warnings);
   return warning.length === 0 ? reply : { ...reply, headers: { warning } };
 }
 
 /** The resource that formats the result, or `undefined` if the result is always sent as it is. */
-function shapedAs({ resource, subresource }: ObjectsTarget): ShapedResource | undefined {
+function resourceToFormat({ resource, subresource }: ObjectsTarget): FormattedResource | undefined {
   switch (subresource) {
     case "":
     case "status":
@@ -113,9 +122,9 @@ function shapedAs({ resource, subresource }: ObjectsTarget): ShapedResource | un
 }
 
 interface WatchContext {
-  readonly world: World;
-  readonly told: ToldLines;
-  readonly onDefect: (error: unknown) => void;
+  readonly context: ClusterContext;
+  readonly told: WatchLineCache;
+  readonly onInternalError: (error: unknown) => void;
 }
 
 /**
@@ -123,14 +132,14 @@ interface WatchContext {
  *
  * @throws {StatusError}
  */
-export function answerWatch(
+export function handleWatch(
   { request, target }: Omit<ObjectsRequest, "body" | "verb">,
   client: WatchClient,
-  { world, told, onDefect }: WatchContext,
+  { context, told: lineCache, onInternalError }: WatchContext,
 ): () => void {
   const { resource, namespace, name } = target;
   const { query } = request;
-  const form = chooseForm(request.accept, { isCustom: resource.isCustom, verb: "watch" });
+  const form = negotiateFormat(request.accept, { isCustom: resource.isCustom, verb: "watch" });
   const selects = readSelection(query, resource);
   const options = readWatchOptions(query);
   if (form.shape === "table") readIncluded(query);
@@ -138,26 +147,32 @@ export function answerWatch(
     resource,
     namespace,
     options,
-    told,
+    told: lineCache,
     // Table lines cannot be shared: ages depend on the time, and only the first line has the
     // columns.
     form: form.shape === "table" ? undefined : `${form.shape} ${form.version}`,
-    onDefect,
+    onInternalError,
     selects: (object: JsonObject) =>
       selects(object) && (name === "" || textAt(object, "metadata", "name") === name),
     shape: (stored: JsonObject, isFirst: boolean) =>
-      shapeEvent(inVersion(stored, resource), { isFirst, form, resource, query, now: world.now() }),
+      formatEvent(inVersion(stored, resource), {
+        isFirst,
+        form,
+        resource,
+        query,
+        now: context.now(),
+      }),
   };
-  return startWatch(watch, client, world);
+  return startWatch(watch, client, context);
 }
 
 type Included = "None" | "Metadata" | "Object";
 
-type ShapedResource = Pick<Resource, "group" | "version" | "kind" | "isCustom" | "columns">;
+type FormattedResource = Pick<Resource, "group" | "version" | "kind" | "isCustom" | "columns">;
 
-interface Shaping {
-  readonly form: Form;
-  readonly resource: ShapedResource;
+interface FormatOptions {
+  readonly form: ResponseFormat;
+  readonly resource: FormattedResource;
   readonly query: URLSearchParams;
   /** Epoch milliseconds, for ages. */
   readonly now: number;
@@ -171,12 +186,12 @@ const INCLUDED: readonly Included[] = ["None", "Metadata", "Object"];
  *
  * @throws {StatusError} 406 if a list shape is requested for an object, or the reverse.
  */
-export function shapeAnswer(body: JsonObject, shaping: Shaping): JsonObject {
-  const { resource, form } = shaping;
+export function formatResult(body: JsonObject, formatOptions: FormatOptions): JsonObject {
+  const { resource, form } = formatOptions;
   const { shape } = form;
   if (shape === "object" || textAt(body, "kind") === "Status") return body;
   const items = isList(body) ? listAt(body, "items").filter(isJsonObject) : undefined;
-  if (shape === "table") return tableOf(body, items ?? [body], shaping);
+  if (shape === "table") return tableOf(body, items ?? [body], formatOptions);
   if (shape === "metadata-list") {
     if (items === undefined) {
       throw wrongShape("PartialObjectMetadataList", "not a list", { body, resource });
@@ -199,15 +214,15 @@ export function shapeAnswer(body: JsonObject, shaping: Shaping): JsonObject {
  * Formats one watch event's object, or returns `undefined` for a list shape. Only the first table
  * has column definitions.
  */
-export function shapeEvent(
+export function formatEvent(
   object: JsonObject,
-  { isFirst, ...shaping }: Shaping & { readonly isFirst: boolean },
+  { isFirst, ...formatOptions }: FormatOptions & { readonly isFirst: boolean },
 ): JsonObject | undefined {
-  const { form } = shaping;
+  const { form } = formatOptions;
   if (form.shape === "object") return object;
   if (form.shape === "metadata-list") return undefined;
   if (form.shape !== "table") return partialMetadata(object, form.version);
-  const table = tableOf(object, [object], shaping);
+  const table = tableOf(object, [object], formatOptions);
   return isFirst ? table : { ...table, columnDefinitions: null };
 }
 
@@ -224,7 +239,7 @@ function readIncluded(query: URLSearchParams): Included {
 function tableOf(
   body: JsonObject,
   items: readonly JsonObject[],
-  { form, resource, query, now }: Shaping,
+  { form, resource, query, now }: FormatOptions,
 ): JsonObject {
   const includeObject = readIncluded(query);
   const typed = items.map((item) => withType(item, resource));
@@ -239,7 +254,7 @@ function tableOf(
 }
 
 /** List items omit apiVersion and kind, but table rows include them. */
-function withType(item: JsonObject, resource: ShapedResource): JsonObject {
+function withType(item: JsonObject, resource: FormattedResource): JsonObject {
   return { kind: resource.kind, apiVersion: apiVersionOf(resource), ...item };
 }
 
@@ -258,18 +273,18 @@ function listMetadata(body: JsonObject): JsonObject {
 }
 
 function wrongShape(
-  asked: string,
+  objectsRequest: string,
   found: string,
-  { body, resource }: { readonly body: JsonObject; readonly resource: ShapedResource },
+  { body, resource }: { readonly body: JsonObject; readonly resource: FormattedResource },
 ): StatusError {
   return new StatusError(406, {
     reason: "NotAcceptable",
-    message: `you requested ${asked}, but the requested object is ${found} (*${goType(body, resource)})`,
+    message: `you requested ${objectsRequest}, but the requested object is ${found} (*${goType(body, resource)})`,
   });
 }
 
 /** The Go type name that the real server's message uses. */
-function goType(body: JsonObject, { group, isCustom }: ShapedResource): string {
+function goType(body: JsonObject, { group, isCustom }: FormattedResource): string {
   if (isCustom) return isList(body) ? "unstructured.UnstructuredList" : "unstructured.Unstructured";
   const folder = group === "" ? "core" : group.split(".")[0];
   return `${folder ?? ""}.${textAt(body, "kind") ?? ""}`;

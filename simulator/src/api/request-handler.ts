@@ -1,32 +1,32 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { noSuchResource, StatusError } from "../base/status-error.ts";
-import type { World } from "../kinds/model/resource.ts";
+import type { ClusterContext } from "../kinds/model/resource.ts";
 import { deprecationOf } from "../requests/dispatch.ts";
-import { answerDiscovery } from "./discovery/discovery-documents.ts";
-import { answerOpenApi, type OpenApi } from "./discovery/open-api.ts";
-import { type ApiRequest, readBody, readHead, refusals } from "./http/api-request.ts";
-import { type Backlog, Outlet } from "./http/outlet.ts";
-import { type Reply, refusalReply, sendReply, textReply, warningHeaders } from "./http/reply.ts";
+import { handleDiscovery } from "./discovery/discovery-documents.ts";
+import { handleOpenApi, type OpenApi } from "./discovery/open-api.ts";
+import { type ApiRequest, httpErrors, readBody, readHead } from "./http/api-request.ts";
+import { type Backlog, ResponseWriter } from "./http/outlet.ts";
+import { errorReply, type Reply, sendReply, textReply, warningHeaders } from "./http/reply.ts";
 import type { ObjectsTarget, Target } from "./http/target.ts";
-import { chooseVerb, isConnection, refuseConnection } from "./http/verb.ts";
-import { answerObjects, answerWatch } from "./object-handler.ts";
+import { chooseVerb, connectionError, isConnection } from "./http/verb.ts";
+import { handleObjects, handleWatch } from "./object-handler.ts";
 import type { ProtobufDecoder } from "./protobuf/protobuf-decoder.ts";
 import { parsePath } from "./request-path.ts";
-import { answerAbout } from "./server-info.ts";
-import type { ToldLines } from "./watch/watch-events.ts";
+import { handleServerInfo } from "./server-info.ts";
+import type { WatchLineCache } from "./watch/watch-events.ts";
 import type { WatchClient } from "./watch/watch-stream.ts";
 
 /** What all requests share. */
 export interface RequestContext {
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly openApi: OpenApi;
   readonly protobuf: ProtobufDecoder;
   /** `HOST:PORT`. */
   readonly address: string;
   readonly isAllowed: (authorization: string) => boolean;
-  readonly onDefect: (error: unknown) => void;
+  readonly onInternalError: (error: unknown) => void;
   readonly backlog: Backlog;
-  readonly told: ToldLines;
+  readonly told: WatchLineCache;
   /** The stop functions of the running watches. */
   readonly watches: Set<() => void>;
 }
@@ -39,10 +39,10 @@ const NOT_FOUND = "404 page not found\n";
 const BODILESS = ["GET", "HEAD", "OPTIONS"];
 
 /**
- * Handles any request, and never rejects. An internal error goes to `onDefect`, and the client gets
+ * Handles any request, and never rejects. An internal error goes to `onInternalError`, and the client gets
  * a generic 500.
  */
-export async function answerRequest(
+export async function handleRequest(
   message: IncomingMessage,
   response: ServerResponse,
   context: RequestContext,
@@ -50,17 +50,17 @@ export async function answerRequest(
   const request = readHead(message);
   // Ignore errors from a client that has disconnected.
   response.on("error", () => {});
-  const outlet = new Outlet(response, context.backlog);
-  const client = { response, outlet };
+  const writer = new ResponseWriter(response, context.backlog);
+  const client = { response, outlet: writer };
   try {
     const reply = await chooseReply(message, client, { context, request });
     if (reply !== undefined) sendReply(client, reply);
   } catch (error) {
     if (error instanceof StatusError) {
-      sendReply(client, refusalReply(error, request));
+      sendReply(client, errorReply(error, request));
     } else if (!message.destroyed || message.complete) {
-      context.onDefect(error);
-      sendReply(client, refusalReply(refusals.internal(), request));
+      context.onInternalError(error);
+      sendReply(client, errorReply(httpErrors.internal(), request));
     }
   } finally {
     // Discard any unread body.
@@ -74,58 +74,58 @@ async function chooseReply(
   client: WatchClient,
   { context, request }: { context: RequestContext; request: ApiRequest | undefined },
 ): Promise<Reply | undefined> {
-  if (!context.isAllowed(message.headers.authorization ?? "")) throw refusals.unauthorized();
-  if (!context.backlog.makeRoom()) throw refusals.tooManyRequests();
+  if (!context.isAllowed(message.headers.authorization ?? "")) throw httpErrors.unauthorized();
+  if (!context.backlog.makeRoom()) throw httpErrors.tooManyRequests();
   if (request === undefined) return textReply(400, "400 Bad Request");
-  const target = parsePath(request.path, context.world.catalogue);
+  const target = parsePath(request.path, context.context.catalogue);
   return target.kind === "objects"
-    ? answerTarget(message, client, { context, request, target })
-    : answerDocument(target, request, context);
+    ? handleTarget(message, client, { context, request, target })
+    : handleDocument(target, request, context);
 }
 
-function answerDocument(
+function handleDocument(
   target: Exclude<Target, ObjectsTarget>,
   request: ApiRequest,
-  { world, openApi, address }: RequestContext,
+  { context, openApi, address }: RequestContext,
 ): Reply {
-  const resources = world.catalogue.resources();
+  const resources = context.catalogue.resources();
   switch (target.kind) {
     case "nothing":
       if (target.form === "text") return textReply(404, NOT_FOUND);
       throw noSuchResource();
     case "discovery":
-      return answerDiscovery(target.document, request, { resources, address });
+      return handleDiscovery(target.document, request, { resources, address });
     case "openapi":
-      return answerOpenApi(target.document, request, openApi);
+      return handleOpenApi(target.document, request, openApi);
     case "about":
-      return answerAbout(target.document, request, resources);
+      return handleServerInfo(target.document, request, resources);
   }
 }
 
-interface Asked {
+interface RoutedRequest {
   readonly context: RequestContext;
   readonly request: ApiRequest;
   readonly target: ObjectsTarget;
 }
 
-async function answerTarget(
+async function handleTarget(
   message: IncomingMessage,
   client: WatchClient,
-  asked: Asked,
+  routed: RoutedRequest,
 ): Promise<Reply | undefined> {
-  const { context, request, target } = asked;
-  if (isConnection(target)) throw refuseConnection(target, context.world);
+  const { context, request, target } = routed;
+  if (isConnection(target)) throw connectionError(target, context.context);
   const verb = chooseVerb(request.method, target, request.query);
   if (verb === undefined) return textReply(404, NOT_FOUND);
   warnOfDeprecation(client.response, target);
   if (verb === "watch") {
-    watch(client, asked);
+    watch(client, routed);
     return undefined;
   }
   const body = BODILESS.includes(request.method)
     ? NO_BODY
     : await readBody(message, context.backlog);
-  return answerObjects({ request, target, verb, body }, context);
+  return handleObjects({ request, target, verb, body }, context);
 }
 
 /**
@@ -136,10 +136,10 @@ function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget
   if (deprecated !== undefined) response.setHeader("warning", warningHeaders([deprecated]));
 }
 
-function watch(client: WatchClient, asked: Asked): void {
-  const { watches } = asked.context;
-  if (watches.size >= WATCHES_MAX) throw refusals.tooManyRequests();
-  const end = answerWatch(asked, client, asked.context);
+function watch(client: WatchClient, routed: RoutedRequest): void {
+  const { watches } = routed.context;
+  if (watches.size >= WATCHES_MAX) throw httpErrors.tooManyRequests();
+  const end = handleWatch(routed, client, routed.context);
   watches.add(end);
   client.response.on("close", () => {
     watches.delete(end);

@@ -2,11 +2,11 @@ import type { Catalogue, Resource } from "../kinds/model/resource.ts";
 import type { Discovery, ObjectsTarget, Target } from "./http/target.ts";
 import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./server-info.ts";
 
-const NO_TEXT: Target = { kind: "nothing", form: "text" };
+const NOT_FOUND_TEXT: Target = { kind: "nothing", form: "text" };
 const VERSION: Target = { kind: "about", document: { kind: "version" } };
-const NO_STATUS: Target = { kind: "nothing", form: "status" };
+const NOT_FOUND_STATUS: Target = { kind: "nothing", form: "status" };
 
-interface Below {
+interface GroupVersionPath {
   readonly group: string;
   readonly version: string;
   readonly rest: readonly string[];
@@ -25,7 +25,7 @@ export function parsePath(path: string, catalogue: Catalogue): Target {
   if (first === "api") return parseCore(rest, catalogue);
   if (first === "apis") return parseGroup(rest, catalogue);
   if (first === "openapi") return parseOpenApi(rest);
-  if (first === "version") return rest.length === 0 ? VERSION : NO_STATUS;
+  if (first === "version") return rest.length === 0 ? VERSION : NOT_FOUND_STATUS;
   return parseHealth(path);
 }
 
@@ -33,7 +33,7 @@ function parseHealth(path: string): Target {
   const [, endpoint = "", check = "", ...more] = path.split("/");
   const isKnown = HEALTH_ENDPOINTS.includes(endpoint) && more.length === 0;
   const isCheck = check === "" || HEALTH_CHECKS.includes(check);
-  if (!isKnown || !isCheck || path.endsWith("/")) return NO_TEXT;
+  if (!isKnown || !isCheck || path.endsWith("/")) return NOT_FOUND_TEXT;
   return { kind: "about", document: { kind: "health", endpoint, check } };
 }
 
@@ -41,27 +41,30 @@ function parseOpenApi([version, ...rest]: readonly string[]): Target {
   if (version === "v2" && rest.length === 0) {
     return { kind: "openapi", document: { kind: "whole" } };
   }
-  if (version !== "v3") return NO_TEXT;
+  if (version !== "v3") return NOT_FOUND_TEXT;
   if (rest.length === 0) return { kind: "openapi", document: { kind: "index" } };
   return { kind: "openapi", document: { kind: "group", path: rest.join("/") } };
 }
 
 function parseCore([version, ...rest]: readonly string[], catalogue: Catalogue): Target {
   if (version === undefined) return discovery({ kind: "core-versions" });
-  if (version !== "v1") return NO_STATUS;
-  return parseBelow({ group: "", version, rest }, catalogue);
+  if (version !== "v1") return NOT_FOUND_STATUS;
+  return parseGroupVersion({ group: "", version, rest }, catalogue);
 }
 
 function parseGroup([group, version, ...rest]: readonly string[], catalogue: Catalogue): Target {
   if (group === undefined) return discovery({ kind: "groups" });
   const members = catalogue.resources().filter((each) => each.group === group);
-  if (group === "" || members.length === 0) return NO_TEXT;
+  if (group === "" || members.length === 0) return NOT_FOUND_TEXT;
   if (version === undefined) return discovery({ kind: "group", group });
-  if (!members.some((each) => each.version === version)) return nothingIn(members);
-  return parseBelow({ group, version, rest }, catalogue);
+  if (!members.some((each) => each.version === version)) return notFoundIn(members);
+  return parseGroupVersion({ group, version, rest }, catalogue);
 }
 
-function parseBelow({ group, version, rest }: Below, catalogue: Catalogue): Target {
+function parseGroupVersion(
+  { group, version, rest }: GroupVersionPath,
+  catalogue: Catalogue,
+): Target {
   const members = catalogue
     .resources()
     .filter((each) => each.group === group && each.version === version);
@@ -71,7 +74,7 @@ function parseBelow({ group, version, rest }: Below, catalogue: Catalogue): Targ
   const found = parseObjects(isWatch ? rest.slice(1) : rest, (plural) =>
     catalogue.find({ group, version, plural }),
   );
-  if (found === undefined) return nothingIn(members);
+  if (found === undefined) return notFoundIn(members);
   return { ...found, isWatch };
 }
 
@@ -79,8 +82,8 @@ function discovery(document: Discovery): Target {
   return { kind: "discovery", document };
 }
 
-function nothingIn(members: readonly Resource[]): Target {
-  return members.every((each) => each.isCustom) ? NO_TEXT : NO_STATUS;
+function notFoundIn(members: readonly Resource[]): Target {
+  return members.every((each) => each.isCustom) ? NOT_FOUND_TEXT : NOT_FOUND_STATUS;
 }
 
 type Objects = Omit<ObjectsTarget, "isWatch">;

@@ -4,7 +4,7 @@ import type { Resource } from "../kinds/model/resource.ts";
 import type { ApiRequest } from "./http/api-request.ts";
 import { parseAccept } from "./http/negotiation.ts";
 import { type Reply, textReply } from "./http/reply.ts";
-import type { About } from "./http/target.ts";
+import type { ServerInfo } from "./http/target.ts";
 
 const OTHER_PATHS = [
   "/api",
@@ -36,31 +36,28 @@ const VERSION: JsonObject = {
 };
 
 /** Serves the path list, the version and the health endpoints. @throws {StatusError} 405 or 406. */
-export function answerAbout(
-  about: About,
+export function handleServerInfo(
+  info: ServerInfo,
   request: ApiRequest,
   resources: readonly Resource[],
 ): Reply {
-  switch (about.kind) {
+  switch (info.kind) {
     case "paths":
       return documentReply({ paths: pathsOf(resources) });
     case "version":
       checkVersionRequest(request);
       return documentReply(VERSION);
     case "health":
-      return textReply(
-        200,
-        about.check === "" ? renderHealth(about.endpoint, request.query) : "ok",
-      );
+      return textReply(200, info.check === "" ? renderHealth(info.endpoint, request.query) : "ok");
   }
 }
 
 function checkVersionRequest({ method, accept }: ApiRequest): void {
   if (method !== "GET") throw methodNotAllowed();
-  const isTaken = parseAccept(accept).some(({ type }) =>
+  const isAccepted = parseAccept(accept).some(({ type }) =>
     ["*/*", "application/json"].includes(type),
   );
-  if (isTaken) return;
+  if (isAccepted) return;
   throw new StatusError(406, {
     reason: "NotAcceptable",
     message: "406: Not Acceptable\n\nAvailable representations: application/json",

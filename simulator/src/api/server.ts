@@ -2,24 +2,24 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import { EmbeddedError, type EmbeddedErrorCode } from "../base/embedded-error.ts";
-import type { World } from "../kinds/model/resource.ts";
+import type { ClusterContext } from "../kinds/model/resource.ts";
 import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import type { Certificate } from "./credentials/certificate.ts";
 import { OpenApi } from "./discovery/open-api.ts";
 import { isTooLong } from "./http/api-request.ts";
 import { openBacklog } from "./http/outlet.ts";
 import { ProtobufDecoder } from "./protobuf/protobuf-decoder.ts";
-import { answerRequest, type RequestContext } from "./request-handler.ts";
-import { ToldLines } from "./watch/watch-events.ts";
+import { handleRequest, type RequestContext } from "./request-handler.ts";
+import { WatchLineCache } from "./watch/watch-events.ts";
 
 interface ApiServerOptions {
-  readonly world: World;
+  readonly context: ClusterContext;
   /** `host` is a loopback address; port 0 lets the system choose. */
   readonly listen: { readonly host: string; readonly port: number };
   readonly token: string;
   readonly certificate: Certificate;
   /** Receives internal errors, which are those that are not a `StatusError`. */
-  readonly onDefect: (error: unknown) => void;
+  readonly onInternalError: (error: unknown) => void;
 }
 
 interface RunningApiServer {
@@ -43,19 +43,19 @@ const LIMITS = {
 /** The hosts that the certificate covers. */
 const LOOPBACK = ["127.0.0.1", "::1", "localhost"];
 
-interface ListenFault {
+interface ListenFailure {
   readonly code: EmbeddedErrorCode;
   readonly advice: string;
 }
 
-const NO_ADDRESS: ListenFault = {
+const NO_ADDRESS: ListenFailure = {
   code: "no-such-address",
   advice:
     "the address is not available on this machine: set cluster.embedded.listen to 127.0.0.1:<port>",
 };
 
 /** Advice by the error code of `listen`. */
-const FAULTS = new Map<string, ListenFault>([
+const LISTEN_FAILURES = new Map<string, ListenFailure>([
   [
     "EADDRINUSE",
     {
@@ -102,14 +102,14 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
   await listenOn(server, { host, port });
   const opened = portOf(server);
   const context: RequestContext = {
-    world: options.world,
-    openApi: new OpenApi(options.world),
+    context: options.context,
+    openApi: new OpenApi(options.context),
     protobuf: new ProtobufDecoder(loadKubernetesTypes()),
     address: `${host.includes(":") ? `[${host}]` : host}:${opened}`,
     isAllowed: tokenCheck(options.token),
-    onDefect: options.onDefect,
+    onInternalError: options.onInternalError,
     backlog: openBacklog(),
-    told: new ToldLines(),
+    told: new WatchLineCache(),
     watches,
   };
   serve(server, context);
@@ -117,14 +117,14 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
 }
 
 function serve(server: Server, context: RequestContext): void {
-  function answer(message: IncomingMessage, response: ServerResponse): void {
-    void answerRequest(message, response, context);
+  function handle(message: IncomingMessage, response: ServerResponse): void {
+    void handleRequest(message, response, context);
   }
-  server.on("request", answer);
+  server.on("request", handle);
   // With `Expect: 100-continue`, an oversized body is rejected before it is sent.
   server.on("checkContinue", (message: IncomingMessage, response: ServerResponse) => {
     if (!isTooLong(message)) response.writeContinue();
-    answer(message, response);
+    handle(message, response);
   });
   // There is no `upgrade` listener, so exec, attach and port-forward arrive as ordinary requests
   // and are rejected.
@@ -139,9 +139,9 @@ async function listenOn(
 ): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once("error", (error: NodeJS.ErrnoException) => {
-      const fault = FAULTS.get(error.code ?? "");
-      const message = `the embedded cluster cannot listen on ${host}:${port}: ${fault?.advice ?? ""}`;
-      reject(fault === undefined ? error : new EmbeddedError(fault.code, message, error));
+      const failure = LISTEN_FAILURES.get(error.code ?? "");
+      const message = `the embedded cluster cannot listen on ${host}:${port}: ${failure?.advice ?? ""}`;
+      reject(failure === undefined ? error : new EmbeddedError(failure.code, message, error));
     });
     server.listen({ host, port, exclusive: true }, () => {
       // Later server errors are unexpected. Without a listener they end the process.

@@ -43,7 +43,7 @@ export function keepTransition(old: JsonObject | undefined, condition: JsonObjec
   return { ...condition, lastTransitionTime: kept };
 }
 
-export interface Finding {
+export interface ConditionUpdate {
   readonly type: string;
   readonly status: string;
   readonly reason: string;
@@ -53,11 +53,11 @@ export interface Finding {
 /** The conditions of an object after applying updates at `now`. */
 export function conditionsWith(
   object: JsonObject,
-  findings: readonly Finding[],
+  updates: readonly ConditionUpdate[],
   now: number,
 ): readonly JsonObject[] {
   const lastTransitionTime = timeText(now);
-  return findings
+  return updates
     .map(
       ({ type, status, reason, message }): JsonObject => ({
         type,

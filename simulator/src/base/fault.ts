@@ -3,7 +3,7 @@ import { quotedText } from "./quoted-text.ts";
 import { detailsOf, groupKind, StatusError } from "./status-error.ts";
 
 /** One validation error in a 422 response, like apimachinery's `field.Error`. */
-export interface Fault {
+export interface FieldError {
   readonly kind:
     | "required"
     | "invalid"
@@ -24,37 +24,41 @@ export interface Fault {
   readonly supported?: readonly string[];
 }
 
-export function required(field: string, detail = ""): Fault {
+export function required(field: string, detail = ""): FieldError {
   return { kind: "required", field, detail };
 }
 
 /** @param detail The API server's wording. */
-export function invalid(field: string, value: Json, detail: string): Fault {
+export function invalid(field: string, value: Json, detail: string): FieldError {
   return { kind: "invalid", field, value, detail };
 }
 
-export function notSupported(field: string, value: Json, supported: readonly string[]): Fault {
+export function notSupported(field: string, value: Json, supported: readonly string[]): FieldError {
   return { kind: "not-supported", field, value, detail: "", supported };
 }
 
-export function forbidden(field: string, detail: string): Fault {
+export function forbidden(field: string, detail: string): FieldError {
   return { kind: "forbidden", field, detail };
 }
 
-export function duplicate(field: string, value: Json): Fault {
+export function duplicate(field: string, value: Json): FieldError {
   return { kind: "duplicate", field, value, detail: "" };
 }
 
-export function missing(field: string, value: Json): Fault {
+export function missing(field: string, value: Json): FieldError {
   return { kind: "not-found", field, value, detail: "" };
 }
 
-export function tooManyBytes(field: string, max: number): Fault {
+export function tooManyBytes(field: string, max: number): FieldError {
   return { kind: "too-long", field, detail: `may not be more than ${max} bytes` };
 }
 
 /** Like `invalid`, for a value that may be absent. The server prints that as `null`. */
-export function invalidOrAbsent(field: string, value: Json | undefined, detail: string): Fault {
+export function invalidOrAbsent(
+  field: string,
+  value: Json | undefined,
+  detail: string,
+): FieldError {
   return value === undefined ? { kind: "invalid", field, detail } : invalid(field, value, detail);
 }
 
@@ -64,7 +68,7 @@ interface InvalidObject {
   readonly name: string;
 }
 
-const REASONS: Readonly<Record<Fault["kind"], string>> = {
+const REASONS: Readonly<Record<FieldError["kind"], string>> = {
   required: "FieldValueRequired",
   invalid: "FieldValueInvalid",
   "not-supported": "FieldValueNotSupported",
@@ -77,7 +81,7 @@ const REASONS: Readonly<Record<Fault["kind"], string>> = {
   immutable: "FieldValueInvalid",
 };
 
-const HEADS: Readonly<Record<Fault["kind"], string>> = {
+const TYPE_TEXTS: Readonly<Record<FieldError["kind"], string>> = {
   required: "Required value",
   invalid: "Invalid value",
   "not-supported": "Unsupported value",
@@ -91,7 +95,7 @@ const HEADS: Readonly<Record<Fault["kind"], string>> = {
 };
 
 /** The error kinds that print `null` for a missing value. */
-const NULL_SHOWN: ReadonlySet<Fault["kind"]> = new Set([
+const NULL_SHOWN: ReadonlySet<FieldError["kind"]> = new Set([
   "invalid",
   "not-supported",
   "duplicate",
@@ -100,33 +104,37 @@ const NULL_SHOWN: ReadonlySet<Fault["kind"]> = new Set([
   "immutable",
 ]);
 /** The error kinds that never print their value. */
-const VALUE_HIDDEN: ReadonlySet<Fault["kind"]> = new Set(["required", "forbidden", "too-long"]);
+const VALUE_HIDDEN: ReadonlySet<FieldError["kind"]> = new Set([
+  "required",
+  "forbidden",
+  "too-long",
+]);
 
 /**
  * The 422 response for all errors of an object. A duplicate appears once in the message, but twice
  * in the causes.
  */
-export function invalidObject(object: InvalidObject, faults: readonly Fault[]): StatusError {
-  const told = [...new Set(faults.map((fault) => `${fault.field}: ${faultText(fault)}`))];
-  const all = told.length === 1 ? (told[0] ?? "") : `[${told.join(", ")}]`;
+export function invalidObject(object: InvalidObject, errors: readonly FieldError[]): StatusError {
+  const messages = [...new Set(errors.map((error) => `${error.field}: ${fieldErrorText(error)}`))];
+  const all = messages.length === 1 ? (messages[0] ?? "") : `[${messages.join(", ")}]`;
   return new StatusError(422, {
     reason: "Invalid",
     message: `${groupKind(object)} "${object.name}" is invalid: ${all}`,
-    details: detailsOf(object, { causes: faults.map(causeOf) }),
+    details: detailsOf(object, { causes: errors.map(causeOf) }),
   });
 }
 
-function causeOf(fault: Fault): { reason: string; message: string; field: string } {
-  return { reason: REASONS[fault.kind], message: faultText(fault), field: fault.field };
+function causeOf(error: FieldError): { reason: string; message: string; field: string } {
+  return { reason: REASONS[error.kind], message: fieldErrorText(error), field: error.field };
 }
 
 /** The API server's text for an error, without the field path. */
-export function faultText(fault: Fault): string {
-  return fault.detail === "" ? headOf(fault) : `${headOf(fault)}: ${fault.detail}`;
+export function fieldErrorText(error: FieldError): string {
+  return error.detail === "" ? headOf(error) : `${headOf(error)}: ${error.detail}`;
 }
 
-function headOf({ kind, value, supported }: Fault): string {
-  const head = HEADS[kind];
+function headOf({ kind, value, supported }: FieldError): string {
+  const head = TYPE_TEXTS[kind];
   if (VALUE_HIDDEN.has(kind) || (value === undefined && !NULL_SHOWN.has(kind))) return head;
   return `${head}: ${valueText(value)}${kind === "not-supported" ? supportedText(supported) : ""}`;
 }

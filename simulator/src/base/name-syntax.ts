@@ -38,7 +38,7 @@ const VALUE_TEXT =
  * @see
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
  */
-export function labelKeyFaults(key: string): readonly string[] {
+export function labelKeyErrors(key: string): readonly string[] {
   const parts = key.split("/");
   if (parts.length > 2) {
     return [
@@ -47,27 +47,27 @@ export function labelKeyFaults(key: string): readonly string[] {
   }
   const name = parts.at(-1) ?? "";
   const prefix = parts.length === 2 ? parts[0] : undefined;
-  return [...prefixFaults(prefix), ...nameFaults(name)];
+  return [...prefixErrors(prefix), ...nameErrors(name)];
 }
 
-export function labelValueFaults(value: string): readonly string[] {
+export function labelValueErrors(value: string): readonly string[] {
   return [...tooLong(value, LENGTH_MAX), ...(VALUE.test(value) ? [] : [VALUE_TEXT])];
 }
 
-function prefixFaults(prefix: string | undefined): string[] {
+function prefixErrors(prefix: string | undefined): string[] {
   if (prefix === undefined) return [];
   if (prefix === "") return ["prefix part must be non-empty"];
-  return subdomainName(prefix).map((fault) => `prefix part ${fault}`);
+  return subdomainName(prefix).map((error) => `prefix part ${error}`);
 }
 
-function nameFaults(name: string): string[] {
-  const faults = name === "" ? ["must be non-empty"] : tooLong(name, LENGTH_MAX);
-  const all = NAME.test(name) ? faults : [...faults, NAME_TEXT];
-  return all.map((fault) => `name part ${fault}`);
+function nameErrors(name: string): string[] {
+  const errors = name === "" ? ["must be non-empty"] : tooLong(name, LENGTH_MAX);
+  const all = NAME.test(name) ? errors : [...errors, NAME_TEXT];
+  return all.map((error) => `name part ${error}`);
 }
 
 const LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
-const OLD_LABEL = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
+const DNS_1035_LABEL = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
 const SEARCH_DOMAIN = /^_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*$/;
 const WILDCARD = /^\*\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
 const CONFIG_KEY = /^[-._a-zA-Z0-9]+$/;
@@ -80,7 +80,7 @@ const PORT_NAME_MAX = 15;
 
 const LABEL_TEXT =
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
-const OLD_LABEL_TEXT =
+const DNS_1035_LABEL_TEXT =
   "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')";
 const SEARCH_DOMAIN_TEXT =
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*')";
@@ -98,13 +98,13 @@ const ENVIRONMENT_NAME_TEXT =
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
  */
 export function labelName(text: string): readonly string[] {
-  const fault = isSubdomain(text) ? "must not contain dots" : LABEL_TEXT;
-  return [...tooLong(text, LABEL_MAX), ...unless(LABEL.test(text), fault)];
+  const error = isSubdomain(text) ? "must not contain dots" : LABEL_TEXT;
+  return [...tooLong(text, LABEL_MAX), ...unless(LABEL.test(text), error)];
 }
 
 /** Validates a Service name, which must start with a letter. */
-export function oldLabelName(text: string): readonly string[] {
-  return [...tooLong(text, LABEL_MAX), ...unless(OLD_LABEL.test(text), OLD_LABEL_TEXT)];
+export function dns1035LabelName(text: string): readonly string[] {
+  return [...tooLong(text, LABEL_MAX), ...unless(DNS_1035_LABEL.test(text), DNS_1035_LABEL_TEXT)];
 }
 
 /** The minimum rule for every object name, because a name is a segment of a URL path. */
@@ -174,6 +174,6 @@ export function withoutBacksteps(text: string): readonly string[] {
   return unless(!text.split("/").includes(".."), "must not contain '..'");
 }
 
-function unless(isGood: boolean, message: string): readonly string[] {
-  return isGood ? [] : [message];
+function unless(isValid: boolean, message: string): readonly string[] {
+  return isValid ? [] : [message];
 }

@@ -107,7 +107,7 @@ export function tooLargeToStore(): StatusError {
 }
 
 /** A 500 with the reason `InternalError`. */
-export function serverFault(message: string): StatusError {
+export function internalServerError(message: string): StatusError {
   return new StatusError(500, {
     reason: "InternalError",
     message: `Internal error occurred: ${message}`,
@@ -185,9 +185,9 @@ export function forbidden(
 }
 
 /** The 415 for an unsupported content type. */
-export function unknownFormat(taken: readonly string[]): StatusError {
+export function unknownFormat(accepted: readonly string[]): StatusError {
   return new StatusError(415, {
     reason: "UnsupportedMediaType",
-    message: `the body of the request was in an unknown format - accepted media types include: ${taken.join(", ")}`,
+    message: `the body of the request was in an unknown format - accepted media types include: ${accepted.join(", ")}`,
   });
 }

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { NODES } from "../kinds/model/collections.ts";
-import type { World } from "../kinds/model/resource.ts";
-import { answerCall } from "../requests/dispatch.ts";
+import type { ClusterContext } from "../kinds/model/resource.ts";
+import { handleCall } from "../requests/dispatch.ts";
 import { autoscalerController } from "./apps/autoscaler-controller.ts";
 import { daemonSetController } from "./apps/daemon-set-controller.ts";
 import { deploymentController } from "./apps/deployment-controller.ts";
@@ -29,11 +29,11 @@ import { claimController } from "./storage/claim-controller.ts";
 import { volumeController } from "./storage/volume-controller.ts";
 
 export interface ControllerOptions {
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly timers: Timers;
   readonly pace: Pace;
   /** Called when a controller throws. The task is retried later. */
-  readonly onDefect?: (error: unknown) => void;
+  readonly onInternalError?: (error: unknown) => void;
   /** The API server's CA certificate as PEM, for `kube-root-ca.crt`. */
   readonly rootCa?: string;
   /**
@@ -48,20 +48,20 @@ export interface ControllerOptions {
  * from the stored objects.
  */
 export function startControllers(options: ControllerOptions): { stop(): void } {
-  const { world, timers, onDefect } = options;
-  if (options.scope !== "api-server") seed(world);
+  const { context, timers, onInternalError } = options;
+  if (options.scope !== "api-server") seed(context);
   return runControllers({
-    api: { world, answer: answerCall },
+    api: { context, answer: handleCall },
     timers,
     controllers: allControllers(options),
-    onDefect: onDefect ?? (() => {}),
+    onInternalError: onInternalError ?? (() => {}),
   });
 }
 
 /** Seeds a new cluster, which is one without nodes. */
-function seed(world: World): void {
-  if (world.store.list(NODES).items.length > 0) return;
-  const api = { world, answer: answerCall };
+function seed(context: ClusterContext): void {
+  if (context.store.list(NODES).items.length > 0) return;
+  const api = { context, answer: handleCall };
   for (const object of SEED_OBJECTS) {
     executeWrite({ kind: "create", object }, "kube-controller-manager", api);
   }
@@ -70,7 +70,12 @@ function seed(world: World): void {
   }
 }
 
-function allControllers({ world, scope, pace, rootCa }: ControllerOptions): readonly Controller[] {
+function allControllers({
+  context,
+  scope,
+  pace,
+  rootCa,
+}: ControllerOptions): readonly Controller[] {
   if (scope === "api-server") return [crdController()];
   return [
     crdController(),
@@ -78,7 +83,7 @@ function allControllers({ world, scope, pace, rootCa }: ControllerOptions): read
     nodeStatusController(),
     nodeController(),
     garbageCollector(),
-    deploymentController(world.now()),
+    deploymentController(context.now()),
     replicaSetController(),
     replicationController(),
     statefulSetController(),

@@ -12,27 +12,35 @@ import { timeText } from "../base/time-text.ts";
 import type { Schema } from "../schema/schema.ts";
 import { warningsOf } from "./admission/object-warnings.ts";
 import { admitPod, admitPodUpdate } from "./admission/pod-admission.ts";
-import { claimTemplateFaults } from "./apps/workload-checks.ts";
-import { fillBuiltIn } from "./defaults/built-in-defaults.ts";
+import { claimTemplateErrors } from "./apps/workload-checks.ts";
+import { applyBuiltInDefaults } from "./defaults/built-in-defaults.ts";
 import { TEMPLATE_GENERATION } from "./defaults/object-defaults.ts";
-import { definitionNameFaults } from "./extensions/definition-checks.ts";
+import { crdNameErrors } from "./extensions/definition-checks.ts";
 import { STORAGE_CLASSES, VOLUME_CLAIMS } from "./model/collections.ts";
 import { quantityNanos } from "./model/quantity.ts";
-import { makeStrategy, type ResourceRow, type Strategy, type World } from "./model/resource.ts";
+import {
+  type ClusterContext,
+  makeStrategy,
+  type ResourceRow,
+  type Strategy,
+} from "./model/resource.ts";
 import { allocateService, reallocateService } from "./network/allocation.ts";
-import { checkOf } from "./object-checks.ts";
-import { updateCheckOf } from "./update-checks.ts";
+import { validatorOf } from "./object-checks.ts";
+import { updateValidatorOf } from "./update-checks.ts";
 
-type Parts = Partial<Strategy>;
+type StrategyOverrides = Partial<Strategy>;
 
 /** The kinds with their own preparation or validation, by `Kind.group`. */
-const PARTS: ReadonlyMap<string, Parts> = new Map<string, Parts>([
+const STRATEGY_OVERRIDES: ReadonlyMap<string, StrategyOverrides> = new Map<
+  string,
+  StrategyOverrides
+>([
   [
     "CustomResourceDefinition.apiextensions.k8s.io",
     {
       prepareCreate: withoutStatus,
       prepareUpdate: keepStoredVersions,
-      validateCreate: definitionNameFaults,
+      validateCreate: crdNameErrors,
     },
   ],
   ["DaemonSet.apps", { prepareCreate: prepareDaemonSet, prepareUpdate: keepTemplateGeneration }],
@@ -48,11 +56,11 @@ const PARTS: ReadonlyMap<string, Parts> = new Map<string, Parts>([
     { prepareCreate: withFirstGeneration, prepareUpdate: keepGeneration },
   ],
   ["Service", { prepareCreate: allocateService, prepareUpdate: reallocateService }],
-  ["StatefulSet.apps", { validateCreate: claimTemplateFaults }],
+  ["StatefulSet.apps", { validateCreate: claimTemplateErrors }],
 ]);
 
 /** The kinds that have `metadata.generation`, and what increments it. */
-const COUNTING: ReadonlyMap<string, Strategy["generation"]> = new Map([
+const GENERATION_RULES: ReadonlyMap<string, Strategy["generation"]> = new Map([
   ["CronJob.batch", "spec"],
   ["CustomResourceDefinition.apiextensions.k8s.io", "spec"],
   ["DaemonSet.apps", "spec"],
@@ -91,27 +99,27 @@ const withStorageClass = withDefaultClass({
 export function chooseStrategy(row: ResourceRow, schema: Schema): Strategy {
   const key = groupKind(row);
   return makeStrategy({
-    setDefaults: (object) => fillBuiltIn(object, schema),
+    setDefaults: (object) => applyBuiltInDefaults(object, schema),
     prepareCreate: schema.properties.has("status") ? withoutStatus : (object) => object,
-    generation: COUNTING.get(key) ?? "none",
-    validate: checkOf(key),
-    validateUpdate: updateCheckOf(key),
+    generation: GENERATION_RULES.get(key) ?? "none",
+    validate: validatorOf(key),
+    validateUpdate: updateValidatorOf(key),
     warn: warningsOf(key),
-    ...PARTS.get(key),
+    ...STRATEGY_OVERRIDES.get(key),
   });
 }
 
-function prepareIngress(object: JsonObject, world: World): JsonObject {
-  return withIngressClass(withoutStatus(object), world);
+function prepareIngress(object: JsonObject, context: ClusterContext): JsonObject {
+  return withIngressClass(withoutStatus(object), context);
 }
 
-function prepareClaim(object: JsonObject, world: World): JsonObject {
-  const classed = withStorageClass(withoutStatus(object), world);
-  return withFinalizer("kubernetes.io/pvc-protection")(classed, world);
+function prepareClaim(object: JsonObject, context: ClusterContext): JsonObject {
+  const classed = withStorageClass(withoutStatus(object), context);
+  return withFinalizer("kubernetes.io/pvc-protection")(classed, context);
 }
 
-function preparePersistentVolume(object: JsonObject, world: World): JsonObject {
-  return withFinalizer("kubernetes.io/pv-protection")(prepareVolume(object, world), world);
+function preparePersistentVolume(object: JsonObject, context: ClusterContext): JsonObject {
+  return withFinalizer("kubernetes.io/pv-protection")(prepareVolume(object, context), context);
 }
 
 type Prepare = Strategy["prepareCreate"];
@@ -134,9 +142,9 @@ function withDefaultClass(classes: {
   readonly annotation: string;
   readonly field: string;
 }): Prepare {
-  return (object, world) => {
+  return (object, context) => {
     const spec = objectAt(object, "spec") ?? {};
-    const [chosen] = world.store
+    const [chosen] = context.store
       .list(classes)
       .items.filter(
         (each) => textAt(each, "metadata", "annotations", classes.annotation) === "true",
@@ -150,17 +158,17 @@ function withDefaultClass(classes: {
   };
 }
 
-function prepareVolume(object: JsonObject, world: World): JsonObject {
-  const status = { phase: "Pending", lastPhaseTransitionTime: timeText(world.now()) };
+function prepareVolume(object: JsonObject, context: ClusterContext): JsonObject {
+  const status = { phase: "Pending", lastPhaseTransitionTime: timeText(context.now()) };
   return { ...object, status };
 }
 
 function prepareNamespace(object: JsonObject): JsonObject {
   const finalizers = listAt(object, "spec", "finalizers");
-  const isHeld = finalizers.includes("kubernetes");
+  const hasFinalizer = finalizers.includes("kubernetes");
   return {
     ...withoutStatus(object),
-    spec: { finalizers: isHeld ? finalizers : [...finalizers, "kubernetes"] },
+    spec: { finalizers: hasFinalizer ? finalizers : [...finalizers, "kubernetes"] },
   };
 }
 
@@ -283,12 +291,12 @@ const NOT_RESIZED =
  * @throws {StatusError} 403
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
-function admitClaimUpdate(next: JsonObject, live: JsonObject, world: World): JsonObject {
+function admitClaimUpdate(next: JsonObject, live: JsonObject, context: ClusterContext): JsonObject {
   const isBound = textAt(live, "status", "phase") === "Bound";
   if (!isBound || sizeOf(next) <= sizeOf(live)) return next;
   const name = textAt(live, "spec", "storageClassName") ?? "";
-  const place = { ...STORAGE_CLASSES, namespace: "", name };
-  if (objectAt(world.store.get(place))?.["allowVolumeExpansion"] === true) return next;
+  const location = { ...STORAGE_CLASSES, namespace: "", name };
+  if (objectAt(context.store.get(location))?.["allowVolumeExpansion"] === true) return next;
   throw forbidden(VOLUME_CLAIMS, {
     name: textAt(live, "metadata", "name") ?? "",
     why: NOT_RESIZED,

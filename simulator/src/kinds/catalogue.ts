@@ -8,7 +8,7 @@ import { customResources } from "./custom-resources.ts";
 import { CRDS } from "./model/collections.ts";
 import type { Catalogue, Resource, ResourceRow, ScalePaths } from "./model/resource.ts";
 import { readResourceRows } from "./resource-row.ts";
-import { answerReview } from "./reviews.ts";
+import { reviewHandlerOf } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
 
 /**
@@ -22,7 +22,7 @@ export function openCatalogue(store: ObjectStore): Catalogue {
   let served = builtIn;
   let index = indexOf(served);
 
-  function learn(crd: JsonObject): void {
+  function addCrd(crd: JsonObject): void {
     custom.set(textAt(crd, "metadata", "name") ?? "", customResources(crd));
   }
 
@@ -31,11 +31,11 @@ export function openCatalogue(store: ObjectStore): Catalogue {
     index = indexOf(served);
   }
 
-  store.list(CRDS).items.forEach(learn);
+  store.list(CRDS).items.forEach(addCrd);
   refresh();
-  store.follow((change) => {
+  store.watch((change) => {
     if (change.kind === "deleted") custom.delete(change.place.name);
-    else learn(change.object);
+    else addCrd(change.object);
     refresh();
   }, CRDS);
 
@@ -87,7 +87,7 @@ function resourceOf(row: ResourceRow): Resource {
   if (schema === undefined) {
     throw new Error(`no type of ${row.kind} in ${row.group}/${row.version}`);
   }
-  const answer = answerReview(row.kind);
+  const answer = reviewHandlerOf(row.kind);
   return {
     ...row,
     listKind: `${row.kind}List`,

@@ -21,7 +21,7 @@ import {
   type Strategy,
   type Subresource,
 } from "./model/resource.ts";
-import { withinTime } from "./model/time-limit.ts";
+import { withTimeLimit } from "./model/time-limit.ts";
 import { SUBRESOURCE_VERBS } from "./resource-row.ts";
 import { compareVersions } from "./version-order.ts";
 
@@ -40,15 +40,15 @@ export function customResources(crd: JsonObject): readonly Resource[] {
 function resourceOf(crd: JsonObject, version: JsonObject): Resource {
   const names = objectAt(crd, "status", "acceptedNames") ?? objectAt(crd, "spec", "names") ?? {};
   const kind = textAt(names, "kind") ?? "";
-  const place = {
+  const groupVersion = {
     group: textAt(crd, "spec", "group") ?? "",
     version: textAt(version, "name") ?? "",
   };
-  const subresources = subresourcesOf(version, { ...place, kind });
+  const subresources = subresourcesOf(version, { ...groupVersion, kind });
   const schema = schemaOfCrd(objectAt(version, "schema", "openAPIV3Schema") ?? {});
   const isNamespaced = textAt(crd, "spec", "scope") === "Namespaced";
   return {
-    ...place,
+    ...groupVersion,
     kind,
     listKind: textAt(names, "listKind") ?? `${kind}List`,
     plural: textAt(names, "plural") ?? "",
@@ -67,7 +67,7 @@ function resourceOf(crd: JsonObject, version: JsonObject): Resource {
     columns: columnsOfCrd(version),
     ...deprecationOf(crd, version),
     strategy: customStrategy({
-      ...place,
+      ...groupVersion,
       kind,
       schema,
       isNamespaced,
@@ -145,12 +145,12 @@ interface CustomKind {
 export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
   return makeStrategy({
     setDefaults: (object) =>
-      withinTime(
+      withTimeLimit(
         () => fillDefaults(withPlainMetadata(object, kind.schema), kind.schema),
         timeMsMax,
       ),
     prepareCreate: (object) => (kind.hasStatus ? withoutStatus(object) : object),
-    validate: (object) => withinTime(() => checkValues(object, kind.schema), timeMsMax),
+    validate: (object) => withTimeLimit(() => checkValues(object, kind.schema), timeMsMax),
     generation: "spec",
   });
 }

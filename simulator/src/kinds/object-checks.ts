@@ -1,107 +1,107 @@
 import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import type { Fault } from "../base/fault.ts";
-import { autoscalerFaults } from "./apps/autoscaler-checks.ts";
+import type { FieldError } from "../base/fault.ts";
+import { autoscalerErrors } from "./apps/autoscaler-checks.ts";
 import {
-  daemonSetFaults,
-  deploymentFaults,
-  replicaSetFaults,
-  replicationControllerFaults,
-  statefulSetFaults,
+  daemonSetErrors,
+  deploymentErrors,
+  replicaSetErrors,
+  replicationControllerErrors,
+  statefulSetErrors,
 } from "./apps/workload-checks.ts";
-import { cronJobFaults, jobFaults } from "./batch/job-checks.ts";
+import { cronJobErrors, jobErrors } from "./batch/job-checks.ts";
 import {
-  ingressClassFaults,
-  priorityClassFaults,
-  runtimeClassFaults,
-  storageClassFaults,
+  ingressClassErrors,
+  priorityClassErrors,
+  runtimeClassErrors,
+  storageClassErrors,
 } from "./cluster/class-checks.ts";
-import { configMapFaults, secretFaults } from "./cluster/config-checks.ts";
+import { configMapErrors, secretErrors } from "./cluster/config-checks.ts";
 import {
-  clusterRoleBindingFaults,
-  clusterRoleFaults,
-  roleBindingFaults,
-  roleFaults,
+  clusterRoleBindingErrors,
+  clusterRoleErrors,
+  roleBindingErrors,
+  roleErrors,
 } from "./cluster/rbac-checks.ts";
 import {
-  apiServiceFaults,
-  controllerRevisionFaults,
-  disruptionBudgetFaults,
-  eventFaults,
-  leaseFaults,
-  limitRangeFaults,
-  namespaceFaults,
-  nodeFaults,
-  resourceQuotaFaults,
+  apiServiceErrors,
+  controllerRevisionErrors,
+  disruptionBudgetErrors,
+  eventErrors,
+  leaseErrors,
+  limitRangeErrors,
+  namespaceErrors,
+  nodeErrors,
+  resourceQuotaErrors,
 } from "./cluster/small-kind-checks.ts";
-import { statusFaults } from "./cluster/status-checks.ts";
-import { definitionFaults } from "./extensions/definition-checks.ts";
-import { webhooksFaults } from "./extensions/webhook-checks.ts";
+import { statusErrors } from "./cluster/status-checks.ts";
+import { crdErrors } from "./extensions/definition-checks.ts";
+import { webhooksErrors } from "./extensions/webhook-checks.ts";
 import type { Strategy } from "./model/resource.ts";
-import { allocationFaults } from "./network/allocation.ts";
-import { endpointSliceFaults, endpointsFaults } from "./network/endpoint-checks.ts";
-import { ingressFaults } from "./network/ingress-checks.ts";
-import { networkPolicyFaults } from "./network/network-policy-checks.ts";
-import { podSpecFaults, templateFaults } from "./pods/pod-spec-checks.ts";
-import { claimSpecFaults, persistentVolumeFaults } from "./storage/storage-checks.ts";
+import { allocationErrors } from "./network/allocation.ts";
+import { endpointSliceErrors, endpointsErrors } from "./network/endpoint-checks.ts";
+import { ingressErrors } from "./network/ingress-checks.ts";
+import { networkPolicyErrors } from "./network/network-policy-checks.ts";
+import { podSpecErrors, templateErrors } from "./pods/pod-spec-checks.ts";
+import { claimSpecErrors, persistentVolumeErrors } from "./storage/storage-checks.ts";
 
 type Check = Strategy["validate"];
 
 const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
-  ["APIService.apiregistration.k8s.io", apiServiceFaults],
-  ["ClusterRole.rbac.authorization.k8s.io", clusterRoleFaults],
-  ["ClusterRoleBinding.rbac.authorization.k8s.io", clusterRoleBindingFaults],
-  ["ConfigMap", configMapFaults],
-  ["ControllerRevision.apps", controllerRevisionFaults],
-  ["CronJob.batch", cronJobFaults],
-  ["CustomResourceDefinition.apiextensions.k8s.io", definitionFaults],
-  ["DaemonSet.apps", daemonSetFaults],
-  ["Deployment.apps", deploymentFaults],
-  ["EndpointSlice.discovery.k8s.io", endpointSliceFaults],
-  ["Endpoints", endpointsFaults],
-  ["Event", eventFaults],
-  ["HorizontalPodAutoscaler.autoscaling", autoscalerFaults],
-  ["Ingress.networking.k8s.io", ingressFaults],
-  ["IngressClass.networking.k8s.io", ingressClassFaults],
-  ["Job.batch", jobFaults],
-  ["Lease.coordination.k8s.io", leaseFaults],
-  ["LimitRange", limitRangeFaults],
-  ["MutatingWebhookConfiguration.admissionregistration.k8s.io", webhooksFaults],
-  ["NetworkPolicy.networking.k8s.io", networkPolicyFaults],
-  ["Namespace", namespaceFaults],
-  ["Node", nodeFaults],
-  ["PersistentVolume", persistentVolumeFaults],
-  ["PersistentVolumeClaim", claimFaults],
-  ["Pod", podFaults],
-  ["PodDisruptionBudget.policy", disruptionBudgetFaults],
-  ["PodTemplate", podTemplateFaults],
-  ["PriorityClass.scheduling.k8s.io", priorityClassFaults],
-  ["ReplicaSet.apps", replicaSetFaults],
-  ["ReplicationController", replicationControllerFaults],
-  ["ResourceQuota", resourceQuotaFaults],
-  ["Role.rbac.authorization.k8s.io", roleFaults],
-  ["RoleBinding.rbac.authorization.k8s.io", roleBindingFaults],
-  ["RuntimeClass.node.k8s.io", runtimeClassFaults],
-  ["Secret", secretFaults],
-  ["Service", allocationFaults],
-  ["StatefulSet.apps", statefulSetFaults],
-  ["StorageClass.storage.k8s.io", storageClassFaults],
-  ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", webhooksFaults],
+  ["APIService.apiregistration.k8s.io", apiServiceErrors],
+  ["ClusterRole.rbac.authorization.k8s.io", clusterRoleErrors],
+  ["ClusterRoleBinding.rbac.authorization.k8s.io", clusterRoleBindingErrors],
+  ["ConfigMap", configMapErrors],
+  ["ControllerRevision.apps", controllerRevisionErrors],
+  ["CronJob.batch", cronJobErrors],
+  ["CustomResourceDefinition.apiextensions.k8s.io", crdErrors],
+  ["DaemonSet.apps", daemonSetErrors],
+  ["Deployment.apps", deploymentErrors],
+  ["EndpointSlice.discovery.k8s.io", endpointSliceErrors],
+  ["Endpoints", endpointsErrors],
+  ["Event", eventErrors],
+  ["HorizontalPodAutoscaler.autoscaling", autoscalerErrors],
+  ["Ingress.networking.k8s.io", ingressErrors],
+  ["IngressClass.networking.k8s.io", ingressClassErrors],
+  ["Job.batch", jobErrors],
+  ["Lease.coordination.k8s.io", leaseErrors],
+  ["LimitRange", limitRangeErrors],
+  ["MutatingWebhookConfiguration.admissionregistration.k8s.io", webhooksErrors],
+  ["NetworkPolicy.networking.k8s.io", networkPolicyErrors],
+  ["Namespace", namespaceErrors],
+  ["Node", nodeErrors],
+  ["PersistentVolume", persistentVolumeErrors],
+  ["PersistentVolumeClaim", claimErrors],
+  ["Pod", podErrors],
+  ["PodDisruptionBudget.policy", disruptionBudgetErrors],
+  ["PodTemplate", podTemplateErrors],
+  ["PriorityClass.scheduling.k8s.io", priorityClassErrors],
+  ["ReplicaSet.apps", replicaSetErrors],
+  ["ReplicationController", replicationControllerErrors],
+  ["ResourceQuota", resourceQuotaErrors],
+  ["Role.rbac.authorization.k8s.io", roleErrors],
+  ["RoleBinding.rbac.authorization.k8s.io", roleBindingErrors],
+  ["RuntimeClass.node.k8s.io", runtimeClassErrors],
+  ["Secret", secretErrors],
+  ["Service", allocationErrors],
+  ["StatefulSet.apps", statefulSetErrors],
+  ["StorageClass.storage.k8s.io", storageClassErrors],
+  ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", webhooksErrors],
 ]);
 
 /** The validator for a built-in kind, such as `Deployment.apps`. It does not cover metadata. */
-export function checkOf(kind: string): Check {
+export function validatorOf(kind: string): Check {
   const check = CHECKS.get(kind) ?? (() => []);
-  return (object, world) => [...check(object, world), ...statusFaults(kind, object)];
+  return (object, context) => [...check(object, context), ...statusErrors(kind, object)];
 }
 
-function podFaults(object: JsonObject): readonly Fault[] {
-  return podSpecFaults(objectAt(object, "spec") ?? {}, "spec");
+function podErrors(object: JsonObject): readonly FieldError[] {
+  return podSpecErrors(objectAt(object, "spec") ?? {}, "spec");
 }
 
-function podTemplateFaults(object: JsonObject): readonly Fault[] {
-  return templateFaults(objectAt(object, "template") ?? {}, "template");
+function podTemplateErrors(object: JsonObject): readonly FieldError[] {
+  return templateErrors(objectAt(object, "template") ?? {}, "template");
 }
 
-function claimFaults(object: JsonObject): readonly Fault[] {
-  return claimSpecFaults(objectAt(object, "spec") ?? {}, "spec");
+function claimErrors(object: JsonObject): readonly FieldError[] {
+  return claimSpecErrors(objectAt(object, "spec") ?? {}, "spec");
 }

@@ -47,14 +47,14 @@ export function readResourceRows(): readonly ResourceRow[] {
 }
 
 function rowOf(row: JsonObject, version: JsonObject): ResourceRow {
-  const place = {
+  const groupVersion = {
     group: textAt(version, "group") ?? "",
     version: textAt(version, "version") ?? "",
   };
   const kind = textAt(row, "kind") ?? "";
   const subresources = listAt(row, "subresources").filter(isJsonObject);
   return {
-    ...place,
+    ...groupVersion,
     kind,
     plural: textAt(row, "plural") ?? "",
     singular: textAt(row, "singular") ?? "",
@@ -62,7 +62,7 @@ function rowOf(row: JsonObject, version: JsonObject): ResourceRow {
     categories: textsAt(row, "categories"),
     isNamespaced: row["clusterScoped"] !== true,
     verbs: row["verbs"] === undefined ? ALL_VERBS : textsAt(row, "verbs"),
-    subresources: subresources.flatMap((each) => subresourceOf(each, { ...place, kind })),
+    subresources: subresources.flatMap((each) => subresourceOf(each, { ...groupVersion, kind })),
   };
 }
 

@@ -4,28 +4,28 @@ import {
   type JsonObject,
   objectAt,
 } from "../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid } from "../base/fault.ts";
-import { jobTaskFaults, jobUpdateFaults } from "./batch/job-checks.ts";
+import { type FieldError, forbidden, invalid } from "../base/fault.ts";
+import { jobTaskErrors, jobUpdateErrors } from "./batch/job-checks.ts";
 import {
-  clusterRoleBindingFaults,
-  clusterRoleFaults,
-  roleBindingFaults,
-  roleFaults,
+  clusterRoleBindingErrors,
+  clusterRoleErrors,
+  roleBindingErrors,
+  roleErrors,
 } from "./cluster/rbac-checks.ts";
-import { nodeFaults } from "./cluster/small-kind-checks.ts";
-import { definitionUpdateFaults } from "./extensions/definition-checks.ts";
+import { nodeErrors } from "./cluster/small-kind-checks.ts";
+import { crdUpdateErrors } from "./extensions/definition-checks.ts";
 import type { Strategy } from "./model/resource.ts";
-import { serviceUpdateFaults } from "./network/service-checks.ts";
-import { podUpdateFaults } from "./pods/pod-update-checks.ts";
-import { claimUpdateFaults } from "./storage/storage-checks.ts";
-import { fixed } from "./syntax/field-checks.ts";
+import { serviceUpdateErrors } from "./network/service-checks.ts";
+import { podUpdateErrors } from "./pods/pod-update-checks.ts";
+import { claimUpdateErrors } from "./storage/storage-checks.ts";
+import { immutableField } from "./syntax/field-checks.ts";
 
 type Check = Strategy["validateUpdate"];
 
 const STATEFUL_SET_TEXT =
   "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
-const STATEFUL_SET_FREE = new Set([
+const STATEFUL_SET_MUTABLE = new Set([
   "replicas",
   "ordinals",
   "template",
@@ -35,7 +35,7 @@ const STATEFUL_SET_FREE = new Set([
   "minReadySeconds",
 ]);
 
-const VOLUME_FREE = new Set([
+const VOLUME_NON_SOURCE_FIELDS = new Set([
   "capacity",
   "accessModes",
   "claimRef",
@@ -48,55 +48,55 @@ const VOLUME_FREE = new Set([
 ]);
 
 const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
-  ["ClusterRole.rbac.authorization.k8s.io", clusterRoleFaults],
+  ["ClusterRole.rbac.authorization.k8s.io", clusterRoleErrors],
   [
     "ClusterRoleBinding.rbac.authorization.k8s.io",
-    (next, live) => [...clusterRoleBindingFaults(next), ...roleReferenceFaults(next, live)],
+    (next, live) => [...clusterRoleBindingErrors(next), ...roleReferenceErrors(next, live)],
   ],
-  ["ConfigMap", sealedFaults],
-  ["ControllerRevision.apps", fixed("data")],
-  ["CustomResourceDefinition.apiextensions.k8s.io", definitionUpdateFaults],
-  ["DaemonSet.apps", fixed("spec.selector")],
-  ["Deployment.apps", fixed("spec.selector")],
-  ["EndpointSlice.discovery.k8s.io", fixed("addressType")],
-  ["IngressClass.networking.k8s.io", fixed("spec.controller")],
-  ["Job.batch", wholeJobFaults],
-  ["Node", nodeUpdateFaults],
-  ["PersistentVolume", volumeFaults],
-  ["PersistentVolumeClaim", claimUpdateFaults],
-  ["Pod", podUpdateFaults],
-  ["PriorityClass.scheduling.k8s.io", priorityClassFaults],
-  ["ReplicaSet.apps", fixed("spec.selector")],
-  ["Role.rbac.authorization.k8s.io", roleFaults],
+  ["ConfigMap", immutableDataErrors],
+  ["ControllerRevision.apps", immutableField("data")],
+  ["CustomResourceDefinition.apiextensions.k8s.io", crdUpdateErrors],
+  ["DaemonSet.apps", immutableField("spec.selector")],
+  ["Deployment.apps", immutableField("spec.selector")],
+  ["EndpointSlice.discovery.k8s.io", immutableField("addressType")],
+  ["IngressClass.networking.k8s.io", immutableField("spec.controller")],
+  ["Job.batch", revalidatedJobErrors],
+  ["Node", nodeUpdateErrors],
+  ["PersistentVolume", volumeErrors],
+  ["PersistentVolumeClaim", claimUpdateErrors],
+  ["Pod", podUpdateErrors],
+  ["PriorityClass.scheduling.k8s.io", priorityClassErrors],
+  ["ReplicaSet.apps", immutableField("spec.selector")],
+  ["Role.rbac.authorization.k8s.io", roleErrors],
   [
     "RoleBinding.rbac.authorization.k8s.io",
-    (next, live) => [...roleBindingFaults(next), ...roleReferenceFaults(next, live)],
+    (next, live) => [...roleBindingErrors(next), ...roleReferenceErrors(next, live)],
   ],
-  ["RuntimeClass.node.k8s.io", fixed("handler")],
-  ["Secret", secretFaults],
-  ["Service", serviceUpdateFaults],
-  ["StatefulSet.apps", statefulSetFaults],
-  ["StorageClass.storage.k8s.io", storageClassFaults],
+  ["RuntimeClass.node.k8s.io", immutableField("handler")],
+  ["Secret", secretErrors],
+  ["Service", serviceUpdateErrors],
+  ["StatefulSet.apps", statefulSetErrors],
+  ["StorageClass.storage.k8s.io", storageClassErrors],
 ]);
 
 /** The update validator for a built-in kind, such as `Deployment.apps`. */
-export function updateCheckOf(kind: string): Check {
+export function updateValidatorOf(kind: string): Check {
   return CHECKS.get(kind) ?? (() => []);
 }
 
 /**
  * The real server validates the whole node again. `podCIDRs` and `providerID` may be set only once.
  */
-function nodeUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function nodeUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
+  const previous = objectAt(live, "spec") ?? {};
   return [
-    ...nodeFaults(next),
+    ...nodeErrors(next),
     ...[
       ["podCIDRs", "podCIDR"],
       ["providerID", "providerID"],
     ].flatMap(([field = "", name = ""]) =>
-      was[field] === undefined || isJsonEqual(was[field], spec[field])
+      previous[field] === undefined || isJsonEqual(previous[field], spec[field])
         ? []
         : [
             forbidden(
@@ -112,11 +112,11 @@ function nodeUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] 
  * The real server validates the whole Job again, and so reports its errors twice. It does the same
  * for roles.
  */
-function wholeJobFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
-  return [...jobTaskFaults(next), ...jobUpdateFaults(next, live)];
+function revalidatedJobErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
+  return [...jobTaskErrors(next), ...jobUpdateErrors(next, live)];
 }
 
-function roleReferenceFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function roleReferenceErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const reference = objectAt(next, "roleRef") ?? {};
   if (isJsonEqual(reference, objectAt(live, "roleRef") ?? {})) return [];
   const value = {
@@ -128,7 +128,7 @@ function roleReferenceFaults(next: JsonObject, live: JsonObject): readonly Fault
 }
 
 /** A ConfigMap or Secret with `immutable: true` cannot change its data or that flag. */
-function sealedFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function immutableDataErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   if (live["immutable"] !== true) return [];
   const text = "field is immutable when `immutable` is set";
   return [
@@ -137,46 +137,49 @@ function sealedFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   ];
 }
 
-function secretFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
-  return [...fixed("type")(next, live), ...sealedFaults(next, live)];
+function secretErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
+  return [...immutableField("type")(next, live), ...immutableDataErrors(next, live)];
 }
 
-function statefulSetFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function statefulSetErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const isSame = isJsonEqual(
-    without(objectAt(next, "spec") ?? {}, STATEFUL_SET_FREE),
-    without(objectAt(live, "spec") ?? {}, STATEFUL_SET_FREE),
+    without(objectAt(next, "spec") ?? {}, STATEFUL_SET_MUTABLE),
+    without(objectAt(live, "spec") ?? {}, STATEFUL_SET_MUTABLE),
   );
   return isSame ? [] : [forbidden("spec", STATEFUL_SET_TEXT)];
 }
 
-function volumeFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function volumeErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
-  const isSame = isJsonEqual(without(spec, VOLUME_FREE), without(was, VOLUME_FREE));
+  const previous = objectAt(live, "spec") ?? {};
+  const isSame = isJsonEqual(
+    without(spec, VOLUME_NON_SOURCE_FIELDS),
+    without(previous, VOLUME_NON_SOURCE_FIELDS),
+  );
   const field = "spec.persistentvolumesource";
   return [
     ...(isSame ? [] : [forbidden(field, `${field} is immutable after creation`)]),
-    ...(isJsonEqual(spec["volumeMode"], was["volumeMode"])
+    ...(isJsonEqual(spec["volumeMode"], previous["volumeMode"])
       ? []
       : [invalid("volumeMode", spec["volumeMode"] ?? null, "field is immutable")]),
   ];
 }
 
-function priorityClassFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function priorityClassErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   return [
     ...changed(next, live, ["value"]).map((field) =>
       forbidden(field, "may not be changed in an update."),
     ),
-    ...fixed("preemptionPolicy")(next, live),
+    ...immutableField("preemptionPolicy")(next, live),
   ];
 }
 
-function storageClassFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function storageClassErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   return [
     ...changed(next, live, ["parameters", "provisioner", "reclaimPolicy"]).map((field) =>
       forbidden(field, `updates to ${field} are forbidden.`),
     ),
-    ...fixed("volumeBindingMode")(next, live),
+    ...immutableField("volumeBindingMode")(next, live),
   ];
 }
 

@@ -13,13 +13,13 @@ import {
 import { internalError } from "../base/status-error.ts";
 import {
   type Conflict,
-  giveWay,
   type Identity,
   limitUpdaters,
   type Manager,
   type Managers,
   managerIdentity,
-  NOBODY,
+  NO_MANAGERS,
+  removeChangedFields,
 } from "./entries/field-manager.ts";
 import {
   type Endpoint,
@@ -74,12 +74,12 @@ export function recordApply(before: Managers, apply: ApplyRecord): Applied {
   const compared = compareValues(live, object, resource.schema);
   const changes = trackedChanges(compared, apply);
   const changed = unionSets(changes.added, changes.modified);
-  const left = new Map(giveWay(claimed, changes, identity));
+  const remaining = new Map(removeChangedFields(claimed, changes, identity));
   const stripped = withoutNeverOwned(fields);
   const seconds = isJsonEqual(live, object) ? last?.seconds : Math.floor(now / 1000);
-  if (isEmptySet(stripped)) left.delete(identity);
-  else left.set(identity, { ...self, seconds, fields: stripped });
-  return { object, managers: left, conflicts: findConflicts(claimed, { identity, changed }) };
+  if (isEmptySet(stripped)) remaining.delete(identity);
+  else remaining.set(identity, { ...self, seconds, fields: stripped });
+  return { object, managers: remaining, conflicts: findConflicts(claimed, { identity, changed }) };
 }
 
 function readableManagers(managers: Managers, resource: TrackedResource): Managers {
@@ -115,17 +115,17 @@ interface UpdateRecord extends Writer {
 export function recordUpdate(managers: Managers, update: UpdateRecord): Managers {
   const { live, next, resource, now } = update;
   const current = currentManagers(managers, resource);
-  if (current.kind === "unknown") return NOBODY;
+  if (current.kind === "unknown") return NO_MANAGERS;
   const changes = trackedChanges(compareValues(live, next, resource.schema), update);
-  const left = giveWay(current.managers, changes, "");
+  const remaining = removeChangedFields(current.managers, changes, "");
   const taken = withoutNeverOwned(unionSets(changes.modified, changes.added));
-  if (isEmptySet(taken)) return limitUpdaters(left);
+  if (isEmptySet(taken)) return limitUpdaters(remaining);
   const self = identityOf(update, "Update");
   const identity = managerIdentity(self);
-  const before = left.get(identity);
+  const before = remaining.get(identity);
   const fields = before === undefined ? taken : unionSets(taken, before.fields);
   const seconds = Math.floor(now / 1000);
-  return limitUpdaters(new Map([...left, [identity, { ...self, seconds, fields }]]));
+  return limitUpdaters(new Map([...remaining, [identity, { ...self, seconds, fields }]]));
 }
 
 /** Limits a comparison to the fields that this endpoint can write. */

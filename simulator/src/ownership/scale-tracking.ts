@@ -21,7 +21,7 @@ import {
   type Manager,
   type Managers,
   managerIdentity,
-  NOBODY,
+  NO_MANAGERS,
   UNKNOWN_MANAGER,
 } from "./entries/field-manager.ts";
 import { managersOf, withManagers } from "./entries/managed-fields.ts";
@@ -73,7 +73,7 @@ export function trackScaleUpdate(update: ScaleUpdate): JsonObject {
   const { parent, owners } = ownersOf(update);
   const scale =
     owners.size === 0
-      ? NOBODY
+      ? NO_MANAGERS
       : recordUpdate(owners, {
           ...update,
           resource: SCALE,
@@ -93,7 +93,7 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
   const before = scaleOf(live, resource);
   const { parent, owners } = ownersOf(apply);
   const unknown = { manager: UNKNOWN_MANAGER, resource: SCALE, subresource, now };
-  if (owners.size === 0) refuseCustom(resource, FIRST_FAILURE);
+  if (owners.size === 0) rejectCustomKind(resource, FIRST_FAILURE);
   const known =
     owners.size === 0 ? recordUpdate(owners, { ...unknown, live: {}, next: before }) : owners;
   const replicas = replicasOf(config, resource);
@@ -107,7 +107,7 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
     config: scaleConfig,
   });
   if (applied.conflicts.length > 0 && !force) throw conflictError(applied.conflicts);
-  if (!isJsonEqual(before, applied.object)) refuseCustom(resource, failureOf(config));
+  if (!isJsonEqual(before, applied.object)) rejectCustomKind(resource, failureOf(config));
   const next = withReplicas(live, resource, valueAt(applied.object, "spec", "replicas") ?? 0);
   const scale = applied.managers;
   return withManagers(next, ownersAfterScale({ parent, scale }, resource));
@@ -140,7 +140,7 @@ function failureOf(config: JsonObject): string {
   return `failed to convert new object (${namespace}/${name}; autoscaling/v1, Kind=Scale)`;
 }
 
-function refuseCustom({ isCustom }: TrackedResource, failure: string): void {
+function rejectCustomKind({ isCustom }: TrackedResource, failure: string): void {
   if (!isCustom) return;
   const why = "request to convert CR to an invalid group/version: autoscaling/v1";
   throw internalError(`${failure} to proper version: ${why}`);

@@ -39,7 +39,7 @@ const SPEC = fieldSetOf([fieldPathOf("spec")]);
  * The fields that a status write cannot change, for kinds where that is more than `spec`. Keyed by
  * group and kind.
  */
-const OF_STATUS: ReadonlyMap<string, FieldSet> = new Map([
+const STATUS_RESET_PATHS: ReadonlyMap<string, FieldSet> = new Map([
   ["apps/Deployment", fieldSetOf([fieldPathOf("spec"), fieldPathOf("metadata", "labels")])],
   [
     "/Pod",
@@ -63,7 +63,7 @@ export function trackedPart(set: FieldSet, endpoint: Endpoint): FieldSet {
 
 function resetPaths({ resource, subresource }: Endpoint): FieldSet {
   if (subresource === "status") {
-    return OF_STATUS.get(`${resource.group}/${resource.kind}`) ?? SPEC;
+    return STATUS_RESET_PATHS.get(`${resource.group}/${resource.kind}`) ?? SPEC;
   }
   const hasStatus = resource.subresources.some(({ name }) => name === "status");
   return hasStatus && subresource === "" ? STATUS : EMPTY_SET;

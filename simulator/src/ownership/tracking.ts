@@ -23,7 +23,7 @@ import {
   type Conflict,
   conflictError,
   type Managers,
-  NOBODY,
+  NO_MANAGERS,
   UNKNOWN_MANAGER,
 } from "./entries/field-manager.ts";
 import { managersOf, readManagers, withManagers } from "./entries/managed-fields.ts";
@@ -32,7 +32,7 @@ import { trackScaleApply, trackScaleUpdate } from "./scale-tracking.ts";
 import type { TrackedResource, Writer } from "./tracked-resource.ts";
 import { compareValues } from "./values/comparison.ts";
 import { ownedSet } from "./values/field-sets.ts";
-import { findTypeFaults } from "./values/type-faults.ts";
+import { findTypeErrors } from "./values/type-faults.ts";
 
 interface Apply extends Writer {
   /** `undefined` for a create. */
@@ -59,7 +59,7 @@ export function trackApply(apply: Apply): JsonObject {
   }
   const live = apply.live === undefined ? {} : withManagers(apply.live, []);
   const applied = recordApply(ownersBefore(apply, live), { ...apply, live });
-  const conflicts = apply.force ? [] : seriousConflicts(apply, applied.conflicts);
+  const conflicts = apply.force ? [] : blockingConflicts(apply, applied.conflicts);
   if (conflicts.length > 0) throw conflictError(conflicts);
   const object = withManagers(applied.object, [...applied.managers.values()]);
   return apply.manager === KUBECTL_APPLIER ? keepLastApplied(object, config) : object;
@@ -85,12 +85,12 @@ function checkTypes(
   { object, resource }: { readonly object: JsonObject; readonly resource: Apply["resource"] },
   options: { readonly isLive: boolean },
 ): void {
-  const faults = findTypeFaults(object, resource.schema, options);
-  if (faults.length === 0) return;
+  const errors = findTypeErrors(object, resource.schema, options);
+  if (errors.length === 0) return;
   const namespace = textAt(object, "metadata", "namespace") ?? "";
   const name = textAt(object, "metadata", "name") ?? "";
   const kind = `${resource.group}/${resource.version}, Kind=${resource.kind}`;
-  const what = faults.length === 1 ? faults.join("") : ["errors:", ...faults].join("\n  ");
+  const what = errors.length === 1 ? errors.join("") : ["errors:", ...errors].join("\n  ");
   // The real server reports this as an internal error without a reason.
   throw internalError(
     `failed to create typed ${which} object (${namespace}/${name}; ${kind}): ${what}`,
@@ -112,7 +112,7 @@ function ownersBefore({ live, resource, subresource, now }: Apply, body: JsonObj
 }
 
 /** `kubectl` may take over the fields of its own client-side applies without a conflict. */
-function seriousConflicts(
+function blockingConflicts(
   { live, manager, resource }: Apply,
   conflicts: readonly Conflict[],
 ): readonly Conflict[] {
@@ -155,7 +155,7 @@ export function trackUpdate(update: Update): JsonObject {
 function chooseManagers({ live, next, subresource, resource }: Update): Managers {
   const given = valueAt(next, "metadata", "managedFields");
   if (subresource === "") {
-    if (isReset(given, resource)) return NOBODY;
+    if (isReset(given, resource)) return NO_MANAGERS;
     const managers = readManagers(given);
     if (managers !== undefined && managers.size > 0) return managers;
   }
@@ -202,7 +202,7 @@ function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet |
   const last = objectAt(parseJson(annotationOf(live)));
   if (last === undefined || textAt(last, "apiVersion") !== apiVersionOf(resource)) return undefined;
   const { schema } = resource;
-  if (findTypeFaults(last, schema, { isLive: false }).length > 0) return undefined;
+  if (findTypeErrors(last, schema, { isLive: false }).length > 0) return undefined;
   const { added, modified, removed } = compareValues(last, live, schema);
   const differing = unionSets(unionSets(added, modified), removed);
   return differenceSets(ownedSet(last, schema), differing);

@@ -1,13 +1,13 @@
 import { methodNotAllowed, noSuchResource, notFound } from "../base/status-error.ts";
-import type { Resource, Subresource, World } from "../kinds/model/resource.ts";
-import { sharingTime } from "../kinds/model/time-limit.ts";
+import type { ClusterContext, Resource, Subresource } from "../kinds/model/resource.ts";
+import { withSharedTimeLimit } from "../kinds/model/time-limit.ts";
 import { requireLive } from "./call/identity.ts";
-import { carryWarnings, type ObjectAnswer, type ObjectCall } from "./call/object-call.ts";
+import { type CallResult, type ObjectCall, withWarnings } from "./call/object-call.ts";
 import { deleteCollection, deleteObject } from "./delete/deletion.ts";
-import { answerPatch } from "./patch/patch.ts";
+import { handlePatch } from "./patch/patch.ts";
 import { listObjects, readObject } from "./read/reads.ts";
 import { bindPod, evictPod } from "./subresources/pod-subresources.ts";
-import { answerScale } from "./subresources/scale.ts";
+import { handleScale } from "./subresources/scale.ts";
 import { requestToken } from "./subresources/token-request.ts";
 import { createObject } from "./write/creation.ts";
 import { finalizeNamespace, updateObject } from "./write/update.ts";
@@ -18,32 +18,34 @@ import { finalizeNamespace, updateObject } from "./write/update.ts";
  *
  * @throws {StatusError}
  */
-export function answerCall(call: ObjectCall, world: World): ObjectAnswer {
+export function handleCall(call: ObjectCall, context: ClusterContext): CallResult {
   const deprecated = deprecationOf(call.resource);
-  return carryWarnings(deprecated === undefined ? [] : [deprecated], () =>
+  return withWarnings(deprecated === undefined ? [] : [deprecated], () =>
     // Only writes share one time limit. A list needs a separate one for each object.
-    WRITES.has(call.verb) ? sharingTime(() => answerOf(call, world)) : answerOf(call, world),
+    WRITES.has(call.verb)
+      ? withSharedTimeLimit(() => dispatch(call, context))
+      : dispatch(call, context),
   );
 }
 
 const WRITES: ReadonlySet<string> = new Set(["create", "update", "patch"]);
 
-type Answer = (call: ObjectCall, world: World) => ObjectAnswer;
+type Handler = (call: ObjectCall, context: ClusterContext) => CallResult;
 
-const ANSWERS: Readonly<Record<ObjectCall["verb"], Answer>> = {
+const HANDLERS: Readonly<Record<ObjectCall["verb"], Handler>> = {
   get: readObject,
-  list: (call, world) => listObjects(call, world).answer,
+  list: (call, context) => listObjects(call, context).answer,
   create: createObject,
   update: updateObject,
-  patch: answerPatch,
+  patch: handlePatch,
   delete: deleteObject,
   deletecollection: deleteCollection,
 };
 
-function answerOf(call: ObjectCall, world: World): ObjectAnswer {
-  if (call.subresource !== "") return answerSubresource(call, world);
+function dispatch(call: ObjectCall, context: ClusterContext): CallResult {
+  if (call.subresource !== "") return handleSubresource(call, context);
   if (!isAllowed(call)) throw methodNotAllowed();
-  return ANSWERS[call.verb](call, world);
+  return HANDLERS[call.verb](call, context);
 }
 
 /**
@@ -57,10 +59,10 @@ function isAllowed({ verb, resource, namespace, name }: ObjectCall): boolean {
   return verb === "list" || !resource.isNamespaced || namespace !== "";
 }
 
-const SUBRESOURCE_ANSWERS: Readonly<Record<Subresource["name"], Answer>> = {
-  status: answerPart,
-  approval: answerPart,
-  scale: answerScale,
+const SUBRESOURCE_HANDLERS: Readonly<Record<Subresource["name"], Handler>> = {
+  status: handleObjectSubresource,
+  approval: handleObjectSubresource,
+  scale: handleScale,
   binding: bindPod,
   eviction: evictPod,
   finalize: finalizeNamespace,
@@ -69,25 +71,25 @@ const SUBRESOURCE_ANSWERS: Readonly<Record<Subresource["name"], Answer>> = {
 };
 
 /** @throws {StatusError} */
-function answerSubresource(call: ObjectCall, world: World): ObjectAnswer {
+function handleSubresource(call: ObjectCall, context: ClusterContext): CallResult {
   const { resource } = call;
   const subresource = resource.subresources.find(({ name }) => name === call.subresource);
   if (subresource === undefined) {
     throw resource.isCustom ? notFound(resource, call.name) : noSuchResource();
   }
   if (!subresource.verbs.includes(call.verb)) throw methodNotAllowed();
-  return SUBRESOURCE_ANSWERS[subresource.name](call, world);
+  return SUBRESOURCE_HANDLERS[subresource.name](call, context);
 }
 
 /** Handles a subresource whose body is the object itself. */
-function answerPart(call: ObjectCall, world: World): ObjectAnswer {
+function handleObjectSubresource(call: ObjectCall, context: ClusterContext): CallResult {
   switch (call.verb) {
     case "get":
-      return readObject(call, world);
+      return readObject(call, context);
     case "update":
-      return updateObject(call, world);
+      return updateObject(call, context);
     case "patch":
-      return answerPatch(call, world);
+      return handlePatch(call, context);
     case "list":
     case "create":
     case "delete":
@@ -97,8 +99,8 @@ function answerPart(call: ObjectCall, world: World): ObjectAnswer {
 }
 
 /** No containers run here, so there are no logs. */
-function readLog(call: ObjectCall, world: World): ObjectAnswer {
-  requireLive(call, world);
+function readLog(call: ObjectCall, context: ClusterContext): CallResult {
+  requireLive(call, context);
   const text =
     "This cluster is embedded in Lockstep: its pods are played, not run, so they log nothing.\n";
   return { code: 200, body: {}, text, warnings: [] };

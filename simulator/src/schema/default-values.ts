@@ -26,7 +26,7 @@ export function fillDefaults(object: JsonObject, schema: Schema): JsonObject {
 }
 
 function fillField(value: Json, field: Schema): Json {
-  const given = isNothing(value, field) ? defaultOf(field) : undefined;
+  const given = isPrunableNull(value, field) ? defaultOf(field) : undefined;
   return fillValue(given ?? value, field);
 }
 
@@ -50,6 +50,6 @@ function defaultOf({ defaultValue, go }: Schema): Json | undefined {
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
  */
-export function isNothing(value: Json, { go, isNullable, type, isOpen }: Schema): boolean {
+export function isPrunableNull(value: Json, { go, isNullable, type, isOpen }: Schema): boolean {
   return value === null && go === undefined && !isNullable && (type !== "any" || isOpen);
 }

@@ -86,8 +86,8 @@ const PLAIN: Schema = {
 };
 
 /** Fills in neutral values for the fields that are not given. */
-export function makeSchema(said: Partial<Schema> & Pick<Schema, "type">): Schema {
-  return { ...PLAIN, ...said };
+export function makeSchema(fields: Partial<Schema> & Pick<Schema, "type">): Schema {
+  return { ...PLAIN, ...fields };
 }
 
 /** The declared type, or `any`. */

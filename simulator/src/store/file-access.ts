@@ -66,7 +66,7 @@ export function notWritable(error: unknown, where: string): unknown {
 }
 
 /** The error for a path that should be a small regular file and is not. */
-export function noFile(path: string): EmbeddedError {
+export function notRegularFile(path: string): EmbeddedError {
   return new EmbeddedError(
     "folder-not-writable",
     `The embedded cluster cannot use ${path}, which is not a regular file or is too large: remove it, or change agent.workDir.`,

@@ -4,7 +4,7 @@ import { closeSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { isJsonObject, numberAt, parseJson, textAt } from "../../../src/core/object/json.ts";
 import { EmbeddedError } from "../base/embedded-error.ts";
-import { noFile, readRegularFile, systemCode } from "./file-access.ts";
+import { notRegularFile, readRegularFile, systemCode } from "./file-access.ts";
 
 /** The number of attempts to take a lock that keeps changing. */
 const TRIES_MAX = 5;
@@ -31,7 +31,11 @@ interface Holder {
 export function lockFolder(folder: string): () => void {
   const path = join(folder, "lock");
   const token = randomUUID();
-  const text = JSON.stringify({ pid: process.pid, birth: processBirth(process.pid) ?? "", token });
+  const text = JSON.stringify({
+    pid: process.pid,
+    birth: processStartTime(process.pid) ?? "",
+    token,
+  });
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
     if (createLock(path, text)) return () => removeLock(path, text);
     clearDeadLock(path, token);
@@ -60,7 +64,7 @@ function clearDeadLock(path: string, token: string): void {
   const isHeld =
     holder === undefined
       ? Math.abs(Date.now() - found.changedMs) < WRITING_MS_MAX
-      : processBirth(holder.pid) === holder.birth;
+      : processStartTime(holder.pid) === holder.birth;
   if (isHeld) throw inUse(path, holder);
   moveAway(path, { aside: `${path}.${token}`, text: found.text });
 }
@@ -83,7 +87,7 @@ function moveAway(path: string, dead: { aside: string; text: string }): void {
 /** @throws {EmbeddedError} If the path is not a small regular file. */
 function readLock(path: string): { text: string; changedMs: number } | undefined {
   const found = readRegularFile(path, LOCK_BYTES_MAX);
-  if (found.kind === "odd") throw noFile(path);
+  if (found.kind === "odd") throw notRegularFile(path);
   if (found.kind === "absent") return undefined;
   return { text: found.bytes.toString("utf8"), changedMs: found.changedMs };
 }
@@ -116,10 +120,10 @@ const PS_MS_MAX = 2000;
  * one with the same pid. It is empty if the system does not provide one.
  * @returns `undefined` if no process with this pid is running.
  */
-export function processBirth(pid: number): string | undefined {
+export function processStartTime(pid: number): string | undefined {
   if (!isAlive(pid)) return undefined;
-  if (process.platform === "linux") return linuxBirth(pid);
-  return process.platform === "win32" ? "" : unixBirth(pid);
+  if (process.platform === "linux") return linuxStartTime(pid);
+  return process.platform === "win32" ? "" : unixStartTime(pid);
 }
 
 function isAlive(pid: number): boolean {
@@ -136,7 +140,7 @@ function isAlive(pid: number): boolean {
  * The boot id, and the process's start time in clock ticks since boot.
  * @see https://man7.org/linux/man-pages/man5/proc_pid_stat.5.html
  */
-function linuxBirth(pid: number): string | undefined {
+function linuxStartTime(pid: number): string | undefined {
   const stat = textOf(`/proc/${String(pid)}/stat`);
   if (stat === undefined) return undefined;
   // The program name is in parentheses, and may itself contain spaces and parentheses.
@@ -155,14 +159,14 @@ function textOf(path: string): string | undefined {
   }
 }
 
-function unixBirth(pid: number): string | undefined {
+function unixStartTime(pid: number): string | undefined {
   try {
-    const said = execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], {
+    const output = execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], {
       encoding: "utf8",
       stdio: ["ignore", "pipe", "ignore"],
       timeout: PS_MS_MAX,
     });
-    return said.trim();
+    return output.trim();
   } catch {
     // The process has exited, or `ps` is missing or timed out.
     return isAlive(pid) ? "" : undefined;

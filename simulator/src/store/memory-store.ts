@@ -4,8 +4,8 @@ import {
   type Change,
   type Collection,
   type Listing,
+  type ObjectLocation,
   type ObjectStore,
-  type Place,
   withRevision,
 } from "./object-store.ts";
 import { StateFile } from "./state-file.ts";
@@ -71,8 +71,8 @@ class Store implements ObjectStore {
       this.#revision = this.#file.found.revision;
     }
     this.#openedAt = this.#revision;
-    for (const { place, object, sizeBytes } of this.#file?.found.changes ?? []) {
-      this.#set(place, object, sizeBytes);
+    for (const { place: location, object, sizeBytes } of this.#file?.found.changes ?? []) {
+      this.#set(location, object, sizeBytes);
     }
   }
 
@@ -80,8 +80,8 @@ class Store implements ObjectStore {
     return this.#revision;
   }
 
-  get(place: Place): JsonObject | undefined {
-    return this.#find(place)?.table.get(place)?.object;
+  get(location: ObjectLocation): JsonObject | undefined {
+    return this.#find(location)?.table.get(location)?.object;
   }
 
   list(collection: Collection, namespace = ""): Listing {
@@ -99,33 +99,39 @@ class Store implements ObjectStore {
     return items === undefined ? undefined : { items, revision: at.revision };
   }
 
-  put(place: Place, object: JsonObject): JsonObject {
+  put(location: ObjectLocation, object: JsonObject): JsonObject {
     const revision = this.#revision + 1;
     const stored = withRevision(object, revision);
-    const line = stateChange(revision, place, stored);
-    const before = this.#find(place)?.table.get(place);
+    const line = stateChange(revision, location, stored);
+    const before = this.#find(location)?.table.get(location);
     checkLimits(this.#limits, {
       objects: this.#objects + (before === undefined ? 1 : 0),
       objectBytes: line.length,
       bytes: this.#bytes + line.length - (before?.sizeBytes ?? 0),
     });
     this.#write(line);
-    this.#set(place, stored, line.length);
+    this.#set(location, stored, line.length);
     const kind = before === undefined ? "added" : "modified";
-    this.#tell({ kind, place, object: stored, before: before?.object, revision }, line.length);
+    this.#publish(
+      { kind, place: location, object: stored, before: before?.object, revision },
+      line.length,
+    );
     return stored;
   }
 
-  remove(place: Place): JsonObject | undefined {
-    const before = this.get(place);
+  remove(location: ObjectLocation): JsonObject | undefined {
+    const before = this.get(location);
     if (before === undefined) return undefined;
     const revision = this.#revision + 1;
     const removed = withRevision(before, revision);
-    const line = stateChange(revision, place, undefined);
-    const sizeBytes = this.#find(place)?.table.get(place)?.sizeBytes ?? 0;
+    const line = stateChange(revision, location, undefined);
+    const sizeBytes = this.#find(location)?.table.get(location)?.sizeBytes ?? 0;
     this.#write(line);
-    this.#set(place, undefined, 0);
-    this.#tell({ kind: "deleted", place, object: removed, before, revision }, sizeBytes);
+    this.#set(location, undefined, 0);
+    this.#publish(
+      { kind: "deleted", place: location, object: removed, before, revision },
+      sizeBytes,
+    );
     return removed;
   }
 
@@ -135,8 +141,8 @@ class Store implements ObjectStore {
     return revision < this.#openedAt ? undefined : [];
   }
 
-  follow(listener: (change: Change) => void, collection?: Collection): () => void {
-    return this.#feed.follow(listener, collection);
+  watch(listener: (change: Change) => void, collection?: Collection): () => void {
+    return this.#feed.watch(listener, collection);
   }
 
   close(): void {
@@ -144,27 +150,28 @@ class Store implements ObjectStore {
   }
 
   #write(line: Buffer): void {
-    if (this.#file?.isLong === true) this.#file.replace(this.#snapshot());
+    if (this.#file?.needsCompaction === true) this.#file.replace(this.#snapshot());
     this.#file?.append(line);
   }
 
   *#snapshot(): Generator<Buffer> {
     yield stateHeader({ revision: this.#revision, objects: this.#objects });
     for (const { table } of this.#collections.values()) {
-      for (const { place, object } of table.entries("")) yield stateObject(place, object);
+      for (const { place: location, object } of table.entries(""))
+        yield stateObject(location, object);
     }
   }
 
-  #set(place: Place, object: JsonObject | undefined, sizeBytes: number): void {
-    const { table } = this.#collection(place);
-    const before = table.get(place);
-    if (object === undefined) table.delete(place);
-    else table.set({ place, object, sizeBytes });
+  #set(location: ObjectLocation, object: JsonObject | undefined, sizeBytes: number): void {
+    const { table } = this.#collection(location);
+    const before = table.get(location);
+    if (object === undefined) table.delete(location);
+    else table.set({ place: location, object, sizeBytes });
     this.#objects += (object === undefined ? 0 : 1) - (before === undefined ? 0 : 1);
     this.#bytes += (object === undefined ? 0 : sizeBytes) - (before?.sizeBytes ?? 0);
   }
 
-  #tell(change: Change, sizeBytes: number): void {
+  #publish(change: Change, sizeBytes: number): void {
     this.#revision = change.revision;
     this.#collection(change.place).history.add(change, sizeBytes);
     this.#feed.tell(change);
@@ -208,7 +215,7 @@ function full(what: string): StatusError {
   return new StatusError(507, { reason: "InsufficientStorage", message });
 }
 
-interface Follower {
+interface Watcher {
   readonly listener: (change: Change) => void;
   readonly collection: Collection | undefined;
 }
@@ -218,15 +225,15 @@ interface Follower {
  * watchers have received the current one.
  */
 class ChangeFeed {
-  readonly #followers = new Set<Follower>();
-  #waiting: { readonly change: Change; readonly followers: readonly Follower[] }[] = [];
-  #isTelling = false;
+  readonly #watchers = new Set<Watcher>();
+  #waiting: { readonly change: Change; readonly followers: readonly Watcher[] }[] = [];
+  #isPublishing = false;
 
-  follow(listener: (change: Change) => void, collection: Collection | undefined): () => void {
-    const follower: Follower = { listener, collection };
-    this.#followers.add(follower);
+  watch(listener: (change: Change) => void, collection: Collection | undefined): () => void {
+    const watcher: Watcher = { listener, collection };
+    this.#watchers.add(watcher);
     return () => {
-      this.#followers.delete(follower);
+      this.#watchers.delete(watcher);
     };
   }
 
@@ -236,27 +243,27 @@ class ChangeFeed {
    */
   tell(change: Change): void {
     // Copy the watchers, because one that subscribes later already sees this change in the store.
-    this.#waiting.push({ change, followers: [...this.#followers] });
-    if (this.#isTelling) return;
-    this.#isTelling = true;
+    this.#waiting.push({ change, followers: [...this.#watchers] });
+    if (this.#isPublishing) return;
+    this.#isPublishing = true;
     try {
-      this.#tellWaiting();
+      this.#publishWaiting();
     } finally {
-      this.#isTelling = false;
+      this.#isPublishing = false;
     }
   }
 
-  #tellWaiting(): void {
+  #publishWaiting(): void {
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
-      for (const follower of next.followers) {
-        if (this.#hears(follower, next.change)) follower.listener(next.change);
+      for (const watcher of next.followers) {
+        if (this.#isSubscribed(watcher, next.change)) watcher.listener(next.change);
       }
     }
   }
 
-  #hears(follower: Follower, change: Change): boolean {
-    if (!this.#followers.has(follower)) return false;
-    const { collection } = follower;
+  #isSubscribed(watcher: Watcher, change: Change): boolean {
+    if (!this.#watchers.has(watcher)) return false;
+    const { collection } = watcher;
     if (collection === undefined) return true;
     return collection.group === change.place.group && collection.plural === change.place.plural;
   }

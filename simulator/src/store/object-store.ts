@@ -9,7 +9,7 @@ export interface Collection {
 }
 
 /** Identifies one object in the store. */
-export interface Place extends Collection {
+export interface ObjectLocation extends Collection {
   /** Empty for a cluster-scoped object. */
   readonly namespace: string;
   readonly name: string;
@@ -18,7 +18,7 @@ export interface Place extends Collection {
 /** A change to one object. `object` has the resourceVersion of the change, even for a deletion. */
 export interface Change {
   readonly kind: "added" | "modified" | "deleted";
-  readonly place: Place;
+  readonly place: ObjectLocation;
   readonly object: JsonObject;
   /** The previous state, or `undefined` for a new object. */
   readonly before: JsonObject | undefined;
@@ -42,7 +42,7 @@ export interface Listing {
 export interface ObjectStore {
   /** The revision of the last change. */
   readonly revision: number;
-  get(place: Place): JsonObject | undefined;
+  get(location: ObjectLocation): JsonObject | undefined;
   /** Ordered by namespace and name. An empty namespace means all. */
   list(collection: Collection, namespace?: string): Listing;
   /**
@@ -51,9 +51,9 @@ export interface ObjectStore {
    */
   listAt(collection: Collection, at: { namespace: string; revision: number }): Listing | undefined;
   /** Creates or replaces. @returns the object with its new resourceVersion. @throws {StatusError} 507 when a limit is reached. */
-  put(place: Place, object: JsonObject): JsonObject;
+  put(location: ObjectLocation, object: JsonObject): JsonObject;
   /** @returns the object that was removed, with the resourceVersion of its deletion. */
-  remove(place: Place): JsonObject | undefined;
+  remove(location: ObjectLocation): JsonObject | undefined;
   /**
    * The changes to a collection after `revision`, oldest first. Returns `undefined` if they were
    * compacted (410).
@@ -64,7 +64,7 @@ export interface ObjectStore {
    * default.
    * @returns A function that stops the watch.
    */
-  follow(listener: (change: Change) => void, collection?: Collection): () => void;
+  watch(listener: (change: Change) => void, collection?: Collection): () => void;
   /** Flushes and closes the state file. */
   close(): void;
 }

@@ -72,7 +72,7 @@ export class StateFile {
   }
 
   /** Whether a new snapshot should be written before the next change. */
-  get isLong(): boolean {
+  get needsCompaction(): boolean {
     return this.#logBytes > Math.max(this.#logBytesMin, this.#snapshotBytes) + this.#graceBytes;
   }
 
@@ -85,7 +85,7 @@ export class StateFile {
     try {
       writeWhole(this.#openFile(), line, this.#sizeBytes);
     } catch (error) {
-      throw refused(error, this.#path);
+      throw asStatusError(error, this.#path);
     }
     this.#sizeBytes += line.length;
   }
@@ -105,9 +105,9 @@ export class StateFile {
       this.#graceBytes = 0;
       closeSync(old);
     } catch (error) {
-      const refusal = refused(error, this.#path);
+      const statusError = asStatusError(error, this.#path);
       const logBytesMax = GRACE_MAX * Math.max(this.#logBytesMin, this.#snapshotBytes);
-      if (!(refusal instanceof StatusError) || this.#logBytes > logBytesMax) throw refusal;
+      if (!(statusError instanceof StatusError) || this.#logBytes > logBytesMax) throw statusError;
       this.#graceBytes += this.#logBytesMin;
     }
   }
@@ -154,7 +154,7 @@ function claimFolder(folder: string): () => void {
   }
 }
 
-function refused(error: unknown, path: string): unknown {
+function asStatusError(error: unknown, path: string): unknown {
   const code = systemCode(error);
   if (code === undefined) return error;
   const message = `the change was not made, because the state file ${path} could not be written (${code})`;
@@ -186,9 +186,9 @@ function readBytes(path: string): Buffer | undefined {
  * snapshot.
  */
 function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; sizeBytes: number } {
-  const beside = `${path}.new`;
-  rmSync(beside, { force: true });
-  const file = openSync(beside, "wx+", 0o600);
+  const temporaryPath = `${path}.new`;
+  rmSync(temporaryPath, { force: true });
+  const file = openSync(temporaryPath, "wx+", 0o600);
   try {
     let sizeBytes = 0;
     for (const line of lines) {
@@ -196,11 +196,11 @@ function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; s
       sizeBytes += line.length;
     }
     fsyncSync(file);
-    renameSync(beside, path);
+    renameSync(temporaryPath, path);
     return { file, sizeBytes };
   } catch (error) {
     closeSync(file);
-    rmSync(beside, { force: true });
+    rmSync(temporaryPath, { force: true });
     throw error;
   }
 }

@@ -9,7 +9,7 @@ import {
   textAt,
 } from "../../../src/core/object/json.ts";
 import { EmbeddedError } from "../base/embedded-error.ts";
-import type { Place } from "./object-store.ts";
+import type { ObjectLocation } from "./object-store.ts";
 
 /** Identifies a state file in its first line. */
 const STATE_FORMAT = "lockstep-embedded-state";
@@ -26,21 +26,21 @@ export function stateHeader(state: { revision: number; objects: number }): Buffe
 }
 
 /** One object of the snapshot. */
-export function stateObject(place: Place, object: JsonObject): Buffer {
-  return encodeStateLine({ place: placeRecord(place), object });
+export function stateObject(location: ObjectLocation, object: JsonObject): Buffer {
+  return encodeStateLine({ place: locationRecord(location), object });
 }
 
 /** One entry of the change log. An `undefined` object is a deletion. */
 export function stateChange(
   revision: number,
-  place: Place,
+  location: ObjectLocation,
   object: JsonObject | undefined,
 ): Buffer {
-  const written = { revision, place: placeRecord(place) };
+  const written = { revision, place: locationRecord(location) };
   return encodeStateLine(object === undefined ? written : { ...written, object });
 }
 
-function placeRecord({ group, plural, namespace, name }: Place): Json {
+function locationRecord({ group, plural, namespace, name }: ObjectLocation): Json {
   return [group, plural, namespace, name];
 }
 
@@ -71,7 +71,7 @@ function checksumOf(text: string | Buffer): string {
 
 /** A put, or a removal when `object` is `undefined`. */
 interface StoredChange {
-  readonly place: Place;
+  readonly place: ObjectLocation;
   readonly object: JsonObject | undefined;
   /** The size of its line. */
   readonly sizeBytes: number;
@@ -172,14 +172,14 @@ function readRecord(
 ): { change: StoredChange; revision: number | undefined } | undefined {
   const value = decodeStateLine(line.bytes);
   if (!isJsonObject(value)) return undefined;
-  const place = placeOf(value["place"]);
-  if (place === undefined) return undefined;
+  const location = locationOf(value["place"]);
+  if (location === undefined) return undefined;
   const sizeBytes = line.bytes.length + 1;
-  const change: StoredChange = { place, object: objectAt(value, "object"), sizeBytes };
+  const change: StoredChange = { place: location, object: objectAt(value, "object"), sizeBytes };
   return { change, revision: numberAt(value, "revision") };
 }
 
-function placeOf(value: Json | undefined): Place | undefined {
+function locationOf(value: Json | undefined): ObjectLocation | undefined {
   if (!isJsonList(value)) return undefined;
   const [group, plural, namespace, name] = value;
   if (typeof group !== "string" || typeof plural !== "string") return undefined;

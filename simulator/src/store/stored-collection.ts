@@ -1,6 +1,6 @@
 import { compareText } from "../../../src/core/base/text.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import type { Change, Place } from "./object-store.ts";
+import type { Change, ObjectLocation } from "./object-store.ts";
 
 /** The objects of one collection, and their recent changes. */
 export class StoredCollection {
@@ -21,11 +21,11 @@ export class StoredCollection {
     if (changes === undefined) return undefined;
     const entries = this.table.entries(at.namespace);
     if (changes.length === 0) return entries.map(({ object }) => object);
-    const items = new Map(entries.map(({ place, object }) => [keyOf(place), object]));
+    const items = new Map(entries.map(({ place: location, object }) => [keyOf(location), object]));
     let isInOrder = true;
-    for (const { place, before } of changes.toReversed()) {
-      if (at.namespace !== "" && place.namespace !== at.namespace) continue;
-      const key = keyOf(place);
+    for (const { place: location, before } of changes.toReversed()) {
+      if (at.namespace !== "" && location.namespace !== at.namespace) continue;
+      const key = keyOf(location);
       if (before === undefined) {
         items.delete(key);
         continue;
@@ -41,7 +41,7 @@ export class StoredCollection {
 
 /** One object and the bytes of its record in the state file. */
 interface Entry {
-  readonly place: Place;
+  readonly place: ObjectLocation;
   readonly object: JsonObject;
   readonly sizeBytes: number;
 }
@@ -52,8 +52,8 @@ class ObjectTable {
   /** Sorted keys of `#entries`. */
   readonly #keys: string[] = [];
 
-  get(place: Place): Entry | undefined {
-    return this.#entries.get(keyOf(place));
+  get(location: ObjectLocation): Entry | undefined {
+    return this.#entries.get(keyOf(location));
   }
 
   set(entry: Entry): void {
@@ -62,8 +62,8 @@ class ObjectTable {
     this.#entries.set(key, entry);
   }
 
-  delete(place: Place): void {
-    const key = keyOf(place);
+  delete(location: ObjectLocation): void {
+    const key = keyOf(location);
     if (this.#entries.delete(key)) this.#keys.splice(this.#firstAt(key), 1);
   }
 
@@ -95,12 +95,12 @@ class ObjectTable {
  * The sort key of an object, as in etcd: `shop-a/x` precedes `shop/x`, because `-` sorts before
  * `/`. It is unique, because a name cannot contain `/`.
  */
-function keyOf(place: { readonly namespace: string; readonly name: string }): string {
-  return place.namespace === "" ? place.name : `${place.namespace}/${place.name}`;
+function keyOf(location: { readonly namespace: string; readonly name: string }): string {
+  return location.namespace === "" ? location.name : `${location.namespace}/${location.name}`;
 }
 
 /** A change with its size. */
-interface Kept {
+interface HistoryEntry {
   readonly change: Change;
   readonly sizeBytes: number;
 }
@@ -115,7 +115,7 @@ export interface HistoryLimits {
 /** The last changes of one collection, bounded in number and bytes. */
 class ChangeHistory {
   readonly #limits: HistoryLimits;
-  readonly #kept: Kept[] = [];
+  readonly #kept: HistoryEntry[] = [];
   #bytes = 0;
   /** Changes up to this revision may be missing. */
   #floor: number;

@@ -212,11 +212,11 @@ function unescaped(text: string): string {
 /** All values that a JSON path matches, in order. */
 function findByPath(value: Json, steps: readonly PathStep[]): readonly Json[] {
   let found: readonly Json[] = [value];
-  for (const step of steps) found = found.flatMap((each) => follow(each, step));
+  for (const step of steps) found = found.flatMap((each) => applyStep(each, step));
   return found;
 }
 
-function follow(value: Json, step: PathStep): readonly Json[] {
+function applyStep(value: Json, step: PathStep): readonly Json[] {
   if (step.kind === "field") {
     const child = valueAt(value, step.name);
     return child === null || child === undefined ? [] : [child];
@@ -236,11 +236,11 @@ function pick(list: readonly Json[], step: Exclude<PathStep, { kind: "field" }>)
     case "slice":
       return list.slice(step.from, step.to);
     case "filter":
-      return list.filter((item) => isTaken(item, step.filter));
+      return list.filter((item) => matchesFilter(item, step.filter));
   }
 }
 
-function isTaken(item: Json, { left, operator, right }: PathFilter): boolean {
+function matchesFilter(item: Json, { left, operator, right }: PathFilter): boolean {
   const [a] = left.kind === "path" ? findByPath(item, left.steps) : [left.value];
   if (operator === "exists") return a !== undefined;
   const [b] = right.kind === "path" ? findByPath(item, right.steps) : [right.value];

@@ -81,7 +81,7 @@ function podSummary(pod: JsonObject): PodSummary {
     listAt(pod, "spec", "containers").length +
     listAt(pod, "spec", "initContainers").filter(isSidecar).length;
   if (init.status !== undefined && !isConditionTrue(pod, "Initialized")) {
-    return { ...init.all, containers, status: whileLeaving(pod, init.status) };
+    return { ...init.all, containers, status: withTerminating(pod, init.status) };
   }
   const statuses = listAt(pod, "status", "containerStatuses");
   const running = statuses.filter(isRunning);
@@ -91,7 +91,7 @@ function podSummary(pod: JsonObject): PodSummary {
   };
   const reason = firstReason(statuses) ?? init.status ?? podReason(pod);
   const status = reason === "Completed" && running.length > 0 ? runningStatus(pod) : reason;
-  return { ...tally, containers, status: whileLeaving(pod, status) };
+  return { ...tally, containers, status: withTerminating(pod, status) };
 }
 
 function readInitialization(pod: JsonObject): Initialization {
@@ -182,7 +182,7 @@ function runningStatus(pod: JsonObject): string {
   return isConditionTrue(pod, "Ready") ? "Running" : "NotReady";
 }
 
-function whileLeaving(pod: JsonObject, status: string): string {
+function withTerminating(pod: JsonObject, status: string): string {
   if (valueAt(pod, "metadata", "deletionTimestamp") === undefined) return status;
   if (textAt(pod, "status", "reason") === "NodeLost") return "Unknown";
   const phase = textAt(pod, "status", "phase") ?? "";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
-import { askCluster, type RawRequest } from "../../../test/support/embedded/ask-cluster.ts";
+import { type RawRequest, requestCluster } from "../../../test/support/embedded/ask-cluster.ts";
 import { watchLines } from "../../../test/support/embedded/watch-lines.ts";
 import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-cluster.ts";
 
@@ -32,14 +32,14 @@ async function start(
     folder: undefined,
     listen: LISTEN,
     controllers: "api-server",
-    onDefect: (error) => defects.push(error),
+    onInternalError: (error) => defects.push(error),
     ...options,
   });
 }
 
 /** The response on one line, such as `404 text/plain 404 page not found`. */
 async function brief(request: RawRequest): Promise<string> {
-  const { status, headers, body } = await askCluster(cluster, request);
+  const { status, headers, body } = await requestCluster(cluster, request);
   const [type = ""] = String(headers["content-type"] ?? "").split(";");
   const text = type === "application/json" ? (textAt(parsed(body), "message") ?? "ok") : body;
   return `${status} ${type} ${text.trim()}`;
@@ -52,7 +52,7 @@ function parsed(body: string): JsonObject {
 
 async function create(name: string, labels: JsonObject = {}): Promise<void> {
   const body = JSON.stringify({ metadata: { name, labels }, data: { a: "1" } });
-  const answer = await askCluster(cluster, {
+  const answer = await requestCluster(cluster, {
     path: MAPS,
     method: "POST",
     headers: JSON_TYPE,
@@ -116,7 +116,7 @@ test("an oversized body with Expect: 100-continue is rejected before it is sent"
 });
 
 test("accepts and returns YAML", async () => {
-  const answer = await askCluster(cluster, {
+  const answer = await requestCluster(cluster, {
     path: MAPS,
     method: "POST",
     headers: { "content-type": "application/yaml", accept: "application/yaml" },
@@ -129,7 +129,7 @@ test("accepts and returns YAML", async () => {
 
 test("warnings are sent as headers, whatever characters they contain", async () => {
   const body = JSON.stringify({ metadata: { name: "warned" }, "ünknown\n": 1 });
-  const answer = await askCluster(cluster, {
+  const answer = await requestCluster(cluster, {
     path: MAPS,
     method: "POST",
     headers: JSON_TYPE,
@@ -189,7 +189,7 @@ async function flood(own: EmbeddedCluster): Promise<void> {
   const data = { a: "x".repeat(900_000) };
   for (let index = 0; index < 30; index += 1) {
     const body = JSON.stringify({ metadata: { name: `big-${index}` }, data });
-    await askCluster(own, { path: MAPS, method: "POST", headers: JSON_TYPE, body });
+    await requestCluster(own, { path: MAPS, method: "POST", headers: JSON_TYPE, body });
   }
 }
 
@@ -225,11 +225,11 @@ test("a second start has the objects, the certificate and the token of the first
   const kubeconfig = join(folder, "kubeconfig");
   const first = await start({ folder, kubeconfig });
   const body = JSON.stringify({ metadata: { name: "kept" } });
-  await askCluster(first, { path: MAPS, method: "POST", headers: JSON_TYPE, body });
+  await requestCluster(first, { path: MAPS, method: "POST", headers: JSON_TYPE, body });
   await first.close();
   const second = await start({ folder, kubeconfig });
   expect(second.token === first.token && second.ca === first.ca).toBe(true);
-  expect((await askCluster(second, { path: `${MAPS}/kept` })).status).toBe(200);
+  expect((await requestCluster(second, { path: `${MAPS}/kept` })).status).toBe(200);
   expect((statSync(kubeconfig).mode & 0o777).toString(8)).toBe("600");
   expect(objectAt(parsed(readFileSync(kubeconfig, "utf8")))?.["current-context"]).toBe("lockstep");
   await second.close();

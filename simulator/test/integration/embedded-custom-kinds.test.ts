@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt } from "../../../src/core/object/json.ts";
-import { askCluster } from "../../../test/support/embedded/ask-cluster.ts";
+import { requestCluster } from "../../../test/support/embedded/ask-cluster.ts";
 import { startBareEmbedded } from "../../../test/support/embedded/start-bare-embedded.ts";
 import { watchLines } from "../../../test/support/embedded/watch-lines.ts";
 import { eventually } from "../../../test/support/runner/eventually.ts";
@@ -24,7 +24,7 @@ async function send(method: string, path: string, body?: JsonObject): Promise<nu
   const type = method === "PATCH" ? "application/merge-patch+json" : JSON_TYPE["content-type"];
   const sent = body === undefined ? {} : { body: JSON.stringify(body) };
   const headers = { "content-type": type };
-  return (await askCluster(cluster, { path, method, headers, ...sent })).status;
+  return (await requestCluster(cluster, { path, method, headers, ...sent })).status;
 }
 
 function definition(properties: JsonObject): JsonObject {
@@ -53,7 +53,7 @@ async function removeWidgets(): Promise<void> {
 }
 
 async function groups(): Promise<readonly string[]> {
-  const { body } = await askCluster(cluster, { path: "/apis" });
+  const { body } = await requestCluster(cluster, { path: "/apis" });
   const list: unknown = JSON.parse(body);
   const found = isJsonObject(list) ? listAt(list, "groups").filter(isJsonObject) : [];
   return found.flatMap(({ name }) => (typeof name === "string" ? [name] : []));
@@ -92,7 +92,7 @@ test("a watch ends when the CRD's schema changes, but not when its labels change
 test("a watch that accepts only a list type ends at its first object", async () => {
   const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
   const path = "/api/v1/namespaces?watch=true";
-  const { status, body } = await askCluster(cluster, { path, headers: { accept } });
+  const { status, body } = await requestCluster(cluster, { path, headers: { accept } });
   expect({ status, body }).toEqual({ status: 200, body: "" });
 });
 
@@ -105,7 +105,10 @@ test("the table of a Scale shows its replica counts", async () => {
   const spec = { replicas: 3, selector: { matchLabels: { a: "b" } }, template };
   expect(await send("POST", path, { metadata: { name: "web" }, spec })).toBe(201);
   const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
-  const { body } = await askCluster(cluster, { path: `${path}/web/scale`, headers: { accept } });
+  const { body } = await requestCluster(cluster, {
+    path: `${path}/web/scale`,
+    headers: { accept },
+  });
   const table: unknown = JSON.parse(body);
   expect(table).toMatchObject({
     kind: "Table",

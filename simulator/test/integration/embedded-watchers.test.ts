@@ -1,6 +1,6 @@
 import { connect } from "node:tls";
 import { expect, test } from "vitest";
-import { askCluster } from "../../../test/support/embedded/ask-cluster.ts";
+import { requestCluster } from "../../../test/support/embedded/ask-cluster.ts";
 import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-cluster.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
@@ -40,7 +40,7 @@ let bigCount = 0;
 async function setBig(own: EmbeddedCluster): Promise<number> {
   bigCount += 1;
   const data = { a: "x".repeat(900_000), b: String(bigCount) };
-  const { status } = await askCluster(own, {
+  const { status } = await requestCluster(own, {
     path: `${MAPS}/big?fieldManager=m`,
     method: "PATCH",
     headers: { "content-type": "application/apply-patch+yaml" },

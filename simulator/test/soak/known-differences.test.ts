@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { describeBoth, playOnBoth } from "./harness/compare-servers.ts";
+import { describeBoth, runOnBoth } from "./harness/compare-servers.ts";
 import { type Scenario, scenario } from "./harness/scenario.ts";
 import { serveWidgets } from "./harness/serve-widgets.ts";
 import {
@@ -141,7 +141,7 @@ const KNOWN: readonly Scenario[] = [
 
 describeBoth("known differences", (servers) => {
   test.concurrent.each(KNOWN)("$title", async ({ title, play }) => {
-    const { real, embedded } = await playOnBoth({ title: `known: ${title}`, play }, servers());
+    const { real, embedded } = await runOnBoth({ title: `known: ${title}`, play }, servers());
     expect(embedded).not.toEqual(real);
     const [part = ""] = title.split(":");
     expect(await readFile(PAGE, "utf8")).toMatch(new RegExp(`^\\| ${part} +\\|`, "m"));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Fault, faultText, invalidObject } from "../../src/base/fault.ts";
+import { type FieldError, fieldErrorText, invalidObject } from "../../src/base/fault.ts";
 
 const detail = "so it is";
 
@@ -37,16 +37,16 @@ test.each([
     "Too many: 3: must have at most 2 items",
   ],
   [{ kind: "not-found", value: "x", detail: "" }, 'Not found: "x"'],
-] as const satisfies readonly (readonly [Omit<Fault, "field">, string])[])(
+] as const satisfies readonly (readonly [Omit<FieldError, "field">, string])[])(
   "formats %j like the real server",
   (fault, text) => {
-    expect(faultText({ ...fault, field: "spec" })).toBe(text);
+    expect(fieldErrorText({ ...fault, field: "spec" })).toBe(text);
   },
 );
 
 test("a duplicate error appears once in the message and twice in the causes", () => {
-  const fault: Fault = { kind: "required", field: "spec.a", detail: "" };
-  const other: Fault = { kind: "forbidden", field: "spec.b", detail };
+  const fault: FieldError = { kind: "required", field: "spec.a", detail: "" };
+  const other: FieldError = { kind: "forbidden", field: "spec.b", detail };
   const object = { group: "apps", kind: "Deployment", name: "web" };
   const one = invalidObject(object, [fault, fault]);
   expect([one.code, one.message, one.details?.["causes"]]).toEqual([

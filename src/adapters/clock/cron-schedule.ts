@@ -4,7 +4,7 @@ import type { SchedulePort } from "../../ports/schedule-port.ts";
 /**
  * The next run is recomputed this often, because the system clock can jump and machines can sleep.
  */
-const LOOK_MS_MAX = 60_000;
+const RECHECK_MS_MAX = 60_000;
 
 /**
  * Cron schedules in UTC, which has no repeated hour. node-cron only parses the expressions: its own
@@ -15,19 +15,19 @@ export const cronSchedule: SchedulePort = {
   repeat(expression, callback) {
     const task = createTask(expression, () => {}, { timezone: "UTC" });
     let timer: NodeJS.Timeout | undefined;
-    function plan(): void {
+    function scheduleNext(): void {
       const [next] = task.getNextRuns(1);
       if (next !== undefined) waitFor(next.getTime());
     }
     function waitFor(dueMs: number): void {
-      const waitMs = Math.min(Math.max(0, dueMs - Date.now()), LOOK_MS_MAX);
+      const waitMs = Math.min(Math.max(0, dueMs - Date.now()), RECHECK_MS_MAX);
       timer = setTimeout(() => {
         if (Date.now() >= dueMs) callback();
-        plan();
+        scheduleNext();
       }, waitMs);
       timer.unref();
     }
-    plan();
+    scheduleNext();
     return () => {
       clearTimeout(timer);
       void task.destroy();

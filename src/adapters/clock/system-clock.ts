@@ -9,10 +9,10 @@ export function createSystemClock(): ClockPort {
 
 function after(delayMs: number, callback: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
-  function arm(leftMs: number): void {
-    const stepMs = Math.min(Math.max(leftMs, 0), DELAY_MAX_MS);
+  function arm(remainingMs: number): void {
+    const stepMs = Math.min(Math.max(remainingMs, 0), DELAY_MAX_MS);
     timer = setTimeout(() => {
-      if (leftMs > stepMs) arm(leftMs - stepMs);
+      if (remainingMs > stepMs) arm(remainingMs - stepMs);
       else callback();
     }, stepMs);
     timer.unref();

@@ -33,7 +33,7 @@ const FINGERPRINT_BYTES = 4;
 export const contentKeys: ContentKeysPort = {
   open(secret) {
     const [newest, ...older] = readKeys(secret);
-    return newest === undefined ? undefined : new HeldKeys(newest, older);
+    return newest === undefined ? undefined : new KeyRing(newest, older);
   },
   make: () => ({ k1: randomBytes(KEY_BYTES).toString("base64") }),
 };
@@ -59,26 +59,26 @@ function fingerprint(bytes: Buffer): string {
     .toString("hex");
 }
 
-class HeldKeys implements ContentKeys {
+class KeyRing implements ContentKeys {
   readonly #newest: Key;
   readonly #older: readonly Key[];
   /** Caches each object's digest under the newest key, since contents rarely change. */
-  readonly #digest = memoize((source: JsonObject) => digestUnder(this.#newest, source));
+  readonly #digest = memoize((object: JsonObject) => digestWithKey(this.#newest, object));
 
   constructor(newest: Key, older: readonly Key[]) {
     this.#newest = newest;
     this.#older = older;
   }
 
-  digest(source: JsonObject): string {
-    return this.#digest(source);
+  digest(object: JsonObject): string {
+    return this.#digest(object);
   }
 
-  isSame(source: JsonObject, digest: string): boolean | undefined {
+  isSame(object: JsonObject, digest: string): boolean | undefined {
     const [id] = digest.split(".", 1);
-    if (id === this.#newest.id) return isEqual(this.digest(source), digest);
+    if (id === this.#newest.id) return isEqual(this.digest(object), digest);
     const key = this.#older.find((each) => each.id === id);
-    return key === undefined ? undefined : isEqual(digestUnder(key, source), digest);
+    return key === undefined ? undefined : isEqual(digestWithKey(key, object), digest);
   }
 }
 
@@ -87,9 +87,9 @@ function isEqual(a: string, b: string): boolean {
   return left.length === right.length && timingSafeEqual(left, right);
 }
 
-function digestUnder({ id, bytes }: Key, source: JsonObject): string {
+function digestWithKey({ id, bytes }: Key, object: JsonObject): string {
   const hmac = createHmac("sha256", bytes);
-  for (const part of partsOf(source)) {
+  for (const part of contentParts(object)) {
     const length = Buffer.alloc(4);
     length.writeUInt32BE(part.length);
     hmac.update(length).update(part);
@@ -98,15 +98,15 @@ function digestUnder({ id, bytes }: Key, source: JsonObject): string {
 }
 
 /** The hashed parts. Metadata is left out, and `data` is kept apart from `binaryData`. */
-function partsOf(source: JsonObject): readonly Buffer[] {
-  const kind = textAt(source, "kind") ?? "";
+function contentParts(object: JsonObject): readonly Buffer[] {
+  const kind = textAt(object, "kind") ?? "";
   const encoding = kind === "Secret" ? "base64" : "utf8";
   return [
     Buffer.from(kind),
-    Buffer.from(textAt(source, "type") ?? (kind === "Secret" ? "Opaque" : "")),
-    ...entriesOf(source["data"], encoding),
+    Buffer.from(textAt(object, "type") ?? (kind === "Secret" ? "Opaque" : "")),
+    ...entriesOf(object["data"], encoding),
     Buffer.from("binaryData"),
-    ...entriesOf(source["binaryData"], "base64"),
+    ...entriesOf(object["binaryData"], "base64"),
   ];
 }
 

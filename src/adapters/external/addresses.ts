@@ -33,7 +33,7 @@ export function isForbiddenAddress(address: string): boolean {
 }
 
 /** Compares by value, so that different notations of one address match. */
-export function isOneOf(address: string, addresses: readonly string[]): boolean {
+export function includesAddress(address: string, addresses: readonly string[]): boolean {
   const list = new BlockList();
   for (const each of addresses) list.addAddress(each, familyOf(each));
   return isInList(list, address);

@@ -3,16 +3,16 @@ import { isIP } from "node:net";
 import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
 import { parseJson } from "../../core/object/json.ts";
 import {
-  type ExternalAnswer,
-  type ExternalFault,
+  type ExternalErrorCode,
+  type ExternalResult,
   findEndpoint,
   readExternalVersion,
 } from "../../core/rollout/versions/external.ts";
-import type { ExternalPort, ExternalQuestion } from "../../ports/external-port.ts";
+import type { ExternalPort, ExternalQuery } from "../../ports/external-port.ts";
 import { HttpClient } from "../http/client.ts";
 import type { PinnedAddress } from "../http/connections.ts";
 import type { HttpResponse } from "../http/response.ts";
-import { hostOf, isAllowedHost, isForbiddenAddress, isOneOf } from "./addresses.ts";
+import { hostOf, includesAddress, isAllowedHost, isForbiddenAddress } from "./addresses.ts";
 import { readTargetSecret, type TargetAccess } from "./target-secret.ts";
 
 export interface ExternalOptions {
@@ -34,16 +34,16 @@ const ADDRESSES_MAX = 8;
  * Queries the versions of targets outside the cluster over HTTPS. Results hold only a version or an
  * error code, never text from the Secret or the response.
  */
-export function createExternal(options: ExternalOptions): ExternalPort {
+export function createExternalClient(options: ExternalOptions): ExternalPort {
   return {
-    async ask(question) {
+    async ask(query) {
       const timeout = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
       const signal =
-        question.signal === undefined ? timeout : AbortSignal.any([timeout, question.signal]);
+        query.signal === undefined ? timeout : AbortSignal.any([timeout, query.signal]);
       try {
-        return await askOnce(question, { ...options, signal });
+        return await queryTarget(query, { ...options, signal });
       } catch (error) {
-        const fault = nameFault(error);
+        const fault = classifyError(error);
         if (fault === undefined) throw error;
         return { kind: "unreachable", fault };
       }
@@ -51,21 +51,21 @@ export function createExternal(options: ExternalOptions): ExternalPort {
   };
 }
 
-type Surroundings = ExternalOptions & { readonly signal: AbortSignal };
+type QueryOptions = ExternalOptions & { readonly signal: AbortSignal };
 
-async function askOnce(
-  { kind, secret, allow, endpoints }: ExternalQuestion,
-  around: Surroundings,
-): Promise<ExternalAnswer> {
+async function queryTarget(
+  { kind, secret, allow, endpoints }: ExternalQuery,
+  options: QueryOptions,
+): Promise<ExternalResult> {
   const read = readTargetSecret(secret);
   if (!read.ok) return { kind: "unreachable", fault: read.fault };
   const endpoint = findEndpoint(kind, endpoints);
   if (endpoint === undefined) return { kind: "unreachable", fault: "unknown-kind" };
   const { access } = read;
   if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", fault: "not-allowed" };
-  const addresses = await unlessAborted(findAddresses(access, around), around.signal);
+  const addresses = await unlessAborted(findAddresses(access, options), options.signal);
   if (addresses === undefined) return { kind: "unreachable", fault: "address-refused" };
-  return await fetchVersion(access, endpoint, addresses, around.signal);
+  return await fetchVersion(access, endpoint, addresses, options.signal);
 }
 
 /**
@@ -75,39 +75,39 @@ async function askOnce(
  */
 async function findAddresses(
   { url }: TargetAccess,
-  around: Surroundings,
+  options: QueryOptions,
 ): Promise<readonly PinnedAddress[] | undefined> {
   const host = hostOf(url);
   const family = isIP(host);
   if (family !== 0) return [{ address: host, family }];
-  const { resolve = async (name) => lookup(name, { all: true }) } = around;
+  const { resolve = async (name) => lookup(name, { all: true }) } = options;
   const found = await resolve(host);
-  const serverHost = hostOf(new URL(await around.findServer()));
+  const serverHost = hostOf(new URL(await options.findServer()));
   const server =
     isIP(serverHost) === 0
       ? (await resolve(serverHost)).map(({ address }) => address)
       : [serverHost];
-  const isRefused = found.some(
-    ({ address }) => isForbiddenAddress(address) || isOneOf(address, server),
+  const isForbidden = found.some(
+    ({ address }) => isForbiddenAddress(address) || includesAddress(address, server),
   );
-  return isRefused ? undefined : found.slice(0, ADDRESSES_MAX);
+  return isForbidden ? undefined : found.slice(0, ADDRESSES_MAX);
 }
 
 /** A DNS lookup cannot be aborted, so this stops waiting for it. */
 async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return await new Promise<Value>((resolve, reject) => {
-    function end(): void {
+    function onAbort(): void {
       reject(signal.reason);
     }
-    signal.addEventListener("abort", end, { once: true });
-    if (signal.aborted) end();
-    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", end));
+    signal.addEventListener("abort", onAbort, { once: true });
+    if (signal.aborted) onAbort();
+    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
   });
 }
 
-const ANSWER_BYTES_MAX = 64 * 1024;
+const RESPONSE_BYTES_MAX = 64 * 1024;
 
-const FAULT_OF_STATUS: Readonly<Record<number, ExternalFault>> = {
+const ERROR_BY_STATUS: Readonly<Record<number, ExternalErrorCode>> = {
   401: "unauthorized",
   403: "forbidden",
 };
@@ -121,7 +121,7 @@ export async function fetchVersion(
   endpoint: EndpointEntry,
   addresses: readonly PinnedAddress[],
   signal: AbortSignal,
-): Promise<ExternalAnswer> {
+): Promise<ExternalResult> {
   const { url, authorization, ca } = access;
   const client = new HttpClient({ addresses, ca });
   try {
@@ -132,19 +132,20 @@ export async function fetchVersion(
       headers: { accept: "application/json", authorization },
       signal,
     });
-    return await readAnswer(response, endpoint);
+    return await readVersionResponse(response, endpoint);
   } finally {
     // Not awaited: the rest of the response is not needed.
     void client.close();
   }
 }
 
-async function readAnswer(
+async function readVersionResponse(
   response: HttpResponse,
   endpoint: EndpointEntry,
-): Promise<ExternalAnswer> {
-  if (response.status !== 200) return { kind: "unreachable", fault: faultOf(response.status) };
-  const body = await response.read(ANSWER_BYTES_MAX);
+): Promise<ExternalResult> {
+  if (response.status !== 200)
+    return { kind: "unreachable", fault: errorForStatus(response.status) };
+  const body = await response.read(RESPONSE_BYTES_MAX);
   if (body === undefined) return { kind: "unreachable", fault: "too-large" };
   const json = parseJson(body.toString("utf8"));
   const version = readExternalVersion(endpoint, json ?? null);
@@ -153,9 +154,9 @@ async function readAnswer(
     : { kind: "version", version };
 }
 
-function faultOf(status: number): ExternalFault {
+function errorForStatus(status: number): ExternalErrorCode {
   if (status >= 300 && status < 400) return "redirected";
-  return FAULT_OF_STATUS[status] ?? "other-status";
+  return ERROR_BY_STATUS[status] ?? "other-status";
 }
 
 const TIMED_OUT = /^(?:ETIMEDOUT|UND_ERR_(?:CONNECT|HEADERS|BODY)_TIMEOUT)$/;
@@ -166,7 +167,7 @@ const NOT_CONNECTED = /^(?:UND_ERR_|HPE_|ERR_STREAM_)/;
 /**
  * Maps a network error of Node or undici to its code. Returns `undefined` for an internal error.
  */
-export function nameFault(error: unknown): ExternalFault | undefined {
+export function classifyError(error: unknown): ExternalErrorCode | undefined {
   if (isAbort(error)) return "timed-out";
   const code = codeOf(error);
   if (code === undefined) return undefined;

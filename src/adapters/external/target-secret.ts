@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
-import type { ExternalFault } from "../../core/rollout/versions/external.ts";
+import type { ExternalErrorCode } from "../../core/rollout/versions/external.ts";
 import { errorCode } from "../files/errors.ts";
 
 /** Holds credentials, so it must never be logged or returned. */
@@ -11,9 +11,9 @@ export interface TargetAccess {
   readonly ca: string | undefined;
 }
 
-type ReadAccess =
+type ParsedAccess =
   | { readonly ok: true; readonly access: TargetAccess }
-  | { readonly ok: false; readonly fault: ExternalFault };
+  | { readonly ok: false; readonly fault: ExternalErrorCode };
 
 const URL_LENGTH_MAX = 2_048;
 
@@ -25,30 +25,30 @@ const HEADER_TEXT = /^[\x21-\x7e]{1,4096}$/;
  *
  * @see https://www.elastic.co/docs/deploy-manage/deploy/cloud-on-k8s/connect-to-external-elastic-resources
  */
-export function readTargetSecret(secret: JsonObject): ReadAccess {
-  const url = keyOf(secret, "url")?.trim();
+export function readTargetSecret(secret: JsonObject): ParsedAccess {
+  const url = secretValue(secret, "url")?.trim();
   const authorization = authorizationOf(secret);
   if (url === undefined || authorization === undefined) {
     return { ok: false, fault: "no-credentials" };
   }
   const parsed = parseUrl(url);
   if (parsed === undefined) return { ok: false, fault: "bad-url" };
-  const ca = keyOf(secret, "ca.crt");
+  const ca = secretValue(secret, "ca.crt");
   if (ca !== undefined && !isCertificate(ca)) return { ok: false, fault: "bad-ca" };
   return { ok: true, access: { url: parsed, authorization, ca } };
 }
 
 /** The decoded value of a key. An empty value counts as missing. */
-function keyOf(secret: JsonObject, key: string): string | undefined {
+function secretValue(secret: JsonObject, key: string): string | undefined {
   const text = Buffer.from(textAt(secret, "data", key) ?? "", "base64").toString("utf8");
   return text === "" ? undefined : text;
 }
 
 function authorizationOf(secret: JsonObject): string | undefined {
-  const apiKey = keyOf(secret, "api-key")?.trim();
+  const apiKey = secretValue(secret, "api-key")?.trim();
   if (apiKey !== undefined && HEADER_TEXT.test(apiKey)) return `ApiKey ${apiKey}`;
-  const username = keyOf(secret, "username");
-  const password = keyOf(secret, "password");
+  const username = secretValue(secret, "username");
+  const password = secretValue(secret, "password");
   if (username === undefined || password === undefined) return undefined;
   return `Basic ${Buffer.from(`${username}:${password}`, "utf8").toString("base64")}`;
 }

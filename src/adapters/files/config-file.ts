@@ -1,7 +1,7 @@
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Parsed, Problem } from "../../core/base/problem.ts";
-import { refuseConfigFile } from "../../core/config/parsing/parser.ts";
+import { configFileError } from "../../core/config/parsing/parser.ts";
 import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 import { explainUnreadable } from "../../core/messages/errors.ts";
 import { errorCode } from "./errors.ts";
@@ -30,7 +30,7 @@ export async function readConfigFile(path: string): Promise<Parsed<string | unde
     if (code === "ENOENT" || code === "ENOTDIR") return { ok: true, value: undefined };
     const what = explainUnreadable(code, "file");
     if (what === undefined) throw error;
-    return { ok: false, problems: [refuseConfigFile(path, what)] };
+    return { ok: false, problems: [configFileError(path, what)] };
   }
 }
 
@@ -38,7 +38,7 @@ export async function readConfigFile(path: string): Promise<Parsed<string | unde
  * The file is polled, because Kubernetes updates a mounted file by swapping a symlink, which a file
  * watch misses.
  */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 /**
  * Calls `reload` on the first poll and whenever the file may have changed, and again on each poll
@@ -47,27 +47,27 @@ const LOOK_MS = 2_000;
  * @param reload Returns whether the file was loaded.
  * @returns a function that stops polling.
  */
-export function watchText(
+export function watchConfigFile(
   path: string,
-  take: () => Promise<boolean>,
-  lookMs = LOOK_MS,
+  reload: () => Promise<boolean>,
+  pollMs = POLL_MS,
 ): () => void {
-  const ended = new AbortController();
-  const { signal } = ended;
-  async function follow(): Promise<void> {
-    let taken = "";
+  const stopped = new AbortController();
+  const { signal } = stopped;
+  async function poll(): Promise<void> {
+    let loaded = "";
     while (!signal.aborted) {
-      const seen = await markOf(path);
-      if (seen !== taken && (await take())) taken = seen;
-      await delay(lookMs, undefined, { signal, ref: false }).catch(() => undefined);
+      const current = await fileFingerprint(path);
+      if (current !== loaded && (await reload())) loaded = current;
+      await delay(pollMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
-  void follow();
-  return () => ended.abort();
+  void poll();
+  return () => stopped.abort();
 }
 
 /** Changes whenever the file's content may have changed. */
-async function markOf(path: string): Promise<string> {
+async function fileFingerprint(path: string): Promise<string> {
   try {
     const { mtimeMs, ino, size } = await stat(path);
     return [mtimeMs, ino, size].join(" ");

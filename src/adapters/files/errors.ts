@@ -29,12 +29,13 @@ export function errorCode(error: unknown): string | undefined {
 export function translateFileError(error: unknown, folder: string): unknown {
   if (!(error instanceof Error) || !("code" in error)) return error;
   const code = String(error.code);
-  const reason = REASONS.get(code) ?? (isUnmakeable(error) ? "it cannot be created" : undefined);
+  const reason =
+    REASONS.get(code) ?? (isVirtualFileSystem(error) ? "it cannot be created" : undefined);
   if (reason === undefined) return error;
   return new SourceError("no-work-folder", `the work folder ${folder}: ${reason} (${code})`, error);
 }
 
 /** A virtual file system such as `/proc` fails `mkdir` with ENOENT. */
-function isUnmakeable(error: Error & { readonly code: unknown }): boolean {
+function isVirtualFileSystem(error: Error & { readonly code: unknown }): boolean {
   return error.code === "ENOENT" && "syscall" in error && error.syscall === "mkdir";
 }

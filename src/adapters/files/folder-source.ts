@@ -5,9 +5,13 @@ import pLimit from "p-limit";
 import { SourceError } from "../../core/base/errors.ts";
 import type { Parsed } from "../../core/base/problem.ts";
 import { findIgnored } from "../../core/manifest/files/selection.ts";
-import { isWithin, plainFolder, type TreeEntry } from "../../core/manifest/files/source-tree.ts";
+import {
+  isWithin,
+  normalizeFolder,
+  type TreeEntry,
+} from "../../core/manifest/files/source-tree.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import type { LocalPath, Relation, SourcePort } from "../../ports/source-port.ts";
+import type { CommitRelation, LocalPath, SourcePort } from "../../ports/source-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
 import { findFolder } from "./paths.ts";
 
@@ -30,7 +34,7 @@ export class FolderSource implements SourcePort {
   /** `root` stands for the repository's root, and `stackPath` is the stack's path in it. */
   constructor(root: string, stackPath = ".") {
     this.#root = root;
-    this.#stackPath = plainFolder(stackPath);
+    this.#stackPath = normalizeFolder(stackPath);
   }
 
   async findTip(): Promise<string> {
@@ -62,7 +66,7 @@ export class FolderSource implements SourcePort {
       throw new SourceError("not-found", `${this.#root} has no blob ${blob}`);
     }
     const file = join(this.#root, entry.path);
-    return await readingFile(file, async () => {
+    return await withFileErrors(file, async () => {
       if (entry.kind === "symlink") return await readlink(file, "buffer");
       checkFileSize((await stat(file)).size);
       return await readFile(file);
@@ -77,7 +81,7 @@ export class FolderSource implements SourcePort {
     return Promise.resolve({ message: "", author: "" });
   }
 
-  async relate(): Promise<Relation> {
+  async relate(): Promise<CommitRelation> {
     return Promise.resolve("unknown");
   }
 
@@ -91,7 +95,7 @@ export class FolderSource implements SourcePort {
 
   async #list(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const file = join(this.#root, path);
-    return await readingFile(file, async () => {
+    return await withFileErrors(file, async () => {
       const stats = await lstat(file);
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
@@ -102,16 +106,19 @@ export class FolderSource implements SourcePort {
     });
   }
 
-  async #listFolder(path: string, above: IgnoreFiles): Promise<readonly TreeEntry[]> {
+  async #listFolder(path: string, inherited: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const isOutside = !isWithin(path, this.#stackPath) && !isWithin(this.#stackPath, path);
-    if (isOutside && findIgnored(above)(path, true)) return [];
+    if (isOutside && findIgnored(inherited)(path, true)) return [];
     const names = (await readdir(join(this.#root, path))).toSorted();
     if (path !== "." && (await this.#isSubmodule(path, names))) {
       return [{ path, kind: "submodule", oid: sha256Hex(path) }];
     }
     const ignoreFiles = names.includes(".gitignore")
-      ? new Map([...above, [path, await readFile(join(this.#root, path, ".gitignore"), "utf8")]])
-      : above;
+      ? new Map([
+          ...inherited,
+          [path, await readFile(join(this.#root, path, ".gitignore"), "utf8")],
+        ])
+      : inherited;
     const lists = names
       .filter((name) => !SKIPPED_FOLDERS.has(name))
       .map(async (name) => this.#list(posix.join(path, name), ignoreFiles));
@@ -128,7 +135,7 @@ export class FolderSource implements SourcePort {
 }
 
 /** Turns an error of the file system into one that names the file. */
-async function readingFile<Result>(file: string, read: () => Promise<Result>): Promise<Result> {
+async function withFileErrors<Result>(file: string, read: () => Promise<Result>): Promise<Result> {
   try {
     return await read();
   } catch (error) {
@@ -168,18 +175,18 @@ export function editableText(bytes: Uint8Array): string {
 }
 
 /** A folder or file named on the command line, in place of a repository. */
-export async function openFolder(written: string): Promise<Parsed<LocalPath>> {
-  const isFile = existsSync(written) && (await stat(written)).isFile();
-  const found = await findFolder(isFile ? dirname(written) : written);
+export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
+  const isFile = existsSync(argument) && (await stat(argument)).isFile();
+  const found = await findFolder(isFile ? dirname(argument) : argument);
   if (!found.ok) return found;
-  const named = await realpath(written);
-  const folder = isFile ? dirname(named) : named;
+  const resolved = await realpath(argument);
+  const folder = isFile ? dirname(resolved) : resolved;
   const root = findWorkTree(folder) ?? folder;
-  const path = plainFolder(relative(root, named).replaceAll(sep, "/"));
+  const path = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
-    return isFile || stackPath === undefined || plainFolder(stackPath) === path
+    return isFile || stackPath === undefined || normalizeFolder(stackPath) === path
       ? { source: new FolderSource(root, path), path }
-      : { source: new FolderSource(named, stackPath), path: stackPath };
+      : { source: new FolderSource(resolved, stackPath), path: stackPath };
   }
   return { ok: true, value: { isFile, open } };
 }
@@ -194,20 +201,22 @@ export function findWorkTree(folder: string): string | undefined {
 const GIT_ID_LENGTH = 40;
 
 /** Uses a working-tree folder as the branch's tip. Earlier commits are still read from `source`. */
-export function layFolderOver(source: SourcePort, folder: SourcePort): SourcePort {
-  function sideOf(id: string): SourcePort {
+export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePort {
+  function sourceFor(id: string): SourcePort {
     return /^[0-9a-f]+$/.test(id) && id.length === GIT_ID_LENGTH ? source : folder;
   }
   return {
     findTip: async () => folder.findTip(),
-    readTree: async (id) => sideOf(id).readTree(id),
-    readRepositoryTree: async (id) => sideOf(id).readRepositoryTree(id),
-    findFile: async (id, path) => sideOf(id).findFile(id, path),
-    readBytes: async (blob) => sideOf(blob).readBytes(blob),
-    readText: async (blob) => sideOf(blob).readText(blob),
-    readCommit: async (id) => sideOf(id).readCommit(id),
+    readTree: async (id) => sourceFor(id).readTree(id),
+    readRepositoryTree: async (id) => sourceFor(id).readRepositoryTree(id),
+    findFile: async (id, path) => sourceFor(id).findFile(id, path),
+    readBytes: async (blob) => sourceFor(blob).readBytes(blob),
+    readText: async (blob) => sourceFor(blob).readText(blob),
+    readCommit: async (id) => sourceFor(id).readCommit(id),
     relate: async (id, other) =>
-      sideOf(id) === source && sideOf(other) === source ? source.relate(id, other) : "unknown",
+      sourceFor(id) === source && sourceFor(other) === source
+        ? source.relate(id, other)
+        : "unknown",
     watch: () => () => undefined,
     async close() {
       await Promise.all([source.close(), folder.close()]);
@@ -222,7 +231,7 @@ const BUILD_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/
  * A working tree as a repository with one commit, named by its content. Objects record that name, so a later edit of a
  * file counts as a new revision and passes the gates, and is not taken for drift.
  */
-export function openSnapshot(root: string, path: string): SourcePort {
+export function openFolderRevision(root: string, path: string): SourcePort {
   const folder = new FolderSource(root, path);
   let tip: Promise<string> | undefined;
   async function findTip(): Promise<string> {
@@ -258,7 +267,7 @@ async function hashOf(folder: FolderSource): Promise<string> {
 }
 
 /** Every earlier revision of a folder is lost, so that is no cause for a warning. */
-export function withoutLostCommits(log: LogPort): LogPort {
+export function withoutLostCommitWarnings(log: LogPort): LogPort {
   return {
     ...log,
     warn: (message, fields) =>

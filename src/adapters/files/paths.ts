@@ -7,21 +7,24 @@ import { errorCode } from "./errors.ts";
 /**
  * Resolves a folder from the command line against the working directory, and checks that it exists.
  */
-export async function findFolder(written: string): Promise<Parsed<string>> {
-  const path = resolve(written);
+export async function findFolder(argument: string): Promise<Parsed<string>> {
+  const path = resolve(argument);
   try {
     if ((await stat(path)).isDirectory()) return { ok: true, value: path };
   } catch (error) {
     const what = explainUnreadable(errorCode(error), "folder");
     if (what === undefined) throw error;
-    return { ok: false, problems: [{ where: written, what, expected: "a folder with manifests" }] };
+    return {
+      ok: false,
+      problems: [{ where: argument, what, expected: "a folder with manifests" }],
+    };
   }
-  const expected = `its folder, ${dirname(written)}`;
-  return { ok: false, problems: [{ where: written, what: "it is a file", expected }] };
+  const expected = `its folder, ${dirname(argument)}`;
+  return { ok: false, problems: [{ where: argument, what: "it is a file", expected }] };
 }
 
 /** A path for display: relative if it is inside `folder`, otherwise absolute. */
-export function typedPath(path: string, folder: string): string {
-  const below = relative(folder, path);
-  return below.startsWith("..") || isAbsolute(below) ? path : below;
+export function displayPath(path: string, folder: string): string {
+  const relativePath = relative(folder, path);
+  return relativePath.startsWith("..") || isAbsolute(relativePath) ? path : relativePath;
 }

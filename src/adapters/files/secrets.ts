@@ -3,7 +3,7 @@ import { readFile, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { SourceError, type SourceErrorCode } from "../../core/base/errors.ts";
-import type { HooksConfig } from "../../core/config/agent-config.ts";
+import type { WebhooksConfig } from "../../core/config/agent-config.ts";
 import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 import { errorCode } from "./errors.ts";
 
@@ -15,13 +15,13 @@ const TOKEN_BYTES_MAX = 64 * 1024;
  */
 export class TokenFile {
   readonly #path: string;
-  readonly #what: string;
-  #seen = { mark: "", token: "" };
+  readonly #label: string;
+  #cached = { mark: "", token: "" };
 
   /** @param what Names the file in error messages. */
   constructor(path: string, what = "the token file") {
     this.#path = path;
-    this.#what = what;
+    this.#label = what;
   }
 
   /** @throws {SourceError} `unauthorized` when the file cannot be read or is empty. */
@@ -29,16 +29,16 @@ export class TokenFile {
     try {
       const { mtimeMs, size, ino } = await stat(this.#path);
       const mark = `${mtimeMs} ${size} ${ino}`;
-      if (mark !== this.#seen.mark && size <= TOKEN_BYTES_MAX) {
-        this.#seen = { mark, token: decodeText(await readFile(this.#path)).text.trim() };
+      if (mark !== this.#cached.mark && size <= TOKEN_BYTES_MAX) {
+        this.#cached = { mark, token: decodeText(await readFile(this.#path)).text.trim() };
       }
     } catch (error) {
-      throw new SourceError("unauthorized", `${this.#what} ${this.#path} cannot be read`, error);
+      throw new SourceError("unauthorized", `${this.#label} ${this.#path} cannot be read`, error);
     }
-    if (this.#seen.token === "") {
-      throw new SourceError("unauthorized", `${this.#what} ${this.#path} is empty or too large`);
+    if (this.#cached.token === "") {
+      throw new SourceError("unauthorized", `${this.#label} ${this.#path} is empty or too large`);
     }
-    return this.#seen.token;
+    return this.#cached.token;
   }
 }
 
@@ -72,8 +72,8 @@ export async function readKeyFile(
  * Returns a reader for the webhook secret, from a file or a variable, or `undefined` if webhooks
  * are not configured. The reader throws `SourceError` if the secret is missing.
  */
-export function openHookSecret(
-  hooks: HooksConfig | undefined,
+export function openWebhookSecret(
+  webhooks: WebhooksConfig | undefined,
   from: {
     /** The folder of the config file. */
     readonly configFolder: string;
@@ -83,8 +83,8 @@ export function openHookSecret(
     readonly mask: (secret: string) => void;
   },
 ): (() => Promise<string>) | undefined {
-  if (hooks === undefined) return undefined;
-  const { secretFile, secretEnv = "" } = hooks;
+  if (webhooks === undefined) return undefined;
+  const { secretFile, secretEnv = "" } = webhooks;
   if (secretFile !== undefined) {
     const file = new TokenFile(resolve(from.configFolder, secretFile), "the webhook secret file");
     return async () => {

@@ -5,7 +5,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import { errorCode } from "./errors.ts";
 import { FolderSource } from "./folder-source.ts";
-import { findFolder, typedPath } from "./paths.ts";
+import { displayPath, findFolder } from "./paths.ts";
 
 /**
  * Chooses the working tree: the folder on the command line, else the first source that is a local
@@ -13,19 +13,19 @@ import { findFolder, typedPath } from "./paths.ts";
  */
 export async function chooseWorkTree(
   stacks: readonly StackConfig[],
-  typed: string | undefined,
+  argument: string | undefined,
   configFolder: string,
   workingFolder: string,
 ): Promise<Parsed<WorkTreePort>> {
-  const sources = stacks.map(async ({ source }) => findCheckedOut(source.url, configFolder));
+  const sources = stacks.map(async ({ source }) => findCheckout(source.url, configFolder));
   const own = (await Promise.all(sources)).find((each) => each !== undefined);
-  const found = await findFolder(typed ?? own ?? ".");
+  const found = await findFolder(argument ?? own ?? ".");
   return found.ok
-    ? { ok: true, value: openWorkTree(found.value, typedPath(found.value, workingFolder)) }
+    ? { ok: true, value: openWorkTree(found.value, displayPath(found.value, workingFolder)) }
     : found;
 }
 
-async function findCheckedOut(url: string, configFolder: string): Promise<string | undefined> {
+async function findCheckout(url: string, configFolder: string): Promise<string | undefined> {
   if (/^[a-z][a-z0-9+.-]*:/i.test(url)) return undefined;
   const folder = resolve(configFolder, url);
   return stat(join(folder, ".git")).then(() => folder, ignoreMissing);
@@ -51,9 +51,9 @@ function openWorkTree(root: string, folder: string): WorkTreePort {
     write: async (path, text) => {
       const target = join(root, path);
       const { mode } = await stat(target);
-      const beside = `${target}.lockstep-new`;
-      await writeFile(beside, text, { mode });
-      await rename(beside, target);
+      const temporary = `${target}.lockstep-new`;
+      await writeFile(temporary, text, { mode });
+      await rename(temporary, target);
     },
   };
 }

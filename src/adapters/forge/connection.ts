@@ -6,17 +6,17 @@ import type {
   StackConfig,
 } from "../../core/config/agent-config.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
-import type { OfferPorts } from "../../ports/offer-ports.ts";
+import type { ProposalPorts } from "../../ports/offer-ports.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
 import { TokenFile } from "../files/secrets.ts";
-import { openOfferBranch } from "../git/branches/proposal-branch.ts";
+import { openProposalBranch } from "../git/branches/proposal-branch.ts";
 import type { Authorship } from "../git/signing/commit-signer.ts";
 import type { NetworkSettings } from "../http/connections.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea.ts";
 import { createGitHubForge, gitHubHeaders } from "./github.ts";
 import { GitHubApp } from "./github-app.ts";
 import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
-import { type ForgeAccess, ForgeHttp, type ForgeHttpLimits } from "./http.ts";
+import { type ForgeAccess, ForgeClient, type ForgeClientLimits } from "./http.ts";
 import { PreviewApi } from "./previews.ts";
 
 /** Passed in by `main.ts`. This adapter never reads the environment. */
@@ -25,16 +25,16 @@ export interface ForgeSurroundings extends NetworkSettings {
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
-  readonly limits?: Partial<ForgeHttpLimits>;
+  readonly limits?: Partial<ForgeClientLimits>;
   /** Epoch milliseconds. */
   readonly now?: () => number;
 }
 
-const LIMITS: ForgeHttpLimits = {
+const LIMITS: ForgeClientLimits = {
   connectTimeoutMs: 10_000,
-  silenceTimeoutMs: 20_000,
+  idleTimeoutMs: 20_000,
   timeoutMs: 30_000,
-  answerBytesMax: 4 * 1024 * 1024,
+  responseBytesMax: 4 * 1024 * 1024,
 };
 
 const FORGES = {
@@ -46,45 +46,45 @@ const FORGES = {
 /** Opens the forge of a stack's pull request. Sends no request. */
 export function openForge(
   config: PullRequestConfig,
-  surroundings: ForgeSurroundings,
+  options: ForgeSurroundings,
 ): ForgePort & { readonly previews: PreviewForge } {
   const { api, repository } = config;
   const { create, headersOf } = FORGES[config.forge];
-  const readToken = tokenReader(config, surroundings);
-  const http = new ForgeHttp({ ...accessOf(config, surroundings), readToken, headersOf });
+  const readToken = tokenReader(config, options);
+  const http = new ForgeClient({ ...accessOf(config, options), readToken, headersOf });
   return { ...create(http, { api, repository }), previews: new PreviewApi(http, config) };
 }
 
 /** Reads no file and sends no request. */
-export function openGitHubApp(config: GitHubAppConfig, surroundings: ForgeSurroundings): GitHubApp {
-  const privateKeyFile = resolve(surroundings.configFolder, config.privateKeyFile);
-  return new GitHubApp({ ...accessOf(config, surroundings), appId: config.appId, privateKeyFile });
+export function openGitHubApp(config: GitHubAppConfig, options: ForgeSurroundings): GitHubApp {
+  const privateKeyFile = resolve(options.configFolder, config.privateKeyFile);
+  return new GitHubApp({ ...accessOf(config, options), appId: config.appId, privateKeyFile });
 }
 
 function accessOf(
   config: PullRequestConfig | GitHubAppConfig,
-  surroundings: ForgeSurroundings,
+  options: ForgeSurroundings,
 ): Omit<ForgeAccess, "readToken" | "headersOf"> {
-  const { configFolder, httpsProxy, noProxy } = surroundings;
+  const { configFolder, httpsProxy, noProxy } = options;
   return {
     api: config.api,
     repository: config.repository,
     caFile: config.caFile === undefined ? undefined : resolve(configFolder, config.caFile),
     httpsProxy,
     noProxy,
-    extraCaFile: surroundings.extraCaFile,
-    limits: { ...LIMITS, ...surroundings.limits },
-    now: surroundings.now ?? Date.now,
+    extraCaFile: options.extraCaFile,
+    limits: { ...LIMITS, ...options.limits },
+    now: options.now ?? Date.now,
   };
 }
 
 function tokenReader(
   { tokenFile, tokenEnv, githubApp }: PullRequestConfig,
-  surroundings: ForgeSurroundings,
+  options: ForgeSurroundings,
 ): () => Promise<string> {
-  const { configFolder, token } = surroundings;
+  const { configFolder, token } = options;
   if (githubApp !== undefined) {
-    const app = openGitHubApp(githubApp, surroundings);
+    const app = openGitHubApp(githubApp, options);
     return async () => await app.readToken();
   }
   if (tokenFile !== undefined) {
@@ -109,16 +109,16 @@ function tokenReader(
  * names.
  * @throws {SourceError} `unsupported` for a local source.
  */
-export function openOffers(
+export function openProposalPorts(
   { source, reports }: Pick<StackConfig, "source" | "reports">,
   commits: Authorship,
-  surroundings: Parameters<typeof openOfferBranch>[2] & { readonly forgeToken: string | undefined },
-): OfferPorts | undefined {
+  options: Parameters<typeof openProposalBranch>[2] & { readonly forgeToken: string | undefined },
+): ProposalPorts | undefined {
   const { pullRequest } = reports;
   if (pullRequest === undefined) return undefined;
   const { branch } = pullRequest;
   return {
-    forge: openForge(pullRequest, { ...surroundings, token: surroundings.forgeToken }),
-    branch: openOfferBranch(source, { ...commits, branch }, surroundings),
+    forge: openForge(pullRequest, { ...options, token: options.forgeToken }),
+    branch: openProposalBranch(source, { ...commits, branch }, options),
   };
 }

@@ -4,14 +4,14 @@ import { truncate, visibleText } from "../../core/base/text.ts";
 import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/object/json.ts";
 import { maskCredentials } from "../http/credential-mask.ts";
 
-export interface AnswerHead {
+export interface ResponseSummary {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /** The forge's error message, masked and truncated. May be empty. */
   readonly said: string;
 }
 
-interface RefusedQuestion {
+interface FailedRequest {
   readonly api: string;
   readonly repository: string;
   /** Completes "cannot …" in error messages. */
@@ -20,26 +20,26 @@ interface RefusedQuestion {
 }
 
 /** Turns a non-2xx response into an error with advice. */
-export function translateForgeRefusal(answer: AnswerHead, question: RefusedQuestion): ForgeError {
-  const { status, said } = answer;
-  const where = `${question.api}: ${question.repository}`;
-  const quoted = said === "" ? `${status}` : `${status}: ${said}`;
-  const retryAtMs = readRetryTime(answer, question.nowMs);
+export function translateForgeError(response: ResponseSummary, request: FailedRequest): ForgeError {
+  const { status, said: detail } = response;
+  const where = `${request.api}: ${request.repository}`;
+  const quoted = detail === "" ? `${status}` : `${status}: ${detail}`;
+  const retryAtMs = readRetryTime(response, request.nowMs);
   if (retryAtMs !== undefined) {
-    const seconds = Math.ceil((retryAtMs - question.nowMs) / 1_000);
+    const seconds = Math.ceil((retryAtMs - request.nowMs) / 1_000);
     return new ForgeError(
       "rate-limited",
       `${where}: rate limited by the forge for ${seconds} s (${quoted}): will retry after that`,
       { retryAtMs },
     );
   }
-  const { code, text } = describe(answer, { ...question, quoted });
+  const { code, text } = describe(response, { ...request, quoted });
   return new ForgeError(code, `${where}: ${text}`, { httpStatus: status });
 }
 
 function describe(
-  { status, headers }: AnswerHead,
-  { api, action, quoted }: RefusedQuestion & { readonly quoted: string },
+  { status, headers }: ResponseSummary,
+  { api, action, quoted }: FailedRequest & { readonly quoted: string },
 ): { readonly code: ForgeErrorCode; readonly text: string } {
   if (status < 400) return { code: "bad-answer", text: describeRedirect(headers, { api, quoted }) };
   switch (status) {
@@ -106,31 +106,34 @@ const EPOCH_SECONDS_MIN = 1_000_000_000;
  * https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api#exceeding-the-rate-limit
  * @see https://docs.gitlab.com/administration/settings/user_and_ip_rate_limits/#response-headers
  */
-function readRetryTime(answer: AnswerHead, nowMs: number): number | undefined {
-  if (!isLimited(answer)) return undefined;
-  const waitMs = waitOf(answer, nowMs);
+function readRetryTime(response: ResponseSummary, nowMs: number): number | undefined {
+  if (!isRateLimited(response)) return undefined;
+  const waitMs = retryDelayMs(response, nowMs);
   return nowMs + Math.min(Math.max(waitMs, 1_000), DAY_MS);
 }
 
 /** GitHub also uses 403 for rate limits. */
-function isLimited({ status, headers, said }: AnswerHead): boolean {
+function isRateLimited({ status, headers, said: detail }: ResponseSummary): boolean {
   if (status === 429) return true;
   if (status === 503) return headers["retry-after"] !== undefined;
   return (
     status === 403 &&
     (headers["retry-after"] !== undefined ||
       headers["x-ratelimit-remaining"] === "0" ||
-      /\brate limit|\babuse detection/i.test(said))
+      /\brate limit|\babuse detection/i.test(detail))
   );
 }
 
-function waitOf({ headers }: AnswerHead, nowMs: number): number {
+function retryDelayMs({ headers }: ResponseSummary, nowMs: number): number {
   const serverMs = Date.parse(headers["date"] ?? "") || nowMs;
-  return waitForAfter(headers, serverMs) ?? waitForReset(headers, serverMs) ?? MINUTE_MS;
+  return retryAfterDelayMs(headers, serverMs) ?? resetDelayMs(headers, serverMs) ?? MINUTE_MS;
 }
 
 /** `Retry-After` holds seconds or a date. */
-function waitForAfter(headers: AnswerHead["headers"], serverMs: number): number | undefined {
+function retryAfterDelayMs(
+  headers: ResponseSummary["headers"],
+  serverMs: number,
+): number | undefined {
   const after = headers["retry-after"] ?? "";
   if (/^\d{1,9}$/.test(after)) return Number(after) * 1_000;
   const afterMs = Date.parse(after);
@@ -138,10 +141,10 @@ function waitForAfter(headers: AnswerHead["headers"], serverMs: number): number 
 }
 
 /** Applies only when no requests remain, because GitHub sends the reset time in every response. */
-function waitForReset(headers: AnswerHead["headers"], serverMs: number): number | undefined {
-  const left = headers["x-ratelimit-remaining"] ?? headers["ratelimit-remaining"];
+function resetDelayMs(headers: ResponseSummary["headers"], serverMs: number): number | undefined {
+  const remaining = headers["x-ratelimit-remaining"] ?? headers["ratelimit-remaining"];
   const reset = headers["x-ratelimit-reset"] ?? headers["ratelimit-reset"] ?? "";
-  if (left !== "0" || !/^\d{1,12}$/.test(reset)) return undefined;
+  if (remaining !== "0" || !/^\d{1,12}$/.test(reset)) return undefined;
   const seconds = Number(reset);
   return seconds < EPOCH_SECONDS_MIN ? seconds * 1_000 : seconds * 1_000 - serverMs;
 }
@@ -153,9 +156,9 @@ const LENGTH_MAX = 200;
  * `errors`, Gitea's `message`, and GitLab's `message` (a string, a list, or lists by field),
  * `error` and `error_description`.
  */
-export function quoteForge(json: Json | undefined, secrets: readonly string[]): string {
-  const said = [...messagesOf(json), ...errorsOf(json)].join("; ");
-  const masked = visibleText(maskShapes(maskCredentials(said, secrets)));
+export function forgeErrorText(json: Json | undefined, secrets: readonly string[]): string {
+  const detail = [...messagesOf(json), ...errorsOf(json)].join("; ");
+  const masked = visibleText(maskShapes(maskCredentials(detail, secrets)));
   return truncate(masked, LENGTH_MAX);
 }
 

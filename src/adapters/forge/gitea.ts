@@ -1,6 +1,6 @@
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
-import type { ForgePort, PullRequest, WantedPullRequest } from "../../ports/forge-port.ts";
-import type { ForgeHttp } from "./http.ts";
+import type { ForgePort, PullRequest, PullRequestQuery } from "../../ports/forge-port.ts";
+import type { ForgeClient } from "./http.ts";
 import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 import { searchPullRequests } from "./pull-request.ts";
 import { createReposForge } from "./repos-api.ts";
@@ -16,18 +16,18 @@ export function giteaHeaders(token: string): Readonly<Record<string, string>> {
 
 /** Pull requests and commit statuses of a repository at Gitea or Forgejo. */
 export function createGiteaForge(
-  http: ForgeHttp,
-  at: { readonly api: string; readonly repository: string },
+  http: ForgeClient,
+  search: { readonly api: string; readonly repository: string },
 ): ForgePort {
-  const root = `/repos/${at.repository}`;
+  const root = `/repos/${search.repository}`;
   return createReposForge({
     http,
-    api: at.api,
+    api: search.api,
     root,
     // Gitea accepts longer bodies; the body limit is our own.
     limits: { title: 255, body: 262_144, description: 255 },
     between: "src/branch",
-    find: async (wanted, read) => await find({ http, root, read }, wanted),
+    find: async (criteria, read) => await find({ http, root, read }, criteria),
     chooseLabels: async (names, action) => {
       const known = await readLabels(http, root, action);
       const ids: number[] = [];
@@ -39,39 +39,44 @@ export function createGiteaForge(
   });
 }
 
-interface Finding {
-  readonly http: ForgeHttp;
+interface SearchContext {
+  readonly http: ForgeClient;
   readonly root: string;
   readonly read: (json: Json) => PullRequest;
 }
 
-const LOOKING = { method: "GET", action: "list pull requests" } as const;
+const LIST_REQUEST = { method: "GET", action: "list pull requests" } as const;
 
 /**
  * Gitea cannot filter a list by head branch. The lookup by branch pair is cheap, but returns an
  * arbitrary match, so it only decides whether the closed pull requests are worth listing.
  */
-async function find(at: Finding, wanted: WantedPullRequest): Promise<PullRequest | undefined> {
-  const { head, base, known = 0 } = wanted;
-  const open = await findIn({ state: "open" }, at, wanted);
+async function find(
+  search: SearchContext,
+  criteria: PullRequestQuery,
+): Promise<PullRequest | undefined> {
+  const { head, base, known = 0 } = criteria;
+  const open = await findIn({ state: "open" }, search, criteria);
   if (open !== undefined) return open;
-  const between = `${encodeURIComponent(base)}/${encodeURIComponent(head)}`;
-  const any = await findOne(between, at, head);
-  const newest = any && ((await findIn({ state: "closed", base_branch: base }, at, wanted)) ?? any);
+  const branchPair = `${encodeURIComponent(base)}/${encodeURIComponent(head)}`;
+  const anyMatch = await findOne(branchPair, search, head);
+  const newest =
+    anyMatch &&
+    ((await findIn({ state: "closed", base_branch: base }, search, criteria)) ?? anyMatch);
   const isKnown = known <= (newest?.number ?? 0);
-  return isKnown ? newest : ((await findOne(String(known), at, head)) ?? newest);
+  return isKnown ? newest : ((await findOne(String(known), search, head)) ?? newest);
 }
 
 async function findIn(
   filter: Readonly<Record<string, string>>,
-  { http, root, read }: Finding,
-  wanted: WantedPullRequest,
+  { http, root, read }: SearchContext,
+  criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
   const query = new URLSearchParams({ ...filter, limit: String(PULL_REQUESTS_PER_PAGE) });
-  const question = { ...LOOKING, path: `${root}/pulls?${query.toString()}` };
-  return await searchPullRequests(http, question, wanted, (page) =>
+  const request = { ...LIST_REQUEST, path: `${root}/pulls?${query.toString()}` };
+  return await searchPullRequests(http, request, criteria, (page) =>
     page
-      .filter((each) => isFrom(each, wanted.head))
+      .filter((each) => isFromBranch(each, criteria.head))
       .map(read)
       .toSorted((a, b) => b.number - a.number),
   );
@@ -79,22 +84,22 @@ async function findIn(
 
 /** @param selector A pull request's number, or `base/head`. */
 async function findOne(
-  below: string,
-  { http, root, read }: Finding,
+  selector: string,
+  { http, root, read }: SearchContext,
   head: string,
 ): Promise<PullRequest | undefined> {
-  const question = { ...LOOKING, path: `${root}/pulls/${below}` };
-  const answer = await http.send(question);
-  if (answer.status === 404) return undefined;
-  const json = http.expect(answer, question);
-  return isFrom(json, head) ? read(json) : undefined;
+  const request = { ...LIST_REQUEST, path: `${root}/pulls/${selector}` };
+  const response = await http.send(request);
+  if (response.status === 404) return undefined;
+  const json = http.expect(response, request);
+  return isFromBranch(json, head) ? read(json) : undefined;
 }
 
 /**
  * Compares `label`, which unlike `ref` keeps the branch's name after the branch is deleted.
  * Excludes forks, whose branches may have the same name.
  */
-function isFrom(json: Json, head: string): boolean {
+function isFromBranch(json: Json, head: string): boolean {
   return (
     textAt(json, "head", "label") === head &&
     numberAt(json, "base", "repo_id") === numberAt(json, "head", "repo_id")
@@ -102,7 +107,7 @@ function isFrom(json: Json, head: string): boolean {
 }
 
 async function readLabels(
-  http: ForgeHttp,
+  http: ForgeClient,
   root: string,
   action: string,
 ): Promise<ReadonlyMap<string, number>> {
@@ -118,14 +123,14 @@ async function readLabels(
 }
 
 async function createLabel(
-  http: ForgeHttp,
+  http: ForgeClient,
   { root, name, action }: { readonly root: string; readonly name: string; readonly action: string },
 ): Promise<number> {
-  const made = await http.ask({
+  const created = await http.ask({
     method: "POST",
     path: `${root}/labels`,
     body: { name, color: LABEL_COLOR },
     action,
   });
-  return numberAt(made, "id") ?? 0;
+  return numberAt(created, "id") ?? 0;
 }

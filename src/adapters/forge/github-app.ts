@@ -3,7 +3,7 @@ import { ForgeError, SourceError } from "../../core/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
 import { TokenFile } from "../files/secrets.ts";
 import { gitHubHeaders } from "./github.ts";
-import { type ForgeAccess, ForgeHttp, type ForgeQuestion } from "./http.ts";
+import { type ForgeAccess, ForgeClient, type ForgeRequest } from "./http.ts";
 
 /** A token lasts an hour. Renewing it early also replaces one that was revoked, or lacks a newly granted permission. */
 const REUSE_MS = 600_000;
@@ -54,37 +54,37 @@ export class GitHubApp {
 
   async #requestToken(): Promise<string> {
     const { api, repository, now } = this.#access;
-    const http = new ForgeHttp({
+    const http = new ForgeClient({
       ...this.#access,
       headersOf: gitHubHeaders,
       readToken: async () => await this.#signJwt(),
     });
     try {
-      const installation = await this.#ask(http, "GET", `/repos/${repository}/installation`);
+      const installation = await this.#request(http, "GET", `/repos/${repository}/installation`);
       const path = `/app/installations/${numberAt(installation, "id") ?? 0}/access_tokens`;
-      const token = textAt(await this.#ask(http, "POST", path), "token");
+      const token = textAt(await this.#request(http, "POST", path), "token");
       if (token !== undefined) return token;
       throw new ForgeError("bad-answer", `${api}: the response has no installation token`);
     } catch (error) {
-      const askedMs = error instanceof ForgeError ? error.retryAtMs : undefined;
-      this.#renewAtMs = askedMs ?? now() + RETRY_MS;
+      const retryAtMs = error instanceof ForgeError ? error.retryAtMs : undefined;
+      this.#renewAtMs = retryAtMs ?? now() + RETRY_MS;
       throw error;
     } finally {
       await http.close();
     }
   }
 
-  async #ask(http: ForgeHttp, method: ForgeQuestion["method"], path: string): Promise<Json> {
+  async #request(http: ForgeClient, method: ForgeRequest["method"], path: string): Promise<Json> {
     const { api, repository, appId } = this.#access;
-    const question = { method, path, action: `authenticate GitHub App ${appId}` };
-    const answer = await http.send(question);
-    const advice = ADVICE.get(answer.status);
-    if (advice === undefined || http.refusalOf(answer, question).code === "rate-limited") {
-      return http.expect(answer, question);
+    const request = { method, path, action: `authenticate GitHub App ${appId}` };
+    const response = await http.send(request);
+    const advice = ADVICE.get(response.status);
+    if (advice === undefined || http.errorOf(response, request).code === "rate-limited") {
+      return http.expect(response, request);
     }
     throw new ForgeError(
       "unauthorized",
-      `${api}: ${repository}: cannot ${question.action} (${answer.status}: ${answer.said}): ${advice}`,
+      `${api}: ${repository}: cannot ${request.action} (${response.status}: ${response.said}): ${advice}`,
     );
   }
 

@@ -1,6 +1,6 @@
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
-import type { ForgeHttp } from "./http.ts";
+import type { ForgeClient } from "./http.ts";
 import { PULL_REQUESTS_PER_PAGE } from "./pagination.ts";
 import { searchPullRequests } from "./pull-request.ts";
 import { createReposForge } from "./repos-api.ts";
@@ -18,29 +18,29 @@ export function gitHubHeaders(token: string): Readonly<Record<string, string>> {
 
 /** Pull requests and commit statuses of a repository at GitHub or a GitHub Enterprise Server. */
 export function createGitHubForge(
-  http: ForgeHttp,
-  at: { readonly api: string; readonly repository: string },
+  http: ForgeClient,
+  target: { readonly api: string; readonly repository: string },
 ): ForgePort {
-  const root = `/repos/${at.repository}`;
-  const [owner = ""] = at.repository.split("/");
+  const root = `/repos/${target.repository}`;
+  const [owner = ""] = target.repository.split("/");
   return createReposForge({
     http,
-    api: at.api,
+    api: target.api,
     root,
     between: "blob",
     limits: { title: 256, body: 65_536, description: 140 },
-    async find(wanted, read) {
+    async find(criteria, read) {
       const query = new URLSearchParams({
         state: "all",
-        head: `${owner}:${wanted.head}`,
+        head: `${owner}:${criteria.head}`,
         sort: "created",
         direction: "desc",
         per_page: String(PULL_REQUESTS_PER_PAGE),
       });
       const list = { path: `${root}/pulls?${query.toString()}`, action: "list pull requests" };
       // GitHub ignores a `head` filter that it cannot resolve, and then lists everything.
-      return await searchPullRequests(http, list, wanted, (page) =>
-        page.filter((each) => isFrom(each, wanted.head)).map(read),
+      return await searchPullRequests(http, list, criteria, (page) =>
+        page.filter((each) => isFromBranch(each, criteria.head)).map(read),
       );
     },
     // GitHub takes label names, and creates missing labels.
@@ -49,7 +49,7 @@ export function createGitHubForge(
 }
 
 /** Excludes forks, whose branches may have the same name. */
-function isFrom(json: Json, head: string): boolean {
+function isFromBranch(json: Json, head: string): boolean {
   return (
     textAt(json, "head", "ref") === head &&
     numberAt(json, "base", "repo", "id") === numberAt(json, "head", "repo", "id")

@@ -5,20 +5,20 @@ import type {
   NewPullRequest,
   PostedStatus,
   PullRequest,
-  WantedPullRequest,
+  PullRequestQuery,
 } from "../../ports/forge-port.ts";
 import { readCommitStatus } from "./commit-status.ts";
-import type { ForgeHttp, ForgeQuestion } from "./http.ts";
-import { findFilePages, PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
+import type { ForgeClient, ForgeRequest } from "./http.ts";
+import { createFileUrlFinder, PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 import {
-  type Found,
+  checkTextLimits,
+  type PullRequestFields,
   readPullRequest,
-  refuseLongTexts,
   searchPullRequests,
 } from "./pull-request.ts";
 
 interface Project {
-  readonly http: ForgeHttp;
+  readonly http: ForgeClient;
   readonly api: string;
   /** `/projects/group%2Fname` */
   readonly root: string;
@@ -54,17 +54,17 @@ export function gitLabHeaders(token: string): Readonly<Record<string, string>> {
  * @see https://docs.gitlab.com/api/merge_requests/
  */
 export function createGitLabForge(
-  http: ForgeHttp,
-  at: { readonly api: string; readonly repository: string },
+  http: ForgeClient,
+  target: { readonly api: string; readonly repository: string },
 ): ForgePort {
-  const root = `/projects/${encodeURIComponent(at.repository)}`;
-  const project: Project = { http, api: at.api, root };
+  const root = `/projects/${encodeURIComponent(target.repository)}`;
+  const project: Project = { http, api: target.api, root };
   return {
     limits: LIMITS,
-    findPullRequest: async (wanted) => await find(project, wanted),
+    findPullRequest: async (criteria) => await find(project, criteria),
     createPullRequest: async (request) => await create(project, request),
     async updatePullRequest(number, { title, body }) {
-      refuseLongTexts({ title, body }, LIMITS, at.api);
+      checkTextLimits({ title, body }, LIMITS, target.api);
       await http.ask({
         method: "PUT",
         path: `${root}/merge_requests/${number}`,
@@ -82,7 +82,7 @@ export function createGitLabForge(
       });
     },
     async comment(number, body) {
-      refuseLongTexts({ body }, LIMITS, at.api);
+      checkTextLimits({ body }, LIMITS, target.api);
       await http.ask({
         method: "POST",
         path: `${root}/merge_requests/${number}/notes`,
@@ -91,7 +91,7 @@ export function createGitLabForge(
       });
     },
     closePullRequest: async (number) => await closePullRequest(project, number),
-    findFilePage: findFilePages({ http, root, field: "web_url", between: "-/blob" }),
+    findFilePage: createFileUrlFinder({ http, root, field: "web_url", between: "-/blob" }),
     setCommitStatus: async (commit, status) => await setCommitStatus(project, commit, status),
     findCommitStatus: async (commit, context) => await findStatus(project, commit, context),
     close: async () => await http.close(),
@@ -103,8 +103,8 @@ async function create(
   { head, base, title, body }: NewPullRequest,
 ): Promise<PullRequest> {
   const { http, api, root } = project;
-  refuseLongTexts({ title, body }, LIMITS, api);
-  const question = {
+  checkTextLimits({ title, body }, LIMITS, api);
+  const request = {
     method: "POST",
     path: `${root}/merge_requests`,
     body: {
@@ -115,41 +115,41 @@ async function create(
     },
     action: "open a merge request",
   } as const;
-  const answer = await http.send(question);
-  const found = answer.status === DUPLICATE ? await find(project, { head, base }) : undefined;
+  const response = await http.send(request);
+  const found = response.status === DUPLICATE ? await find(project, { head, base }) : undefined;
   if (found?.state === "open") return found;
-  return readPullRequest(http.expect(answer, question), parse, api);
+  return readPullRequest(http.expect(response, request), parse, api);
 }
 
 async function closePullRequest({ http, api, root }: Project, number: number): Promise<void> {
   const path = `${root}/merge_requests/${number}`;
   const action = `close merge request ${number}`;
-  const present = await http.ask({ method: "GET", path, action });
+  const current = await http.ask({ method: "GET", path, action });
   // Check the state first: the response to closing a merged request varies by GitLab version.
-  if (readPullRequest(present, parse, api).state !== "open") return;
+  if (readPullRequest(current, parse, api).state !== "open") return;
   await http.ask({ method: "PUT", path, body: { state_event: "close" }, action });
 }
 
 async function find(
   { http, api, root }: Project,
-  wanted: WantedPullRequest,
+  criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
   const query = new URLSearchParams({
-    source_branch: wanted.head,
+    source_branch: criteria.head,
     order_by: "created_at",
     sort: "desc",
     per_page: String(PULL_REQUESTS_PER_PAGE),
   });
   const path = `${root}/merge_requests?${query.toString()}`;
-  return await searchPullRequests(http, { path, action: "list merge requests" }, wanted, (page) =>
+  return await searchPullRequests(http, { path, action: "list merge requests" }, criteria, (page) =>
     page
-      .filter((each) => isFrom(each, wanted.head))
+      .filter((each) => isFromBranch(each, criteria.head))
       .map((each) => readPullRequest(each, parse, api)),
   );
 }
 
 /** Excludes forks, whose branches may have the same name. */
-function isFrom(json: Json, head: string): boolean {
+function isFromBranch(json: Json, head: string): boolean {
   return (
     textAt(json, "source_branch") === head &&
     numberAt(json, "source_project_id") === numberAt(json, "target_project_id")
@@ -162,8 +162,8 @@ async function setCommitStatus(
   status: CommitStatus,
 ): Promise<void> {
   const { context, state, description, url, branch } = status;
-  refuseLongTexts({ description }, LIMITS, api);
-  const question: ForgeQuestion = {
+  checkTextLimits({ description }, LIMITS, api);
+  const request: ForgeRequest = {
     method: "POST",
     path: `${root}/statuses/${encodeURIComponent(commit)}`,
     body: {
@@ -175,12 +175,12 @@ async function setCommitStatus(
     },
     action: `set the status of commit ${commit}`,
   };
-  const answer = await http.send(question);
-  if (answer.status === 400 && state === "pending") {
+  const response = await http.send(request);
+  if (response.status === 400 && state === "pending") {
     // GitLab rejects a transition from pending to pending, which is harmless.
     if ((await findStatus({ http, api, root }, commit, context))?.state === "pending") return;
   }
-  http.expect(answer, question);
+  http.expect(response, request);
 }
 
 async function findStatus(
@@ -200,7 +200,7 @@ async function findStatus(
   return newest === undefined ? undefined : readCommitStatus(newest);
 }
 
-function parse(json: Json): Found {
+function parse(json: Json): PullRequestFields {
   return {
     number: numberAt(json, "iid"),
     url: textAt(json, "web_url"),

@@ -4,15 +4,15 @@ import { HttpClient } from "../http/client.ts";
 import { CaFileError, type NetworkSettings } from "../http/connections.ts";
 import { translateNetworkError } from "../http/network-errors.ts";
 import type { HttpResponse } from "../http/response.ts";
-import { type AnswerHead, quoteForge, translateForgeRefusal } from "./errors.ts";
+import { forgeErrorText, type ResponseSummary, translateForgeError } from "./errors.ts";
 
-export interface ForgeHttpLimits {
+export interface ForgeClientLimits {
   readonly connectTimeoutMs: number;
   /** The longest wait for the headers, and between two chunks of the body. */
-  readonly silenceTimeoutMs: number;
+  readonly idleTimeoutMs: number;
   /** For one request, including its redirects. */
   readonly timeoutMs: number;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
 }
 
 /** How to reach the API of one forge. */
@@ -27,12 +27,12 @@ export interface ForgeAccess extends NetworkSettings {
   readonly headersOf: (token: string) => Readonly<Record<string, string>>;
   /** PEM file. */
   readonly caFile: string | undefined;
-  readonly limits: ForgeHttpLimits;
+  readonly limits: ForgeClientLimits;
   /** Epoch milliseconds. */
   readonly now: () => number;
 }
 
-export interface ForgeQuestion {
+export interface ForgeRequest {
   readonly method: "GET" | "POST" | "PATCH" | "PUT";
   /** Relative to the API's base URL, with a leading slash. */
   readonly path: string;
@@ -42,7 +42,7 @@ export interface ForgeQuestion {
 }
 
 /** A response with any status. */
-interface ForgeAnswer extends AnswerHead {
+interface ForgeResponse extends ResponseSummary {
   /** `undefined` if the body is not JSON. */
   readonly json: Json | undefined;
 }
@@ -53,7 +53,7 @@ const REDIRECTS_MAX = 3;
 const TOKEN = /^[\x21-\x7e]{1,4096}$/;
 
 /** The JSON API of one forge. Its methods throw `ForgeError`. */
-export class ForgeHttp {
+export class ForgeClient {
   readonly #access: ForgeAccess;
   readonly #client: HttpClient;
 
@@ -63,29 +63,29 @@ export class ForgeHttp {
   }
 
   /** Sends the request and returns the JSON of a 2xx response. Throws for any other. */
-  async ask(question: ForgeQuestion): Promise<Json> {
-    return this.expect(await this.send(question), question);
+  async ask(request: ForgeRequest): Promise<Json> {
+    return this.expect(await this.send(request), request);
   }
 
   /** Returns the JSON of a 2xx response. Throws for any other. */
-  expect(answer: ForgeAnswer, question: ForgeQuestion): Json {
-    if (answer.status < 200 || answer.status >= 300) throw this.refusalOf(answer, question);
-    if (answer.json === undefined) {
+  expect(response: ForgeResponse, request: ForgeRequest): Json {
+    if (response.status < 200 || response.status >= 300) throw this.errorOf(response, request);
+    if (response.json === undefined) {
       throw new ForgeError(
         "bad-answer",
-        `${this.#access.api}: the response (${answer.status}) is not JSON: set reports.pullRequest.api to the base URL of the forge's API`,
+        `${this.#access.api}: the response (${response.status}) is not JSON: set reports.pullRequest.api to the base URL of the forge's API`,
       );
     }
-    return answer.json;
+    return response.json;
   }
 
-  refusalOf(answer: ForgeAnswer, { action }: ForgeQuestion): ForgeError {
+  errorOf(response: ForgeResponse, { action }: ForgeRequest): ForgeError {
     const { api, repository, now } = this.#access;
-    return translateForgeRefusal(answer, { api, repository, action, nowMs: now() });
+    return translateForgeError(response, { api, repository, action, nowMs: now() });
   }
 
   /** Returns the response whatever its status. Redirects are followed only within the API. */
-  async send({ method, path, body }: ForgeQuestion): Promise<ForgeAnswer> {
+  async send({ method, path, body }: ForgeRequest): Promise<ForgeResponse> {
     const { api, limits, headersOf } = this.#access;
     try {
       const token = await this.#readToken();
@@ -99,7 +99,7 @@ export class ForgeHttp {
         },
         body: body === undefined ? undefined : JSON.stringify(body),
         signal: AbortSignal.timeout(limits.timeoutMs),
-        idleTimeoutMs: limits.silenceTimeoutMs,
+        idleTimeoutMs: limits.idleTimeoutMs,
         followRedirect: async (each, redirects) => {
           const target = redirects < REDIRECTS_MAX ? chooseRedirect(each, method, api) : undefined;
           if (target !== undefined) await this.#readText(each);
@@ -112,7 +112,7 @@ export class ForgeHttp {
         status: response.status,
         headers: response.joinedHeaders(),
         json,
-        said: quoteForge(json, [token]),
+        said: forgeErrorText(json, [token]),
       };
     } catch (error) {
       throw this.#translate(error);
@@ -133,7 +133,7 @@ export class ForgeHttp {
   }
 
   async #readText(response: HttpResponse): Promise<string> {
-    const { answerBytesMax } = this.#access.limits;
+    const { responseBytesMax: answerBytesMax } = this.#access.limits;
     const body = await response.read(answerBytesMax);
     if (body !== undefined) return body.toString("utf8");
     throw new ForgeError(
@@ -152,12 +152,12 @@ export class ForgeHttp {
       const message = `${error.message}: check reports.pullRequest.caFile`;
       return new ForgeError("unreachable", message, { cause: error.cause });
     }
-    const refusal =
+    const networkError =
       error instanceof SourceError
         ? error
         : translateNetworkError(error, this.#access.api, this.#access.httpsProxy);
-    if (refusal === undefined) return error;
-    const { code, message } = refusal;
+    if (networkError === undefined) return error;
+    const { code, message } = networkError;
     const known = code === "timed-out" || code === "unauthorized" ? code : "unreachable";
     return new ForgeError(known, message, { cause: error });
   }
@@ -173,7 +173,7 @@ function parseUrl(text: string): URL {
 }
 
 /** Most clients turn a POST into a GET on 302, so 302 is followed only for GET. */
-const ALL_METHODS = new Set([301, 307, 308]);
+const METHOD_PRESERVING_REDIRECTS = new Set([301, 307, 308]);
 
 /**
  * The redirect's target if it is within the API, as for a renamed repository. The token must not go
@@ -181,7 +181,8 @@ const ALL_METHODS = new Set([301, 307, 308]);
  */
 function chooseRedirect(response: HttpResponse, method: string, api: string): URL | undefined {
   const { status, url } = response;
-  const isFollowed = ALL_METHODS.has(status) || (status === 302 && method === "GET");
+  const isFollowed =
+    METHOD_PRESERVING_REDIRECTS.has(status) || (status === 302 && method === "GET");
   const location = response.joinedHeaders()["location"] ?? "";
   if (!isFollowed || location === "" || !URL.canParse(location, url.href)) return undefined;
   const target = new URL(location, url);

@@ -1,8 +1,8 @@
 import { type Json, listAt, textAt } from "../../core/object/json.ts";
 import type { BranchFile } from "../../ports/forge-port.ts";
-import type { ForgeHttp } from "./http.ts";
+import type { ForgeClient } from "./http.ts";
 
-interface PagedQuestion {
+interface PagedRequest {
   /** Must already have a query, to which `page` is added. */
   readonly path: string;
   readonly action: string;
@@ -20,29 +20,29 @@ export const PULL_REQUESTS_PER_PAGE = 30;
 
 /** Yields the pages of a list, up to `PAGES_MAX`. */
 export async function* readPages(
-  http: ForgeHttp,
-  { path, action, field }: PagedQuestion,
+  http: ForgeClient,
+  { path, action, field }: PagedRequest,
 ): AsyncGenerator<readonly Json[]> {
   let seen = 0;
   for (let page = 1; page <= PAGES_MAX; page += 1) {
-    const question = { method: "GET", path: `${path}&page=${page}`, action } as const;
-    const answer = await http.send(question);
-    const json = http.expect(answer, question);
+    const request = { method: "GET", path: `${path}&page=${page}`, action } as const;
+    const response = await http.send(request);
+    const json = http.expect(response, request);
     const items = field === undefined ? listAt(json) : listAt(json, field);
     yield items;
     seen += items.length;
-    if (items.length === 0 || !hasMore(answer.headers, seen)) return;
+    if (items.length === 0 || !hasMore(response.headers, seen)) return;
   }
 }
 
 /** Most lists link to the next page. Gitea's label list only has a total count. */
 function hasMore(headers: Readonly<Record<string, string>>, seen: number): boolean {
-  const isNamed = /;\s*rel="?next"?/i.test(headers["link"] ?? "");
-  return isNamed || Number(headers["x-total-count"] ?? "0") > seen;
+  const hasNextLink = /;\s*rel="?next"?/i.test(headers["link"] ?? "");
+  return hasNextLink || Number(headers["x-total-count"] ?? "0") > seen;
 }
 
-interface FilePages {
-  readonly http: ForgeHttp;
+interface FileUrlOptions {
+  readonly http: ForgeClient;
   /** The repository's path in the API. */
   readonly root: string;
   /** The response field that holds the repository's web URL. */
@@ -52,21 +52,21 @@ interface FilePages {
 }
 
 /** Implements `ForgePort.findFilePage`. The repository's web URL is requested once. */
-export function findFilePages({
+export function createFileUrlFinder({
   http,
   root,
   field,
   between,
-}: FilePages): (file: BranchFile) => Promise<string | undefined> {
+}: FileUrlOptions): (file: BranchFile) => Promise<string | undefined> {
   let page: string | undefined;
   return async ({ branch, path }) => {
-    const question = { method: "GET", path: root, action: "read the repository" } as const;
-    page ??= textAt(await http.ask(question), field) ?? "";
+    const request = { method: "GET", path: root, action: "read the repository" } as const;
+    page ??= textAt(await http.ask(request), field) ?? "";
     if (!/^https?:/i.test(page) || !URL.canParse(page)) return undefined;
     const { origin, pathname } = new URL(page);
     const segments = [between, branch, path].flatMap((each) => each.split("/"));
-    const below = segments.map(encodeURIComponent).join("/");
-    return escapeBrackets(`${origin}${pathname.replace(/\/+$/, "")}/${below}`);
+    const filePath = segments.map(encodeURIComponent).join("/");
+    return escapeBrackets(`${origin}${pathname.replace(/\/+$/, "")}/${filePath}`);
   };
 }
 

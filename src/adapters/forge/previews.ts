@@ -3,7 +3,7 @@ import type { PullRequestConfig } from "../../core/config/agent-config.ts";
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
 import type { ForgeComment, OpenPullRequest, PreviewForge } from "../../ports/preview-forge.ts";
 import { escapeQuickActions } from "./gitlab.ts";
-import type { ForgeHttp } from "./http.ts";
+import type { ForgeClient } from "./http.ts";
 import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
@@ -17,13 +17,13 @@ const PAGE_SIZE = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_
  * @see https://docs.gitlab.com/api/notes/
  */
 export class PreviewApi implements PreviewForge {
-  readonly #http: ForgeHttp;
+  readonly #http: ForgeClient;
   readonly #forge: PullRequestConfig["forge"];
   readonly #root: string;
   #user: { readonly id: number | undefined } | undefined;
 
   constructor(
-    http: ForgeHttp,
+    http: ForgeClient,
     { forge, repository }: Pick<PullRequestConfig, "forge" | "repository">,
   ) {
     this.#http = http;
@@ -55,18 +55,18 @@ export class PreviewApi implements PreviewForge {
     { number, headCommit, mergeBase }: OpenPullRequest,
     tip: string,
   ): Promise<string> {
-    const question = {
+    const request = {
       method: "GET",
       action: `find the merge base of pull request ${number}`,
     } as const;
     let found = mergeBase;
     if (this.#forge === "gitlab") {
       const path = `${this.#root}/repository/merge_base?refs[]=${tip}&refs[]=${headCommit}`;
-      found = textAt(await this.#http.ask({ ...question, path }), "id");
+      found = textAt(await this.#http.ask({ ...request, path }), "id");
     } else if (this.#forge === "github") {
       // Only the first page carries the patches, which can exceed the limit of a response.
       const path = `${this.#root}/compare/${tip}...${headCommit}?per_page=1&page=2`;
-      found = textAt(await this.#http.ask({ ...question, path }), "merge_base_commit", "sha");
+      found = textAt(await this.#http.ask({ ...request, path }), "merge_base_commit", "sha");
     }
     if (found !== undefined && COMMIT.test(found)) return found;
     throw new ForgeError(
@@ -80,12 +80,12 @@ export class PreviewApi implements PreviewForge {
       this.#forge === "gitlab"
         ? `merge_requests/${number}/notes?sort=asc&`
         : `issues/${number}/comments?`;
-    const question = {
+    const request = {
       path: `${this.#root}/${list}${PAGE_SIZE}`,
       action: `read the comments of pull request ${number}`,
     };
     let found: ForgeComment | undefined;
-    for await (const page of readPages(this.#http, question)) {
+    for await (const page of readPages(this.#http, request)) {
       for (const each of page) {
         const [id, body = ""] = [numberAt(each, "id"), textAt(each, "body")];
         if (id !== undefined && body.startsWith(prefix) && (await this.#mayBeOurs(each))) {
@@ -113,8 +113,8 @@ export class PreviewApi implements PreviewForge {
   /** A GitHub App, and a Gitea token without `read:user`, cannot read their own user. */
   async #mayBeOurs(comment: Json): Promise<boolean> {
     try {
-      const question = { method: "GET", path: "/user", action: "read its own user" } as const;
-      this.#user ??= { id: numberAt(await this.#http.ask(question), "id") };
+      const request = { method: "GET", path: "/user", action: "read its own user" } as const;
+      this.#user ??= { id: numberAt(await this.#http.ask(request), "id") };
     } catch (error) {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
       this.#user = { id: undefined };

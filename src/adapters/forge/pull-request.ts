@@ -1,11 +1,11 @@
 import { ForgeError } from "../../core/base/errors.ts";
 import type { Json } from "../../core/object/json.ts";
-import type { ForgeLimits, PullRequest, WantedPullRequest } from "../../ports/forge-port.ts";
-import type { ForgeHttp } from "./http.ts";
+import type { ForgeLimits, PullRequest, PullRequestQuery } from "../../ports/forge-port.ts";
+import type { ForgeClient } from "./http.ts";
 import { readPages } from "./pagination.ts";
 
 /** The fields of a response before validation. */
-export type Found = {
+export type PullRequestFields = {
   readonly [Key in keyof PullRequest]: PullRequest[Key] | undefined;
 };
 
@@ -15,7 +15,7 @@ export type Found = {
  */
 export function readPullRequest(
   json: Json,
-  parse: (json: Json) => Found,
+  parse: (json: Json) => PullRequestFields,
   api: string,
 ): PullRequest {
   const { number, url, state, headCommit, base, title, body } = parse(json);
@@ -42,7 +42,7 @@ export function readPullRequest(
  */
 export function choosePullRequest(
   found: readonly PullRequest[],
-  { base, known }: Pick<WantedPullRequest, "base" | "known">,
+  { base, known }: Pick<PullRequestQuery, "base" | "known">,
 ): PullRequest | undefined {
   const open = found.filter(({ state }) => state === "open");
   return (
@@ -58,13 +58,13 @@ export function choosePullRequest(
  * @param readPage The pull requests of a page that come from the wanted branch, newest first.
  */
 export async function searchPullRequests(
-  http: ForgeHttp,
+  http: ForgeClient,
   list: { readonly path: string; readonly action: string },
-  wanted: WantedPullRequest,
+  criteria: PullRequestQuery,
   readPage: (page: readonly Json[]) => readonly PullRequest[],
 ): Promise<PullRequest | undefined> {
   for await (const page of readPages(http, list)) {
-    const found = choosePullRequest(readPage(page), wanted);
+    const found = choosePullRequest(readPage(page), criteria);
     if (found !== undefined) return found;
   }
   return undefined;
@@ -73,7 +73,7 @@ export async function searchPullRequests(
 type Texts = Partial<Readonly<Record<keyof ForgeLimits, string>>>;
 
 /** Throws `too-large` for a text over the forge's limit. */
-export function refuseLongTexts(texts: Texts, limits: ForgeLimits, api: string): void {
+export function checkTextLimits(texts: Texts, limits: ForgeLimits, api: string): void {
   for (const name of ["title", "body", "description"] as const) {
     const { length } = texts[name] ?? "";
     if (length > limits[name]) {

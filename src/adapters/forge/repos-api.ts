@@ -5,16 +5,16 @@ import type {
   NewPullRequest,
   PostedStatus,
   PullRequest,
-  WantedPullRequest,
+  PullRequestQuery,
 } from "../../ports/forge-port.ts";
 import { readCommitStatus } from "./commit-status.ts";
-import type { ForgeHttp } from "./http.ts";
-import { findFilePages, readPages } from "./pagination.ts";
-import { type Found, readPullRequest, refuseLongTexts } from "./pull-request.ts";
+import type { ForgeClient } from "./http.ts";
+import { createFileUrlFinder, readPages } from "./pagination.ts";
+import { checkTextLimits, type PullRequestFields, readPullRequest } from "./pull-request.ts";
 
 /** The differences between the APIs of GitHub and Gitea. */
 export interface ReposDialect {
-  readonly http: ForgeHttp;
+  readonly http: ForgeClient;
   readonly api: string;
   /** `/repos/owner/name` */
   readonly root: string;
@@ -23,7 +23,7 @@ export interface ReposDialect {
   readonly between: string;
   /** @param read Parses one pull request. */
   readonly find: (
-    wanted: WantedPullRequest,
+    criteria: PullRequestQuery,
     read: (json: Json) => PullRequest,
   ) => Promise<PullRequest | undefined>;
   /** The value of a request's `labels` field: names for GitHub, ids for Gitea. */
@@ -46,10 +46,10 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
   const { http, api, root, limits } = dialect;
   return {
     limits,
-    findPullRequest: async (wanted) => await find(dialect, wanted),
+    findPullRequest: async (criteria) => await find(dialect, criteria),
     createPullRequest: async (request) => await create(dialect, request),
     async updatePullRequest(number, { title, body }) {
-      refuseLongTexts({ title, body }, limits, api);
+      checkTextLimits({ title, body }, limits, api);
       await http.ask({
         method: "PATCH",
         path: `${root}/pulls/${number}`,
@@ -63,7 +63,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
       await http.ask({ method: "POST", path: `${root}/issues/${number}/labels`, body, action });
     },
     async comment(number, body) {
-      refuseLongTexts({ body }, limits, api);
+      checkTextLimits({ body }, limits, api);
       await http.ask({
         method: "POST",
         path: `${root}/issues/${number}/comments`,
@@ -72,9 +72,9 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
       });
     },
     closePullRequest: async (number) => await closePullRequest(dialect, number),
-    findFilePage: findFilePages({ ...dialect, field: "html_url" }),
+    findFilePage: createFileUrlFinder({ ...dialect, field: "html_url" }),
     async setCommitStatus(commit, { context, state, description, url }) {
-      refuseLongTexts({ description }, limits, api);
+      checkTextLimits({ description }, limits, api);
       await http.ask({
         method: "POST",
         path: `${root}/statuses/${encodeURIComponent(commit)}`,
@@ -94,9 +94,9 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
 
 async function find(
   { find: findIn, api }: ReposDialect,
-  wanted: WantedPullRequest,
+  criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
-  return await findIn(wanted, (json) => readPullRequest(json, parse, api));
+  return await findIn(criteria, (json) => readPullRequest(json, parse, api));
 }
 
 /** The combined status lists only the newest one of each context. */
@@ -117,32 +117,32 @@ async function findStatus(
 async function create(dialect: ReposDialect, request: NewPullRequest): Promise<PullRequest> {
   const { http, api, root, limits } = dialect;
   const { head, base, title, body } = request;
-  refuseLongTexts({ title, body }, limits, api);
+  checkTextLimits({ title, body }, limits, api);
   const question = {
     method: "POST",
     path: `${root}/pulls`,
     body: { head, base, title, body },
     action: "open a pull request",
   } as const;
-  const answer = await http.send(question);
-  const found = DUPLICATE_STATUS.has(answer.status) ? await find(dialect, request) : undefined;
+  const response = await http.send(question);
+  const found = DUPLICATE_STATUS.has(response.status) ? await find(dialect, request) : undefined;
   if (found?.state === "open") return found;
-  return readPullRequest(http.expect(answer, question), parse, api);
+  return readPullRequest(http.expect(response, question), parse, api);
 }
 
 async function closePullRequest({ http, api, root }: ReposDialect, number: number): Promise<void> {
   const path = `${root}/pulls/${number}`;
   const action = `close pull request ${number}`;
-  const question = { method: "PATCH", path, body: { state: "closed" }, action } as const;
-  const answer = await http.send(question);
-  if (NOT_OPEN_STATUS.has(answer.status)) {
-    const present = await http.ask({ method: "GET", path, action });
-    if (readPullRequest(present, parse, api).state !== "open") return;
+  const request = { method: "PATCH", path, body: { state: "closed" }, action } as const;
+  const response = await http.send(request);
+  if (NOT_OPEN_STATUS.has(response.status)) {
+    const current = await http.ask({ method: "GET", path, action });
+    if (readPullRequest(current, parse, api).state !== "open") return;
   }
-  http.expect(answer, question);
+  http.expect(response, request);
 }
 
-function parse(json: Json): Found {
+function parse(json: Json): PullRequestFields {
   return {
     number: numberAt(json, "number"),
     url: textAt(json, "html_url"),

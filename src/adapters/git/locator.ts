@@ -4,12 +4,12 @@ import { dirname, join, relative, sep } from "node:path";
 import { currentBranch, listServerRefs, type ServerRef } from "isomorphic-git";
 import { SourceError } from "../../core/base/errors.ts";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
-import { plainFolder } from "../../core/manifest/files/source-tree.ts";
-import type { LocatedSource, TypedSource } from "../../ports/source-locator.ts";
+import { normalizeFolder } from "../../core/manifest/files/source-tree.ts";
+import type { LocatedSource, SourceArgument } from "../../ports/source-locator.ts";
 import { findWorkTree } from "../files/folder-source.ts";
 import { dotGit, findGitdir } from "./local/gitdir.ts";
 import { listLocalRefs } from "./local/ref-files.ts";
-import type { RepositorySurroundings } from "./remote/clone-settings.ts";
+import type { RepositoryOptions } from "./remote/clone-settings.ts";
 import { openTransport } from "./remote/clone-settings.ts";
 import { translateGitError } from "./remote/errors.ts";
 import { DEFAULT_GIT_LIMITS } from "./remote/limits.ts";
@@ -20,28 +20,28 @@ import { libraryUrl } from "./transport/transport.ts";
 
 /** Implements `SourceLocator`. Paths are relative to `configFolder`. */
 export async function locateSource(
-  typed: TypedSource,
+  argument: SourceArgument,
   folders: "working-tree" | "committed",
-  surroundings: RepositorySurroundings,
+  options: RepositoryOptions,
 ): Promise<LocatedSource> {
-  const location = locateRepository(typed.location, surroundings.configFolder);
+  const location = locateRepository(argument.location, options.configFolder);
   if (location.kind === "folder") {
-    return locateLocal(location.path, typed, folders === "working-tree");
+    return locateLocal(location.path, argument, folders === "working-tree");
   }
   const { url } = location;
-  const path = plainFolder(typed.path ?? "");
+  const path = normalizeFolder(argument.path ?? "");
   const source = {
     url,
     path,
     branch: "",
-    tokenEnv: typed.tokenEnv,
+    tokenEnv: argument.tokenEnv,
     username: undefined,
     tokenFile: undefined,
     caFile: undefined,
   };
-  const refs = await advertisedRefs(source, surroundings, "fetch");
+  const refs = await advertisedRefs(source, options, "fetch");
   const head = refs.find(({ ref }) => ref === "HEAD")?.target?.slice(HEADS.length);
-  const ref = await classifyRef(url, typed.ref ?? head ?? "main", async (prefix) =>
+  const ref = await classifyRef(url, argument.ref ?? head ?? "main", async (prefix) =>
     refs.filter((each) => each.ref.startsWith(prefix)),
   );
   return { url, path, ref };
@@ -50,30 +50,32 @@ export async function locateSource(
 /** Opens a push and sends nothing. It cannot see branch protection. @throws {SourceError} */
 export async function checkPushAccess(
   source: SourceConfig,
-  surroundings: RepositorySurroundings,
+  options: RepositoryOptions,
 ): Promise<void> {
-  const location = locateRepository(source.url, surroundings.configFolder);
+  const location = locateRepository(source.url, options.configFolder);
   if (location.kind === "remote") {
-    await advertisedRefs({ ...source, url: location.url }, surroundings, "push");
+    await advertisedRefs({ ...source, url: location.url }, options, "push");
   }
 }
 
 async function locateLocal(
   location: string,
-  typed: TypedSource,
+  argument: SourceArgument,
   allowsWorkingTree: boolean,
 ): Promise<LocatedSource> {
   const named = await realpath(location).catch((error: unknown) => {
-    throw new SourceError("not-found", `${typed.location}: there is no such folder`, error);
+    throw new SourceError("not-found", `${argument.location}: there is no such folder`, error);
   });
   const folder = (await stat(named)).isFile() ? dirname(named) : named;
   const isBare = ["HEAD", "objects", "refs"].every((name) => existsSync(join(folder, name)));
   const url = isBare ? folder : (findWorkTree(folder) ?? folder);
-  const path = plainFolder(relative(url, join(named, typed.path ?? "")).replaceAll(sep, "/"));
-  if (allowsWorkingTree && !isBare && typed.ref === undefined) return { url, path };
+  const path = normalizeFolder(
+    relative(url, join(named, argument.path ?? "")).replaceAll(sep, "/"),
+  );
+  if (allowsWorkingTree && !isBare && argument.ref === undefined) return { url, path };
   const gitdir = await findGitdir(url);
   const name =
-    typed.ref ?? (await currentBranch({ fs: atomicFs, gitdir: await dotGit(url) })) ?? "main";
+    argument.ref ?? (await currentBranch({ fs: atomicFs, gitdir: await dotGit(url) })) ?? "main";
   return {
     url,
     path,
@@ -94,11 +96,11 @@ async function classifyRef(
 
 async function advertisedRefs(
   source: SourceConfig,
-  surroundings: RepositorySurroundings,
+  options: RepositoryOptions,
   purpose: "fetch" | "push",
 ): Promise<readonly ServerRef[]> {
   const { refsBytesMax, shortTimeoutMs } = DEFAULT_GIT_LIMITS;
-  const transport = openTransport(source, surroundings, DEFAULT_GIT_LIMITS);
+  const transport = openTransport(source, options, DEFAULT_GIT_LIMITS);
   try {
     return await listServerRefs({
       http: transport.client({ responseBytesMax: refsBytesMax, timeoutMs: shortTimeoutMs }),

@@ -1,8 +1,8 @@
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { FolderSource, layFolderOver } from "../files/folder-source.ts";
-import { openSource, type SourceSurroundings } from "./source.ts";
+import { FolderSource, overlayFolder } from "../files/folder-source.ts";
+import { openSource, type SourceOptions } from "./source.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
 
@@ -12,7 +12,7 @@ type Repository = ReturnType<typeof openSource>;
 export class SourcePool {
   readonly #shared = new Map<string, SharedRepository>();
 
-  open(config: SourceConfig, surroundings: SourceSurroundings): SourcePort {
+  open(config: SourceConfig, options: SourceOptions): SourcePort {
     // Every other setting is in the key, so that a stack never reads with the access of another.
     const key = JSON.stringify([
       {
@@ -22,11 +22,11 @@ export class SourcePool {
         allowHosts: undefined,
         credentials: undefined,
       },
-      { ...surroundings, workDir: undefined, clock: undefined },
+      { ...options, workDir: undefined, clock: undefined },
     ]);
     const shared =
       this.#shared.get(key) ??
-      new SharedRepository(openSource(config, surroundings), () => this.#shared.delete(key));
+      new SharedRepository(openSource(config, options), () => this.#shared.delete(key));
     this.#shared.set(key, shared);
     return shared.view(config.path);
   }
@@ -39,17 +39,17 @@ export class SourcePool {
    */
   openPreviewed(
     config: SourceConfig,
-    surroundings: SourceSurroundings,
+    options: SourceOptions,
     preview: { readonly ref?: string; readonly folder?: string },
   ): SourcePort {
     const { ref, folder } = preview;
     if (folder !== undefined) {
-      return layFolderOver(this.open(config, surroundings), new FolderSource(folder, config.path));
+      return overlayFolder(this.open(config, options), new FolderSource(folder, config.path));
     }
-    if (ref === undefined) return this.open(config, surroundings);
-    if (COMMIT.test(ref)) return this.open({ ...config, commit: ref }, surroundings);
+    if (ref === undefined) return this.open(config, options);
+    if (COMMIT.test(ref)) return this.open({ ...config, commit: ref }, options);
     const unpinned = { tag: undefined, semver: undefined, commit: undefined };
-    return this.open({ ...config, ...unpinned, branch: ref, mayBeTag: true }, surroundings);
+    return this.open({ ...config, ...unpinned, branch: ref, mayBeTag: true }, options);
   }
 }
 

@@ -3,15 +3,15 @@ import type { AgentConfig, SourceConfig, StackConfig } from "../../core/config/a
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { seedRepository } from "./example/repository.ts";
 import { LocalRepository } from "./local/repository.ts";
-import { openRemoteClone, type RepositorySurroundings } from "./remote/clone-settings.ts";
+import { openRemoteClone, type RepositoryOptions } from "./remote/clone-settings.ts";
 import { locateRepository } from "./remote/location.ts";
 import { RemoteRepository } from "./remote/repository.ts";
 import { CommitVerifier } from "./signing/commit-verifier.ts";
 
-export interface SourceSurroundings extends RepositorySurroundings {
+export interface SourceOptions extends RepositoryOptions {
   readonly clock: ClockPort;
   /** The manifests from which the first start creates the repository, if it is the example. */
-  readonly madeFrom?: string | undefined;
+  readonly seedFolder?: string | undefined;
 }
 
 /**
@@ -21,9 +21,9 @@ export interface SourceSurroundings extends RepositorySurroundings {
  */
 export function openSource(
   config: SourceConfig,
-  surroundings: SourceSurroundings,
+  options: SourceOptions,
 ): LocalRepository | RemoteRepository {
-  const { workDir, configFolder, searchPath, clock, madeFrom } = surroundings;
+  const { workDir, configFolder, searchPath, clock, seedFolder: madeFrom } = options;
   const { path, verify } = config;
   const verifier =
     verify &&
@@ -31,28 +31,39 @@ export function openSource(
   const location = locateRepository(config.url, configFolder);
   if (location.kind === "folder") {
     const folder = location.path;
-    return new LocalRepository({ folder, ref: config, verifier, path, clock, madeFrom });
+    return new LocalRepository({
+      folder,
+      ref: config,
+      verifier,
+      path,
+      clock,
+      seedFolder: madeFrom,
+    });
   }
-  const clone = openRemoteClone(config, { url: location.url, ref: config }, surroundings);
+  const clone = openRemoteClone(config, { url: location.url, ref: config }, options);
   return new RemoteRepository({ clone, verifier, path });
 }
 
 /** Completes the options for a stack's repository. Each stack has its own work folder. */
-export function chooseSurroundings(
-  of: { readonly config: AgentConfig; readonly stack: StackConfig; readonly configFolder: string },
-  outside: Omit<SourceSurroundings, "workDir" | "configFolder" | "madeFrom">,
-): SourceSurroundings {
-  const { config, stack, configFolder } = of;
+export function resolveSourceOptions(
+  target: {
+    readonly config: AgentConfig;
+    readonly stack: StackConfig;
+    readonly configFolder: string;
+  },
+  base: Omit<SourceOptions, "workDir" | "configFolder" | "seedFolder">,
+): SourceOptions {
+  const { config, stack, configFolder } = target;
   const workDir = join(resolve(configFolder, config.agent.workDir), "stacks", stack.name);
   const madeFrom = locateExample(config, stack, configFolder)?.manifests;
-  return { ...outside, workDir, configFolder, madeFrom };
+  return { ...base, workDir, configFolder, seedFolder: madeFrom };
 }
 
 /**
  * `made`: the example repository was just created. `there`: it already existed. `other`: the source
  * is not the example.
  */
-type Example = "made" | "there" | "other";
+type ExampleState = "made" | "there" | "other";
 
 /**
  * Creates the example repository from `manifests-example` beside the configuration, if the stack's
@@ -62,11 +73,11 @@ export async function seedExample(
   config: AgentConfig,
   stack: StackConfig,
   configFolder: string,
-): Promise<Example> {
+): Promise<ExampleState> {
   const example = locateExample(config, stack, configFolder);
   if (example === undefined) return "other";
-  const isMade = await seedRepository({ ...example, branch: stack.source.branch });
-  return isMade ? "made" : "there";
+  const isCreated = await seedRepository({ ...example, branch: stack.source.branch });
+  return isCreated ? "made" : "there";
 }
 
 /**

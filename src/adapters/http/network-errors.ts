@@ -43,34 +43,34 @@ export function translateNetworkError(
   if (error instanceof ClientClosedError) {
     return new SourceError("unreachable", `${where}: ${error.message}`);
   }
-  const name = nameOf(error);
-  if (name === undefined) return undefined;
-  const proxyFault = findProxyFault(error, httpsProxy);
-  if (proxyFault !== undefined) {
-    return new SourceError("unreachable", `${where}: ${proxyFault}`, error);
+  const code = errorCodeOf(error);
+  if (code === undefined) return undefined;
+  const proxyError = describeProxyError(error, httpsProxy);
+  if (proxyError !== undefined) {
+    return new SourceError("unreachable", `${where}: ${proxyError}`, error);
   }
-  if (TIMED_OUT.has(name) || name === "TimeoutError") {
-    return new SourceError("timed-out", `${where}: the request timed out (${name})`, error);
+  if (TIMED_OUT.has(code) || code === "TimeoutError") {
+    return new SourceError("timed-out", `${where}: the request timed out (${code})`, error);
   }
-  if (CERTIFICATE.test(name)) {
+  if (CERTIFICATE.test(code)) {
     return new SourceError(
       "unreachable",
-      `${where}: the server's certificate is not trusted (${name}); set caFile to its CA certificate`,
+      `${where}: the server's certificate is not trusted (${code}); set caFile to its CA certificate`,
       error,
     );
   }
-  if (UNREACHABLE.has(name) || name.startsWith("HPE_")) {
-    return new SourceError("unreachable", `${where}: cannot be reached (${name})`, error);
+  if (UNREACHABLE.has(code) || code.startsWith("HPE_")) {
+    return new SourceError("unreachable", `${where}: cannot be reached (${code})`, error);
   }
   return undefined;
 }
 
 /** Names the proxy by host only, since its URL may hold credentials. */
-function findProxyFault(error: unknown, httpsProxy: string): string | undefined {
+function describeProxyError(error: unknown, httpsProxy: string): string | undefined {
   if (error instanceof InvalidProxyError) return `HTTPS_PROXY: ${error.message}`;
   const proxy = parseProxy(httpsProxy);
   if (!(error instanceof Error) || proxy === undefined) return undefined;
-  if (error instanceof AggregateError) return findProxyFault(error.errors[0], httpsProxy);
+  if (error instanceof AggregateError) return describeProxyError(error.errors[0], httpsProxy);
   const { host, hostname, port } = proxy;
   // undici reports the status of a failed CONNECT only in this message.
   const status = /^Proxy response \((\d+)\)/.exec(error.message)?.[1];
@@ -82,19 +82,19 @@ function findProxyFault(error: unknown, httpsProxy: string): string | undefined 
     ("port" in error && String(error.port) === port) ||
     ("hostname" in error && error.hostname === hostname);
   return isProxy
-    ? `cannot connect to proxy ${host} (${nameOf(error)}); check HTTPS_PROXY`
+    ? `cannot connect to proxy ${host} (${errorCodeOf(error)}); check HTTPS_PROXY`
     : undefined;
 }
 
 /** The code of the innermost cause, or the name of an abort. */
-function nameOf(error: unknown): string | undefined {
+function errorCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   if (error.name === "TimeoutError") return error.name;
   if ("code" in error && typeof error.code === "string") {
-    const inner = error.code === "UND_ERR_SOCKET" ? nameOf(error.cause) : undefined;
+    const inner = error.code === "UND_ERR_SOCKET" ? errorCodeOf(error.cause) : undefined;
     return inner ?? error.code;
   }
   // Every address of the host failed. Report the first error.
-  if (error instanceof AggregateError) return nameOf(error.errors[0]);
-  return nameOf(error.cause);
+  if (error instanceof AggregateError) return errorCodeOf(error.errors[0]);
+  return errorCodeOf(error.cause);
 }

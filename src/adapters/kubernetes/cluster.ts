@@ -8,37 +8,37 @@ import {
   objectKey,
   versionOf,
 } from "../../core/object/object-id.ts";
-import type { Sighting } from "../../core/object/sighting.ts";
+import type { Observation } from "../../core/object/sighting.ts";
 import type {
-  ApplyAnswer,
   ApplyRequest,
+  ApplyResult,
   ClusterEvent,
   ClusterPort,
   DeleteRequest,
-  Following,
   JsonPatchOperation,
-  KindsOf,
+  KindSearchResult,
+  ResourceWatch,
   Selection,
   ServedKind,
   WatchHandler,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import { Discovery, servesKinds, type WantedKind } from "./discovery/discovery.ts";
+import { changesDiscovery, Discovery, type KindQuery } from "./discovery/discovery.ts";
 import type { DiscoveredKind } from "./discovery/documents.ts";
 import { KindFactsReader } from "./discovery/kind-facts.ts";
 import { EventRecorder } from "./event-recorder.ts";
-import { translateRefusal } from "./http/api-errors.ts";
-import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
+import { translateApiError } from "./http/api-errors.ts";
+import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 import { readMany } from "./resources/bulk-read.ts";
-import { KindSearch, NAMES_ONLY } from "./resources/kind-search.ts";
+import { KindSearch, METADATA_ONLY } from "./resources/kind-search.ts";
 import { listPages } from "./resources/list.ts";
 import {
   describeSelection,
+  kindQueryOf,
+  kindQueryOfSelection,
   pathOf,
   resourcePath,
   selectionQuery,
-  wantedOf,
-  wantedOfSelection,
 } from "./resources/paths.ts";
 import { shareEqualParts } from "./watch/cached-object.ts";
 import { InformerPool } from "./watch/informer-pool.ts";
@@ -49,7 +49,7 @@ const NAMES_TIMEOUT_MS = 3_000;
 type Query = Readonly<Record<string, string>>;
 
 interface KubernetesClusterOptions {
-  readonly client: HttpClient;
+  readonly client: ApiClient;
   /** Field manager of every write. */
   readonly manager: string;
   readonly concurrency: number;
@@ -61,7 +61,7 @@ interface KubernetesClusterOptions {
  * caches discovery.
  */
 export class KubernetesCluster implements ClusterPort {
-  readonly #client: HttpClient;
+  readonly #client: ApiClient;
   readonly #options: KubernetesClusterOptions;
   readonly #discovery: Discovery;
   readonly #kindFacts: KindFactsReader;
@@ -84,7 +84,7 @@ export class KubernetesCluster implements ClusterPort {
     this.#informers = new InformerPool({
       client,
       log,
-      findKind: async (selection) => this.#discovery.find(wantedOfSelection(selection)),
+      findKind: async (selection) => this.#discovery.find(kindQueryOfSelection(selection)),
     });
     this.#pools = agent === undefined ? new Set() : agent.#pools;
     this.#pools.add(this.#informers);
@@ -99,7 +99,7 @@ export class KubernetesCluster implements ClusterPort {
     return cluster;
   }
 
-  async findKind(kind: WantedKind): Promise<ServedKind | undefined> {
+  async findKind(kind: KindQuery): Promise<ServedKind | undefined> {
     const found = await this.#discovery.find(kind);
     if (found === undefined) return undefined;
     const { hasStatusSubresource: _status, mayHoldMembers: _, ...served } = found;
@@ -111,36 +111,36 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   /** A forbidden object is `unreadable`. An unreachable server throws. */
-  async read(ref: ObjectRef): Promise<Sighting> {
-    const kind = await this.#discovery.find(wantedOf(ref));
+  async read(ref: ObjectRef): Promise<Observation> {
+    const kind = await this.#discovery.find(kindQueryOf(ref));
     if (kind === undefined) return { kind: "not-served" };
-    const answer = await this.#client.send({ method: "GET", path: pathOf(kind, ref) });
-    if (answer.status === 200) return { kind: "present", object: answer.body };
-    const refusal = refusalOf(answer, ref);
-    if (refusal.code === "unknown-kind") {
+    const response = await this.#client.send({ method: "GET", path: pathOf(kind, ref) });
+    if (response.status === 200) return { kind: "present", object: response.body };
+    const apiError = apiErrorOf(response, ref);
+    if (apiError.code === "unknown-kind") {
       this.#kindsChanged();
       return { kind: "not-served" };
     }
     // This includes objects in a missing namespace.
-    if (answer.status === 404) return { kind: "absent" };
-    if (refusal.code !== "forbidden") throw refusal;
-    return { kind: "unreadable", reason: refusal.message };
+    if (response.status === 404) return { kind: "absent" };
+    if (apiError.code !== "forbidden") throw apiError;
+    return { kind: "unreadable", reason: apiError.message };
   }
 
   async readMany(
     refs: readonly ObjectRef[],
-    read = async (ref: ObjectRef): Promise<Sighting> => this.read(ref),
-  ): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+    read = async (ref: ObjectRef): Promise<Observation> => this.read(ref),
+  ): Promise<ReadonlyMap<ObjectKey, Observation>> {
     return readMany(refs, {
       concurrency: this.#options.concurrency,
       read,
-      listNames: async (like) => this.#listNames(like),
+      listNames: async (sample) => this.#listNames(sample),
     });
   }
 
   async list(selection: Selection): Promise<readonly JsonObject[]> {
     const { apiVersion, kind } = selection;
-    const found = await this.#discovery.find(wantedOfSelection(selection));
+    const found = await this.#discovery.find(kindQueryOfSelection(selection));
     if (found === undefined) {
       throw new ClusterError(
         "unknown-kind",
@@ -160,7 +160,7 @@ export class KubernetesCluster implements ClusterPort {
     labelSelector: string,
     group?: string,
     namespaces?: readonly string[],
-  ): Promise<KindsOf> {
+  ): Promise<KindSearchResult> {
     return this.#kindSearch.find(labelSelector, {
       client: this.#client,
       known: await this.#discovery.all(),
@@ -170,23 +170,23 @@ export class KubernetesCluster implements ClusterPort {
     });
   }
 
-  async apply({ ref, body, isDryRun, mayWrite }: ApplyRequest): Promise<ApplyAnswer> {
+  async apply({ ref, body, isDryRun, mayWrite }: ApplyRequest): Promise<ApplyResult> {
     const query = {
       force: "true",
       fieldValidation: "Strict",
       ...(isDryRun ? { dryRun: "All" } : {}),
     };
-    const answer = await this.#write(ref, {
+    const response = await this.#write(ref, {
       method: "PATCH",
       path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#query(query)}`,
       body,
       contentType: "application/apply-patch+yaml",
       mayWrite,
     });
-    if (!isDryRun && servesKinds(ref.id)) this.#kindsChanged();
-    const object = shareEqualParts(answer.body, this.#lastApplied.get(ref.id.kind));
+    if (!isDryRun && changesDiscovery(ref.id)) this.#kindsChanged();
+    const object = shareEqualParts(response.body, this.#lastApplied.get(ref.id.kind));
     this.#lastApplied.set(ref.id.kind, object);
-    return { object, isCreated: answer.status === 201 };
+    return { object, isCreated: response.status === 201 };
   }
 
   async create({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
@@ -202,18 +202,18 @@ export class KubernetesCluster implements ClusterPort {
     readonly patch: readonly JsonPatchOperation[];
   }): Promise<JsonObject> {
     const { ref, patch } = request;
-    const answer = await this.#write(ref, {
+    const response = await this.#write(ref, {
       method: "PATCH",
       path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#query({})}`,
       body: patch.map((operation) => ({ ...operation })),
       contentType: "application/json-patch+json",
     });
-    return answer.body;
+    return response.body;
   }
 
   async delete(request: DeleteRequest): Promise<void> {
     const { ref, uid, resourceVersion, mayWrite, keepsDependents = false } = request;
-    const answer = await this.#client.send({
+    const response = await this.#client.send({
       method: "DELETE",
       mayWrite,
       path: pathOf(await this.#kindOf(ref), ref),
@@ -224,20 +224,20 @@ export class KubernetesCluster implements ClusterPort {
         preconditions: { uid, resourceVersion },
       },
     });
-    if (servesKinds(ref.id)) this.#kindsChanged();
+    if (changesDiscovery(ref.id)) this.#kindsChanged();
     // The plan was based on a stale observation. A conflict makes the caller plan again.
-    if (answer.status === 404) {
+    if (response.status === 404) {
       throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
     }
-    if (answer.status >= 400) throw refusalOf(answer, ref);
+    if (response.status >= 400) throw apiErrorOf(response, ref);
   }
 
-  follow(selection: Selection, onChange: WatchHandler): Following {
+  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
     const { apiVersion, kind } = selection;
     const watched = { group: groupOf(apiVersion), version: versionOf(apiVersion), kind };
-    const isAboutKinds = servesKinds(watched);
-    return this.#informers.follow(selection, (key) => {
-      if (isAboutKinds) this.#kindsChanged();
+    const affectsDiscovery = changesDiscovery(watched);
+    return this.#informers.watch(selection, (key) => {
+      if (affectsDiscovery) this.#kindsChanged();
       if (key === undefined) this.#kindFacts.retryForbidden(watched);
       onChange(key);
     });
@@ -256,35 +256,35 @@ export class KubernetesCluster implements ClusterPort {
     await this.#client.close();
   }
 
-  async #listNames(like: ObjectRef): Promise<ReadonlySet<string>> {
+  async #listNames(sample: ObjectRef): Promise<ReadonlySet<string>> {
     const { items } = await listPages(this.#client, {
-      path: resourcePath(await this.#kindOf(like), { namespace: like.id.namespace }),
+      path: resourcePath(await this.#kindOf(sample), { namespace: sample.id.namespace }),
       query: {},
-      what: `list of ${like.id.kind} names`,
-      accept: NAMES_ONLY,
+      what: `list of ${sample.id.kind} names`,
+      accept: METADATA_ONLY,
       timeoutMs: NAMES_TIMEOUT_MS,
       keep: (item) => ({ name: idOf(item).name }),
     });
     return new Set(items.map((item) => textAt(item, "name") ?? ""));
   }
 
-  async #create(ref: ObjectRef, body: JsonObject, more: Query): Promise<JsonObject> {
+  async #create(ref: ObjectRef, body: JsonObject, extraQuery: Query): Promise<JsonObject> {
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
-    const query = this.#query({ fieldValidation: "Strict", ...more });
-    const answer = await this.#write(ref, { method: "POST", path: `${path}?${query}`, body });
-    return answer.body;
+    const query = this.#query({ fieldValidation: "Strict", ...extraQuery });
+    const response = await this.#write(ref, { method: "POST", path: `${path}?${query}`, body });
+    return response.body;
   }
 
-  async #write(ref: ObjectRef, request: ApiRequest): Promise<ApiAnswer> {
-    const answer = await this.#client.send(request);
-    if (answer.status < 400) return answer;
-    const refusal = refusalOf(answer, ref);
-    if (refusal.code === "unknown-kind") this.#kindsChanged();
-    throw refusal;
+  async #write(ref: ObjectRef, request: ApiRequest): Promise<ApiResponse> {
+    const response = await this.#client.send(request);
+    if (response.status < 400) return response;
+    const apiError = apiErrorOf(response, ref);
+    if (apiError.code === "unknown-kind") this.#kindsChanged();
+    throw apiError;
   }
 
   async #kindOf(ref: ObjectRef): Promise<DiscoveredKind> {
-    const kind = await this.#discovery.find(wantedOf(ref));
+    const kind = await this.#discovery.find(kindQueryOf(ref));
     if (kind !== undefined) return kind;
     throw new ClusterError(
       "unknown-kind",
@@ -302,13 +302,13 @@ export class KubernetesCluster implements ClusterPort {
     for (const pool of this.#pools) pool.wake();
   }
 
-  #query(more: Query): string {
-    return new URLSearchParams({ fieldManager: this.#options.manager, ...more }).toString();
+  #query(extraQuery: Query): string {
+    return new URLSearchParams({ fieldManager: this.#options.manager, ...extraQuery }).toString();
   }
 }
 
-function refusalOf(answer: ApiAnswer, { id }: ObjectRef): ClusterError {
-  return translateRefusal(answer, {
+function apiErrorOf(response: ApiResponse, { id }: ObjectRef): ClusterError {
+  return translateApiError(response, {
     what: objectKey(id),
     isSecret: id.group === "" && id.kind === "Secret",
   });

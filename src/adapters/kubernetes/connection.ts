@@ -13,8 +13,8 @@ import {
 } from "./credentials/credentials.ts";
 import type { HostProcess } from "./credentials/exec-plugin.ts";
 import { Discovery } from "./discovery/discovery.ts";
-import { translateRefusal } from "./http/api-errors.ts";
-import { HttpClient } from "./http/client.ts";
+import { translateApiError } from "./http/api-errors.ts";
+import { ApiClient } from "./http/client.ts";
 import { KubernetesLease } from "./lease.ts";
 
 export interface ConnectOptions {
@@ -52,17 +52,17 @@ export function connectKubernetes(options: ConnectOptions): {
 } {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
   const { pins, credentials: source } = options;
-  let isNamed = false;
+  let hasLoggedServer = false;
   const credentials = new CredentialCache(async (signal) => {
     const plugin = { log, signal, host: options.host };
     const loaded = await (pins?.load(source, plugin) ?? loadCredentials(source, plugin));
     // Logged once, because a kubeconfig may select another cluster than the user expects.
     const { server, context } = loaded;
-    if (!isNamed) log.info(`using the API server at ${server}`, context ? { context } : {});
-    isNamed = true;
+    if (!hasLoggedServer) log.info(`using the API server at ${server}`, context ? { context } : {});
+    hasLoggedServer = true;
     return loaded;
   });
-  const client = new HttpClient({ credentials, userAgent, concurrency });
+  const client = new ApiClient({ credentials, userAgent, concurrency });
   const cluster = new KubernetesCluster({ client, manager, concurrency, log });
   const access: Pick<ClusterInspector, "cluster" | "clusterAs" | "findTarget"> = {
     cluster,
@@ -86,7 +86,7 @@ export function connectKubernetes(options: ConnectOptions): {
 const REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
 function createInspector(
-  client: HttpClient,
+  client: ApiClient,
   connection: Pick<ClusterInspector, "cluster" | "clusterAs" | "findTarget">,
 ): ClusterInspector {
   const discovery = new Discovery(client);
@@ -94,15 +94,15 @@ function createInspector(
     ...connection,
     listResources: async () => (await discovery.all()).kinds,
     async isAllowed({ namespace, group, resource, name, verb }, user) {
-      const answer = await (user === undefined ? client : client.impersonating(user)).send({
+      const response = await (user === undefined ? client : client.impersonating(user)).send({
         method: "POST",
         path: REVIEWS,
         body: { spec: { resourceAttributes: { namespace, group, resource, name, verb } } },
       });
-      if (answer.status >= 300) {
-        throw translateRefusal(answer, { what: "access review", isSecret: false });
+      if (response.status >= 300) {
+        throw translateApiError(response, { what: "access review", isSecret: false });
       }
-      return valueAt(answer.body, "status", "allowed") === true;
+      return valueAt(response.body, "status", "allowed") === true;
     },
   };
 }

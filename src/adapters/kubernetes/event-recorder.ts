@@ -5,8 +5,8 @@ import { type JsonObject, numberAt } from "../../core/object/json.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
-import { translateRefusal } from "./http/api-errors.ts";
-import type { ApiAnswer, HttpClient } from "./http/client.ts";
+import { translateApiError } from "./http/api-errors.ts";
+import type { ApiClient, ApiResponse } from "./http/client.ts";
 
 /** Identical events within this time increment the count of one Event. */
 const SERIES_MS = 10 * 60_000;
@@ -23,11 +23,11 @@ interface Series {
 
 /** Writes Kubernetes Events: one object per series, as `kubectl get events` expects them. */
 export class EventRecorder {
-  readonly #client: HttpClient;
+  readonly #client: ApiClient;
   readonly #manager: string;
   readonly #series = new LRUCache<string, Promise<Series>>({ max: SERIES_MAX, ttl: SERIES_MS });
 
-  constructor(client: HttpClient, manager: string) {
+  constructor(client: ApiClient, manager: string) {
     this.#client = client;
     this.#manager = manager;
   }
@@ -37,7 +37,7 @@ export class EventRecorder {
     const key = seriesKey(event);
     const last = this.#series.get(key);
     // Writes to one series are chained, so that no count is lost and no duplicate is created.
-    const next = last === undefined ? this.#create(event) : this.#count(event, last);
+    const next = last === undefined ? this.#create(event) : this.#increment(event, last);
     this.#series.set(key, next, { ttl: event.isSeries === true ? SLOW_SERIES_MS : SERIES_MS });
     try {
       await next;
@@ -51,17 +51,18 @@ export class EventRecorder {
     const { id } = event.regarding;
     const namespace = id.namespace === "" ? "default" : id.namespace;
     const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`;
-    const name = `${id.name.slice(0, 200)}.${this.#endOfName(event)}`;
+    const name = `${id.name.slice(0, 200)}.${this.#nameSuffix(event)}`;
     const body = this.#eventBody(event, { name, namespace });
-    const own = `${path}/${encodeURIComponent(name)}`;
-    const answer = await this.#client.send({ method: "POST", path: this.#query(path), body });
-    if (answer.status === 409 && event.isSeries === true) return this.#join(event, own);
-    refuse(answer, event);
-    return { path: own, count: 1 };
+    const eventPath = `${path}/${encodeURIComponent(name)}`;
+    const response = await this.#client.send({ method: "POST", path: this.#query(path), body });
+    if (response.status === 409 && event.isSeries === true)
+      return this.#resumeSeries(event, eventPath);
+    throwOnError(response, event);
+    return { path: eventPath, count: 1 };
   }
 
   /** With `isSeries`, the name is deterministic, so that the series survives a restart. */
-  #endOfName(event: ClusterEvent): string {
+  #nameSuffix(event: ClusterEvent): string {
     if (event.isSeries !== true) return randomUUID().slice(0, 18);
     const parts = [this.#manager, seriesKey(event)];
     return sha256Hex(JSON.stringify(parts)).slice(0, 18);
@@ -71,28 +72,28 @@ export class EventRecorder {
    * Continues a series from an earlier run. The count comes from a patch's response, because the
    * agent has no permission to read Events.
    */
-  async #join(event: ClusterEvent, path: string): Promise<Series> {
-    const answer = await this.#patch(path, { lastTimestamp: now() });
-    refuse(answer, event);
-    return this.#count(
+  async #resumeSeries(event: ClusterEvent, path: string): Promise<Series> {
+    const response = await this.#patch(path, { lastTimestamp: now() });
+    throwOnError(response, event);
+    return this.#increment(
       event,
-      Promise.resolve({ path, count: numberAt(answer.body, "count") ?? 0 }),
+      Promise.resolve({ path, count: numberAt(response.body, "count") ?? 0 }),
     );
   }
 
-  async #count(event: ClusterEvent, last: Promise<Series>): Promise<Series> {
+  async #increment(event: ClusterEvent, last: Promise<Series>): Promise<Series> {
     const series = await last.catch(() => undefined);
     if (series === undefined) return this.#create(event);
     const count = series.count + 1;
     const body = { count, lastTimestamp: now(), message: messageOf(event) };
-    const answer = await this.#patch(series.path, body);
+    const response = await this.#patch(series.path, body);
     // Events are deleted after an hour, or with their namespace.
-    if (answer.status === 404) return this.#create(event);
-    refuse(answer, event);
+    if (response.status === 404) return this.#create(event);
+    throwOnError(response, event);
     return { path: series.path, count };
   }
 
-  async #patch(path: string, body: JsonObject): Promise<ApiAnswer> {
+  async #patch(path: string, body: JsonObject): Promise<ApiResponse> {
     return this.#client.send({
       method: "PATCH",
       path: this.#query(path),
@@ -131,23 +132,23 @@ function messageOf({ note }: ClusterEvent): string {
 }
 
 function seriesKey({ regarding, type, reason, note, isSeries }: ClusterEvent): string {
-  const told = isSeries === true ? "" : note;
-  const parts = [objectKey(regarding.id), regarding.uid, type, reason, told];
+  const message = isSeries === true ? "" : note;
+  const parts = [objectKey(regarding.id), regarding.uid, type, reason, message];
   return createHash("sha256").update(JSON.stringify(parts)).digest("base64");
 }
 
-function refuse(answer: ApiAnswer, event: ClusterEvent): void {
-  if (answer.status < 400) return;
+function throwOnError(response: ApiResponse, event: ClusterEvent): void {
+  if (response.status < 400) return;
   const what = `event ${event.reason} of ${objectKey(event.regarding.id)}`;
-  throw translateRefusal(answer, { what, isSecret: false });
+  throw translateApiError(response, { what, isSecret: false });
 }
 
 /** Truncates at a character boundary, to keep the text valid UTF-8. */
 function clipBytes(text: string, sizeBytes: number): string {
   if (Buffer.byteLength(text) <= sizeBytes) return text;
   const ellipsis = "…";
-  const room = sizeBytes - Buffer.byteLength(ellipsis);
-  const cut = Buffer.from(text).subarray(0, room).toString("utf8");
+  const availableBytes = sizeBytes - Buffer.byteLength(ellipsis);
+  const cut = Buffer.from(text).subarray(0, availableBytes).toString("utf8");
   return cut.replace(/\uFFFD+$/, "") + ellipsis;
 }
 

@@ -1,8 +1,8 @@
 import type { ForeignPatch } from "../../ports/demo-stage.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import { loadCredentials } from "./credentials/credentials.ts";
-import { translateRefusal } from "./http/api-errors.ts";
-import { HttpClient } from "./http/client.ts";
+import { translateApiError } from "./http/api-errors.ts";
+import { ApiClient } from "./http/client.ts";
 import { resourcePath } from "./resources/paths.ts";
 
 /**
@@ -14,16 +14,16 @@ export async function patchAs({ kubeconfig, manager, target, patch }: ForeignPat
   const credentials = new CredentialCache(async () =>
     loadCredentials({ kind: "kubeconfig", files: [kubeconfig], context: undefined }),
   );
-  const client = new HttpClient({ credentials, userAgent: manager, concurrency: 1 });
+  const client = new ApiClient({ credentials, userAgent: manager, concurrency: 1 });
   const path = resourcePath({ ...target, isNamespaced: true }, target);
   try {
-    const answer = await client.send({
+    const response = await client.send({
       method: "PATCH",
       path: `${path}?fieldManager=${encodeURIComponent(manager)}`,
       body: patch,
       contentType: "application/strategic-merge-patch+json",
     });
-    if (answer.status >= 400) throw translateRefusal(answer, { what: path, isSecret: false });
+    if (response.status >= 400) throw translateApiError(response, { what: path, isSecret: false });
   } finally {
     await client.close();
   }

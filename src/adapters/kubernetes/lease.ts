@@ -4,8 +4,8 @@ import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { Heartbeat, LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
-import { translateRefusal } from "./http/api-errors.ts";
-import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
+import { translateApiError } from "./http/api-errors.ts";
+import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 
 /** The Lease expires this long after its last renewal. */
 const DURATION_SECONDS = 15;
@@ -34,7 +34,7 @@ const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
 const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
 
 export interface KubernetesLeaseOptions {
-  readonly client: HttpClient;
+  readonly client: ApiClient;
   /** The agent's own namespace. */
   readonly namespace: string;
   /** Our holder identity, unique across replicas and restarts. */
@@ -48,7 +48,7 @@ export interface KubernetesLeaseOptions {
  * When we last saw another holder's Lease change, on our own clock. Clocks of different machines
  * are never compared.
  */
-interface Observation {
+interface ObservedLease {
   readonly record: string;
   readonly atMs: number;
 }
@@ -62,7 +62,7 @@ interface Observation {
 export class KubernetesLease implements LeasePort {
   readonly replicaId: string;
   readonly #options: KubernetesLeaseOptions;
-  readonly #observed = new Map<string, Observation>();
+  readonly #observed = new Map<string, ObservedLease>();
   /** Each Lease as it was last read or written. */
   readonly #last = new Map<string, JsonObject>();
   /** A write may succeed although its response is lost. The next call then looks like a renewal. */
@@ -78,13 +78,13 @@ export class KubernetesLease implements LeasePort {
     for (let tries = 1; ; tries += 1) {
       // A renewal needs no read, because it is conditional on the resource version.
       const last = this.#last.get(name);
-      const own = tries === 1 && holderOf(last) === this.#options.holder ? last : undefined;
-      const state = await this.#tryHold(name, own, mayAcquire);
+      const ownLease = tries === 1 && holderOf(last) === this.#options.holder ? last : undefined;
+      const state = await this.#tryHold(name, ownLease, mayAcquire);
       if (state !== undefined) {
         return this.#unreportedResets.delete(name) ? { ...state, wasReset: true } : state;
       }
       if (tries === TRIES_MAX) {
-        throw new ClusterError("conflict", `${this.#what(name)}: too many update conflicts`);
+        throw new ClusterError("conflict", `${this.#describe(name)}: too many update conflicts`);
       }
     }
   }
@@ -99,14 +99,14 @@ export class KubernetesLease implements LeasePort {
       ]),
     );
     for (let tries = 1; ; tries += 1) {
-      const answer = await this.#merge(REPLICAS_LEASE, { metadata: { annotations } });
-      if (answer.status !== 404 || tries === TRIES_MAX) {
-        this.#refuse(answer, REPLICAS_LEASE);
-        return readHeartbeats(answer.body);
+      const response = await this.#merge(REPLICAS_LEASE, { metadata: { annotations } });
+      if (response.status !== 404 || tries === TRIES_MAX) {
+        this.#throwOnError(response, REPLICAS_LEASE);
+        return readHeartbeats(response.body);
       }
       const created = await this.#create(REPLICAS_LEASE, {});
       if (isMissingNamespace(created)) await this.#createNamespace(created, REPLICAS_LEASE);
-      else if (created.status !== 409) this.#refuse(created, REPLICAS_LEASE);
+      else if (created.status !== 409) this.#throwOnError(created, REPLICAS_LEASE);
     }
   }
 
@@ -114,30 +114,33 @@ export class KubernetesLease implements LeasePort {
     const lease = await this.#read(name);
     this.#last.delete(name);
     if (lease === undefined || holderOf(lease) !== this.#options.holder) return;
-    const answer = await this.#patch(name, lease, { holderIdentity: "", leaseDurationSeconds: 1 });
+    const response = await this.#patch(name, lease, {
+      holderIdentity: "",
+      leaseDurationSeconds: 1,
+    });
     // A deleted Lease, or one that another replica has taken, needs no release.
-    if (answer.status !== 404 && answer.status !== 409) this.#refuse(answer, name);
+    if (response.status !== 404 && response.status !== 409) this.#throwOnError(response, name);
   }
 
   async remove(name: string): Promise<void> {
     for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
       const lease = await this.#read(name);
       if (lease === undefined || !["", this.#options.holder].includes(holderOf(lease))) return;
-      const answer = await this.#delete(name, lease);
-      if (answer.status !== 404 && answer.status !== 409) this.#refuse(answer, name);
-      if (answer.status !== 409) return;
+      const response = await this.#delete(name, lease);
+      if (response.status !== 404 && response.status !== 409) this.#throwOnError(response, name);
+      if (response.status !== 409) return;
     }
-    throw new ClusterError("conflict", `${this.#what(name)}: too many update conflicts`);
+    throw new ClusterError("conflict", `${this.#describe(name)}: too many update conflicts`);
   }
 
   /** Returns `undefined` after a conflict, so that the caller retries. */
   async #tryHold(
     name: string,
-    own: JsonObject | undefined,
+    ownLease: JsonObject | undefined,
     mayAcquire: (() => boolean) | undefined,
   ): Promise<LeaseState | undefined> {
     const startedAtMs = this.#options.clock.now();
-    const lease = own ?? (await this.#read(name));
+    const lease = ownLease ?? (await this.#read(name));
     const holder = holderOf(lease);
     if (holder !== this.#options.holder) {
       const expiresAtMs =
@@ -146,15 +149,15 @@ export class KubernetesLease implements LeasePort {
       if (mayAcquire?.() === false) return { kind: "taken", holder: "", expiresAtMs };
       this.#unreportedAcquisitions.add(name);
     }
-    const answer =
+    const response =
       lease === undefined
         ? await this.#create(name, { ...this.#freshSpec(), leaseTransitions: 0 })
         : await this.#patch(name, lease, this.#nextSpec(lease));
-    if (isMissingNamespace(answer)) return this.#createNamespace(answer, name);
-    if (answer.status === 409 || answer.status === 404) return undefined;
-    this.#refuse(answer, name);
+    if (isMissingNamespace(response)) return this.#createNamespace(response, name);
+    if (response.status === 409 || response.status === 404) return undefined;
+    this.#throwOnError(response, name);
     this.#observed.delete(name);
-    this.#last.set(name, answer.body);
+    this.#last.set(name, response.body);
     const isAcquired = this.#unreportedAcquisitions.delete(name);
     return { kind: "held", renewBeforeMs: startedAtMs + RENEW_WITHIN_MS, isAcquired };
   }
@@ -197,18 +200,18 @@ export class KubernetesLease implements LeasePort {
 
   async #read(name: string): Promise<JsonObject | undefined> {
     const last = this.#last.get(name);
-    const answer = await this.#send({ method: "GET", path: this.#path(name) });
-    if (answer.status === 404) {
+    const response = await this.#send({ method: "GET", path: this.#path(name) });
+    if (response.status === 404) {
       if (this.#last.delete(name)) this.#unreportedResets.add(name);
       return undefined;
     }
-    this.#refuse(answer, name);
-    if (last !== undefined && !follows(answer.body, last)) this.#unreportedResets.add(name);
-    this.#last.set(name, answer.body);
-    return answer.body;
+    this.#throwOnError(response, name);
+    if (last !== undefined && !isSuccessorOf(response.body, last)) this.#unreportedResets.add(name);
+    this.#last.set(name, response.body);
+    return response.body;
   }
 
-  async #create(name: string, spec: JsonObject): Promise<ApiAnswer> {
+  async #create(name: string, spec: JsonObject): Promise<ApiResponse> {
     const { namespace } = this.#options;
     return this.#send({
       method: "POST",
@@ -226,14 +229,14 @@ export class KubernetesLease implements LeasePort {
     });
   }
 
-  async #patch(name: string, lease: JsonObject, spec: JsonObject): Promise<ApiAnswer> {
+  async #patch(name: string, lease: JsonObject, spec: JsonObject): Promise<ApiResponse> {
     return this.#merge(name, {
       metadata: { resourceVersion: resourceVersionOf(lease), annotations: this.#annotations() },
       spec,
     });
   }
 
-  async #merge(name: string, body: JsonObject): Promise<ApiAnswer> {
+  async #merge(name: string, body: JsonObject): Promise<ApiResponse> {
     return this.#send({
       method: "PATCH",
       path: this.#query(this.#path(name)),
@@ -243,7 +246,7 @@ export class KubernetesLease implements LeasePort {
   }
 
   /** Deletes only the version that was read. */
-  async #delete(name: string, lease: JsonObject): Promise<ApiAnswer> {
+  async #delete(name: string, lease: JsonObject): Promise<ApiResponse> {
     const preconditions = { uid: uidOf(lease), resourceVersion: resourceVersionOf(lease) };
     return this.#options.client.send({
       method: "DELETE",
@@ -256,26 +259,26 @@ export class KubernetesLease implements LeasePort {
    * The Lease is the agent's first write, so its namespace may be missing. Returns `undefined`, so
    * that the caller retries.
    */
-  async #createNamespace(missing: ApiAnswer, lease: string): Promise<undefined> {
+  async #createNamespace(missing: ApiResponse, lease: string): Promise<undefined> {
     const { namespace } = this.#options;
-    const answer = await this.#options.client.send({
+    const response = await this.#options.client.send({
       method: "POST",
       path: this.#query("/api/v1/namespaces"),
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
     });
-    if (answer.status >= 400 && answer.status !== 409) this.#refuse(missing, lease);
+    if (response.status >= 400 && response.status !== 409) this.#throwOnError(missing, lease);
   }
 
-  async #send(request: ApiRequest): Promise<ApiAnswer> {
+  async #send(request: ApiRequest): Promise<ApiResponse> {
     return this.#options.client.send({ ...request, timeoutMs: TIMEOUT_MS });
   }
 
-  #refuse(answer: ApiAnswer, name: string): void {
-    if (answer.status < 400) return;
-    throw translateRefusal(answer, { what: this.#what(name), isSecret: false });
+  #throwOnError(response: ApiResponse, name: string): void {
+    if (response.status < 400) return;
+    throw translateApiError(response, { what: this.#describe(name), isSecret: false });
   }
 
-  #what(name: string): string {
+  #describe(name: string): string {
     return `Lease.coordination.k8s.io/${this.#options.namespace}/${name}`;
   }
 
@@ -295,11 +298,11 @@ export class KubernetesLease implements LeasePort {
   }
 }
 
-function isMissingNamespace(answer: ApiAnswer): boolean {
-  return answer.status === 404 && textAt(answer.body, "details", "kind") === "namespaces";
+function isMissingNamespace(response: ApiResponse): boolean {
+  return response.status === 404 && textAt(response.body, "details", "kind") === "namespaces";
 }
 
-function follows(lease: JsonObject, earlier: JsonObject): boolean {
+function isSuccessorOf(lease: JsonObject, earlier: JsonObject): boolean {
   return (
     uidOf(lease) === uidOf(earlier) &&
     !(Number(resourceVersionOf(lease)) < Number(resourceVersionOf(earlier)))

@@ -83,8 +83,8 @@ function maskField(value: LogFields[string], mask: SecretMask): LogFields[string
 function textLines({ write }: LogOptions): (entry: Entry) => void {
   return ({ level, message, fields }) => {
     const time = new Date().toISOString().slice(11, 19);
-    const facts = Object.entries(fields).map(([key, value]) => `${key}=${fieldText(value)}`);
-    write(`${visibleText([time, level.padEnd(5), message, ...facts].join(" "))}\n`);
+    const pairs = Object.entries(fields).map(([key, value]) => `${key}=${fieldText(value)}`);
+    write(`${visibleText([time, level.padEnd(5), message, ...pairs].join(" "))}\n`);
   };
 }
 
@@ -104,21 +104,21 @@ const SECRETS_MAX = 1000;
 class SecretMask {
   #secrets: readonly string[] = [];
   /** All encodings of the secrets, longest first, so that none is left partly visible. */
-  #spellings: readonly string[] = [];
+  #encodings: readonly string[] = [];
 
   add(values: readonly string[]): void {
     const usable = values
       .map((value) => value.trim())
       .filter((value) => value.length >= SECRET_LENGTH_MIN);
     this.#secrets = [...new Set([...this.#secrets, ...usable])].slice(-SECRETS_MAX);
-    this.#spellings = [...new Set(this.#secrets.flatMap(spellingsOf))].toSorted(
+    this.#encodings = [...new Set(this.#secrets.flatMap(encodingsOf))].toSorted(
       (a, b) => b.length - a.length,
     );
   }
 
   apply(text: string): string {
-    const masked = this.#spellings.reduce(
-      (left, spelling) => left.replaceAll(spelling, MASK),
+    const masked = this.#encodings.reduce(
+      (left, encoding) => left.replaceAll(encoding, MASK),
       text,
     );
     return maskCredentials(masked);
@@ -126,7 +126,7 @@ class SecretMask {
 }
 
 /** The secret as plain text, URL-encoded, in base64 and JSON-escaped. */
-function spellingsOf(secret: string): readonly string[] {
+function encodingsOf(secret: string): readonly string[] {
   const bytes = Buffer.from(secret, "utf8");
   return [
     secret,
@@ -138,7 +138,7 @@ function spellingsOf(secret: string): readonly string[] {
 }
 
 /** Sends log lines to a stream, or temporarily to a live display that owns the terminal. */
-interface LogOutlet {
+interface LogSink {
   /** Receives a whole line, including its newline. */
   readonly write: (line: string) => void;
   /** Lines go through `print` until the returned function is called. */
@@ -146,15 +146,15 @@ interface LogOutlet {
 }
 
 /** @param write Receives the lines while there is no redirect. */
-export function openLogOutlet(write: (line: string) => void): LogOutlet {
-  let present = write;
+export function createLogSink(write: (line: string) => void): LogSink {
+  let current = write;
   return {
-    write: (line) => present(line),
+    write: (line) => current(line),
     redirect(print) {
-      const before = present;
-      present = print;
+      const before = current;
+      current = print;
       return () => {
-        present = before;
+        current = before;
       };
     },
   };

@@ -1,12 +1,12 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type {
-  HookMetrics,
   MetricsPort,
   NotificationMetrics,
   StackHealth,
+  WebhookMetrics,
 } from "../../ports/metrics-port.ts";
 
-interface ScrapedMetrics extends MetricsPort, HookMetrics, NotificationMetrics {
+interface ScrapedMetrics extends MetricsPort, WebhookMetrics, NotificationMetrics {
   /** Sets where the gauges of the running stacks come from. */
   observeStacks(read: () => readonly StackHealth[]): void;
   /** The Prometheus text format. */
@@ -20,7 +20,7 @@ export function createMetrics(): ScrapedMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   const instruments = makeInstruments(registry);
-  const hooks = new Counter({
+  const webhooks = new Counter({
     name: "lockstep_hooks_total",
     help: "Webhook requests, by outcome",
     labelNames: ["outcome"],
@@ -71,14 +71,14 @@ export function createMetrics(): ScrapedMetrics {
     },
     contested(stack, fights) {
       for (const labels of contestedOf.get(stack) ?? []) instruments.contested.remove(labels);
-      const all = fights.map(({ count, ...place }) => ({ count, labels: { stack, ...place } }));
+      const all = fights.map(({ count, ...field }) => ({ count, labels: { stack, ...field } }));
       for (const { labels, count } of all) instruments.contested.set(labels, count);
       contestedOf.set(
         stack,
         all.map(({ labels }) => labels),
       );
     },
-    hookAnswered: (outcome) => hooks.inc({ outcome }),
+    webhookHandled: (outcome) => webhooks.inc({ outcome }),
     notified: (labels) => notifications.inc(labels),
     observeStacks(read) {
       readStacks = read;

@@ -3,16 +3,16 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Renderer } from "../../ports/renderer.ts";
-import type { SourceSurroundings } from "../git/source.ts";
+import type { SourceOptions } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
 import { helmRenderer } from "./helm/renderer.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
 import type { Host, Variables } from "./process/program.ts";
-import { Access } from "./remote/access.ts";
+import { RemoteAccess } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
 import { Downloads } from "./remote/downloads.ts";
-import { Http } from "./remote/http.ts";
+import { Downloader } from "./remote/http.ts";
 import { Repositories } from "./remote/repositories.ts";
 import { SOPS_PLACEHOLDERS } from "./sops/placeholders.ts";
 import { Sops } from "./sops/sops.ts";
@@ -27,11 +27,11 @@ const SHARED_MEMORY = "/dev/shm";
 /** The renderers of one stack. Nothing is started or read yet. */
 export function openRenderers(
   stack: StackConfig,
-  surroundings: SourceSurroundings & { readonly isUnmerged?: boolean },
+  options: SourceOptions & { readonly isUnmerged?: boolean },
   variables: Variables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
-  const { workDir, configFolder, httpsProxy, noProxy } = surroundings;
+  const { workDir, configFolder, httpsProxy, noProxy } = options;
   const host: Host = {
     variables,
     timeoutMs,
@@ -40,19 +40,23 @@ export function openRenderers(
   };
   const keyFile = stack.decryption?.ageKeyFile;
   const sops =
-    surroundings.isUnmerged === true && stack.decryption !== undefined
+    options.isUnmerged === true && stack.decryption !== undefined
       ? SOPS_PLACEHOLDERS
       : new Sops(
           stack.decryption && { ageKeyFile: keyFile && resolve(configFolder, keyFile) },
           host,
         );
-  const access = new Access(stack.remotes, configFolder, variables);
+  const access = new RemoteAccess(stack.remotes, configFolder, variables);
   const cache = new DownloadCache(join(workDir, "downloads"));
   const tools = {
     sops,
     builder: new Builder(host, sops),
-    downloads: new Downloads(access, new Http(access, { httpsProxy, noProxy, timeoutMs }), cache),
-    repositories: new Repositories({ source: stack.source, surroundings, access, cache }),
+    downloads: new Downloads(
+      access,
+      new Downloader(access, { httpsProxy, noProxy, timeoutMs }),
+      cache,
+    ),
+    repositories: new Repositories({ source: stack.source, surroundings: options, access, cache }),
   };
   return RENDERERS.map((open) => open(tools));
 }

@@ -3,14 +3,14 @@ import type { JsonObject } from "../../core/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../core/object/object-id.ts";
 import type {
   ClusterPort,
-  Following,
-  FollowingState,
+  ResourceWatch,
   Selection,
   WatchHandler,
+  WatchState,
 } from "../../ports/cluster-port.ts";
 
 /** One namespace, or one cluster-scoped object, of a selection. */
-export interface Part {
+export interface WatchPart {
   readonly selection: Selection;
   /**
    * Whether Git has objects in this part. A part that is not required is skipped if it is
@@ -20,56 +20,56 @@ export interface Part {
 }
 
 interface FallbackOptions {
-  readonly cluster: Pick<ClusterPort, "follow">;
+  readonly cluster: Pick<ClusterPort, "watch">;
   readonly onChange: WatchHandler;
-  readonly findParts: () => readonly Part[];
+  readonly findParts: () => readonly WatchPart[];
   readonly mayWatchAll: boolean;
 }
 
-type Edits = NonNullable<ReturnType<NonNullable<FollowingState["edits"]>["get"]>>;
+type Edits = NonNullable<ReturnType<NonNullable<WatchState["edits"]>["get"]>>;
 
 /**
  * Watches a kind cluster-wide. If RBAC forbids that, it watches the stack's namespaces or named
  * objects one by one.
  */
-export class FallbackWatch implements Following {
+export class FallbackWatch implements ResourceWatch {
   readonly selection: Selection;
   readonly #options: FallbackOptions;
-  #whole: Following | undefined;
+  #clusterWide: ResourceWatch | undefined;
   /** By namespace or name. */
-  readonly #parts = new Map<string, Following>();
-  readonly #skipped = new Map<string, FollowingState>();
+  readonly #parts = new Map<string, ResourceWatch>();
+  readonly #skipped = new Map<string, WatchState>();
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #gone = new Map<ObjectKey, JsonObject>();
   readonly #edits = new Map<ObjectKey, Edits>();
   /**
    * The least healthy state among the parts. `undefined` while the cluster-wide watch is in use.
    */
-  #worst: FollowingState | undefined;
+  #worstState: WatchState | undefined;
   #version = 0;
 
   constructor(selection: Selection, options: FallbackOptions) {
     this.selection = selection;
     this.#options = options;
-    if (options.mayWatchAll) this.#whole = this.#watch(selection);
+    if (options.mayWatchAll) this.#clusterWide = this.#watch(selection);
     this.#update();
   }
 
   /** Whether it is synced without covering the whole cluster. */
   get isPartial(): boolean {
-    return this.#worst?.kind === "synced";
+    return this.#worstState?.kind === "synced";
   }
 
-  state(): FollowingState {
+  state(): WatchState {
     const version = this.#version;
-    if (this.#worst === undefined && this.#whole !== undefined) {
-      return { ...this.#whole.state(), version };
+    if (this.#worstState === undefined && this.#clusterWide !== undefined) {
+      return { ...this.#clusterWide.state(), version };
     }
     return {
       kind: "synced",
       reason: "",
       changedAtMs: 0,
-      ...this.#worst,
+      ...this.#worstState,
       objects: this.#objects,
       gone: this.#gone,
       edits: this.#edits,
@@ -82,9 +82,9 @@ export class FallbackWatch implements Following {
   /** Call this when the parts may have changed. */
   rescope(): void {
     if (
-      this.#worst !== undefined ||
-      this.#whole === undefined ||
-      isForbidden(this.#whole.state())
+      this.#worstState !== undefined ||
+      this.#clusterWide === undefined ||
+      isForbidden(this.#clusterWide.state())
     ) {
       this.#changed(undefined);
     }
@@ -92,19 +92,19 @@ export class FallbackWatch implements Following {
 
   relist(): void {
     this.#skipped.clear();
-    for (const watch of [this.#whole, ...this.#parts.values()]) watch?.relist();
+    for (const watch of [this.#clusterWide, ...this.#parts.values()]) watch?.relist();
   }
 
   stop(): void {
-    for (const watch of [this.#whole, ...this.#parts.values()]) watch?.stop();
+    for (const watch of [this.#clusterWide, ...this.#parts.values()]) watch?.stop();
   }
 
   readonly #resourceVersionAt = (id: ObjectId): string =>
-    this.#parts.get(placeOf(id))?.state().resourceVersion ?? "";
+    this.#parts.get(partKey(id))?.state().resourceVersion ?? "";
 
-  #watch(selection: Selection): Following {
-    const watch = this.#options.cluster.follow(selection, (key) => {
-      if (key !== undefined && watch !== this.#whole) this.#copy(key, watch.state());
+  #watch(selection: Selection): ResourceWatch {
+    const watch = this.#options.cluster.watch(selection, (key) => {
+      if (key !== undefined && watch !== this.#clusterWide) this.#copy(key, watch.state());
       this.#changed(key);
     });
     return watch;
@@ -117,50 +117,50 @@ export class FallbackWatch implements Following {
   }
 
   #update(): void {
-    const isSplit = this.#whole === undefined || isForbidden(this.#whole.state());
+    const isSplit = this.#clusterWide === undefined || isForbidden(this.#clusterWide.state());
     this.#watchParts(isSplit ? this.#options.findParts() : []);
     if (this.#parts.size === 0 && this.#options.mayWatchAll) {
-      this.#whole ??= this.#watch(this.selection);
+      this.#clusterWide ??= this.#watch(this.selection);
     }
     const states = [...this.#parts.values()].map((watch) => watch.state());
-    this.#worst =
+    this.#worstState =
       states.find(({ kind }) => kind === "syncing") ??
       states.find(({ kind }) => kind !== "synced") ??
       states[0];
-    if (this.#whole === undefined) this.#worst ??= [...this.#skipped.values()][0];
+    if (this.#clusterWide === undefined) this.#worstState ??= [...this.#skipped.values()][0];
     for (const map of [this.#objects, this.#gone, this.#edits]) map.clear();
     for (const state of states) {
       for (const key of [...state.objects.keys(), ...state.gone.keys()]) this.#copy(key, state);
     }
     if (!this.isPartial) return;
     // Retrying would fill the audit log with denied requests.
-    this.#whole?.stop();
-    this.#whole = undefined;
+    this.#clusterWide?.stop();
+    this.#clusterWide = undefined;
   }
 
-  #watchParts(parts: readonly Part[]): void {
+  #watchParts(parts: readonly WatchPart[]): void {
     const unwanted = new Set(this.#parts.keys());
     for (const { selection, isRequired } of parts) {
-      const place = placeOf(selection);
-      if (!isRequired && this.#skipped.has(place)) continue;
-      const watch = this.#parts.get(place) ?? this.#watch(selection);
-      this.#parts.set(place, watch);
+      const key = partKey(selection);
+      if (!isRequired && this.#skipped.has(key)) continue;
+      const watch = this.#parts.get(key) ?? this.#watch(selection);
+      this.#parts.set(key, watch);
       const state = watch.state();
       if (isRequired || !isForbidden(state) || state.objects.size > 0) {
-        unwanted.delete(place);
-        this.#skipped.delete(place);
+        unwanted.delete(key);
+        this.#skipped.delete(key);
       } else {
-        unwanted.add(place);
-        this.#skipped.set(place, state);
+        unwanted.add(key);
+        this.#skipped.set(key, state);
       }
     }
-    for (const place of unwanted) {
-      this.#parts.get(place)?.stop();
-      this.#parts.delete(place);
+    for (const key of unwanted) {
+      this.#parts.get(key)?.stop();
+      this.#parts.delete(key);
     }
   }
 
-  #copy(key: ObjectKey, from: FollowingState): void {
+  #copy(key: ObjectKey, from: WatchState): void {
     put(this.#objects, key, from.objects.get(key));
     put(this.#edits, key, from.edits?.get(key));
     put(this.#gone, key, from.gone.get(key));
@@ -173,10 +173,10 @@ export class FallbackWatch implements Following {
 
 const GONE_PER_PART_MAX = 100;
 
-export function isForbidden({ kind, code }: FollowingState): boolean {
+export function isForbidden({ kind, code }: WatchState): boolean {
   return kind === "unreadable" && code === "forbidden";
 }
 
-function placeOf({ namespace, name }: Pick<ObjectId, "namespace" | "name">): string {
+function partKey({ namespace, name }: Pick<ObjectId, "namespace" | "name">): string {
   return namespace === "" ? `/${name}` : namespace;
 }

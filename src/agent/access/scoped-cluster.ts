@@ -1,8 +1,8 @@
 import type { AccessPolicy } from "../../core/access/policy.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import { POLICY_DENIAL } from "../../core/base/stored-phrases.ts";
-import type { RefusalStatus } from "../../core/documents/status-document.ts";
-import type { Lint } from "../../core/manifest/manifest.ts";
+import type { ErrorStatus } from "../../core/documents/status-document.ts";
+import type { Warning } from "../../core/manifest/manifest.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import {
   groupOf,
@@ -12,16 +12,16 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../core/object/object-id.ts";
-import type { Sighting } from "../../core/object/sighting.ts";
+import type { Observation } from "../../core/object/sighting.ts";
 import type {
   ClusterPort,
-  Following,
-  FollowingState,
-  KindsOf,
+  KindSearchResult,
+  ResourceWatch,
   Selection,
   WatchHandler,
+  WatchState,
 } from "../../ports/cluster-port.ts";
-import { FallbackWatch, isForbidden, type Part } from "./fallback-watch.ts";
+import { FallbackWatch, isForbidden, type WatchPart } from "./fallback-watch.ts";
 
 /**
  * The most cluster-scoped objects of one kind that are watched by name. Above it, the stack needs
@@ -37,8 +37,8 @@ export class ScopedCluster implements ClusterPort {
   readonly #cluster: ClusterPort;
   readonly #policy: AccessPolicy;
   /** Namespaces that may hold members although neither Git nor the inventory names them. */
-  readonly #likely: readonly string[];
-  #recorded: readonly string[] = [];
+  readonly #likelyNamespaces: readonly string[];
+  #recordedNamespaces: readonly string[] = [];
   /** The namespaces in Git by kind; the empty one for a cluster-scoped kind. */
   #inGit = new Map<string, Set<string>>();
   /**
@@ -47,12 +47,12 @@ export class ScopedCluster implements ClusterPort {
    */
   readonly #names = new Map<string, Map<string, boolean>>();
   readonly #isNamespaced = new Map<string, boolean>();
-  readonly #watches = new Set<Following>();
+  readonly #watches = new Set<ResourceWatch>();
 
-  constructor(cluster: ClusterPort, policy: AccessPolicy, likely: readonly string[]) {
+  constructor(cluster: ClusterPort, policy: AccessPolicy, likelyNamespaces: readonly string[]) {
     this.#cluster = cluster;
     this.#policy = policy;
-    this.#likely = [...likely, ...policy.namespaces];
+    this.#likelyNamespaces = [...likelyNamespaces, ...policy.namespaces];
   }
 
   /** Sets the objects of the active revision. */
@@ -77,13 +77,13 @@ export class ScopedCluster implements ClusterPort {
 
   /** Sets the namespaces that the inventory records. */
   setRecorded(namespaces: readonly string[]): void {
-    if (namespaces.join() === this.#recorded.join()) return;
-    this.#recorded = namespaces;
+    if (namespaces.join() === this.#recordedNamespaces.join()) return;
+    this.#recordedNamespaces = namespaces;
     this.#rescope();
   }
 
   /** Forbidden watches without which drift or health is unknown. */
-  findErrors(): readonly RefusalStatus[] {
+  findErrors(): readonly ErrorStatus[] {
     return [...this.#watches].flatMap((watch) => {
       const kind = kindKey(idOfSelection(watch.selection));
       const isNeeded =
@@ -100,7 +100,7 @@ export class ScopedCluster implements ClusterPort {
    * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack
    * to some namespaces.
    */
-  findLints(): readonly Lint[] {
+  findWarnings(): readonly Warning[] {
     const partial = [...this.#watches].filter(
       (watch) => watch instanceof FallbackWatch && watch.isPartial,
     );
@@ -112,7 +112,7 @@ export class ScopedCluster implements ClusterPort {
     return [{ where: "permissions", what }];
   }
 
-  follow(selection: Selection, onChange: WatchHandler): Following {
+  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
     const reason = this.#denyRead(idOfSelection(selection));
     if (reason !== undefined) return deniedWatch(selection, reason);
     const watch = isClusterWide(selection)
@@ -122,7 +122,7 @@ export class ScopedCluster implements ClusterPort {
           findParts: () => this.#partsOf(selection),
           mayWatchAll: this.#mayListAll(selection),
         })
-      : this.#cluster.follow(selection, onChange);
+      : this.#cluster.watch(selection, onChange);
     if (selection.isOptional !== true) this.#watches.add(watch);
     return {
       selection,
@@ -146,8 +146,8 @@ export class ScopedCluster implements ClusterPort {
     const fatal = denied.find(
       ({ part }) => part.name !== "" || (part.namespace !== "" && known.has(part.namespace)),
     );
-    const refusal = fatal ?? (lists.length === 0 ? denied[0] : undefined);
-    if (refusal !== undefined) throw refusal.error;
+    const denial = fatal ?? (lists.length === 0 ? denied[0] : undefined);
+    if (denial !== undefined) throw denial.error;
     return lists.flat();
   }
 
@@ -159,9 +159,9 @@ export class ScopedCluster implements ClusterPort {
    */
   async listPermitted(
     selection: Selection,
-    more: readonly string[] = [],
+    extraNamespaces: readonly string[] = [],
   ): Promise<{ readonly objects: readonly JsonObject[]; readonly isComplete: boolean }> {
-    const { lists, isComplete } = await this.#listParts(selection, more);
+    const { lists, isComplete } = await this.#listParts(selection, extraNamespaces);
     return { objects: lists.flat(), isComplete };
   }
 
@@ -178,11 +178,11 @@ export class ScopedCluster implements ClusterPort {
     },
   };
 
-  async findKindsOf(labelSelector: string, group?: string): Promise<KindsOf> {
+  async findKindsOf(labelSelector: string, group?: string): Promise<KindSearchResult> {
     return this.#cluster.findKindsOf(labelSelector, group, this.#namespaces());
   }
 
-  async read(ref: ObjectRef): Promise<Sighting> {
+  async read(ref: ObjectRef): Promise<Observation> {
     const reason = this.#denyRead(ref.id);
     return reason === undefined ? this.#cluster.read(ref) : { kind: "unreadable", reason };
   }
@@ -190,16 +190,16 @@ export class ScopedCluster implements ClusterPort {
   async readMany(
     refs: readonly ObjectRef[],
     read?: ClusterPort["read"],
-  ): Promise<ReadonlyMap<ObjectKey, Sighting>> {
-    const denied = new Map<ObjectKey, Sighting>();
+  ): Promise<ReadonlyMap<ObjectKey, Observation>> {
+    const denied = new Map<ObjectKey, Observation>();
     const allowed: ObjectRef[] = [];
     for (const ref of refs) {
       const reason = this.#denyRead(ref.id);
       if (reason === undefined) allowed.push(ref);
       else denied.set(objectKey(ref.id), { kind: "unreadable", reason });
     }
-    const seen = await this.#cluster.readMany(allowed, read);
-    return denied.size === 0 ? seen : new Map([...seen, ...denied]);
+    const observed = await this.#cluster.readMany(allowed, read);
+    return denied.size === 0 ? observed : new Map([...observed, ...denied]);
   }
 
   findKind: ClusterPort["findKind"] = async (kind) => {
@@ -249,16 +249,16 @@ export class ScopedCluster implements ClusterPort {
 
   #denyRead(id: ObjectId): string | undefined {
     // A watch by name without a namespace would match that name in every namespace.
-    const isUnplaced =
+    const lacksNamespace =
       id.namespace === "" &&
       id.name !== "" &&
       this.#policy.namespaces.length > 0 &&
       this.#isNamespaced.get(kindKey(id)) === true;
-    const reason = isUnplaced ? "it names no namespace" : this.#policy.denyRead(id);
+    const reason = lacksNamespace ? "it names no namespace" : this.#policy.denyRead(id);
     return reason === undefined ? undefined : describeDenial(id, reason);
   }
 
-  async #listParts(selection: Selection, more: readonly string[]): Promise<PartLists> {
+  async #listParts(selection: Selection, extraNamespaces: readonly string[]): Promise<PartLists> {
     await this.findKind({ group: groupOf(selection.apiVersion), kind: selection.kind });
     const lists: (readonly JsonObject[])[] = [];
     const denied: PartLists["denied"][number][] = [];
@@ -272,7 +272,8 @@ export class ScopedCluster implements ClusterPort {
     };
     if (this.#mayListAll(selection)) await tryList(selection);
     if (lists.length > 0) return { lists, denied, isComplete: true };
-    for (const { selection: part } of this.#partsOf(selection, more)) await tryList(part);
+    for (const { selection: part } of this.#partsOf(selection, extraNamespaces))
+      await tryList(part);
     return { lists, denied, isComplete: false };
   }
 
@@ -287,7 +288,7 @@ export class ScopedCluster implements ClusterPort {
     return !(this.#isNamespaced.get(kind) ?? !this.#names.has(kind));
   }
 
-  #partsOf(selection: Selection, more: readonly string[] = []): readonly Part[] {
+  #partsOf(selection: Selection, extraNamespaces: readonly string[] = []): readonly WatchPart[] {
     const kind = kindKey(idOfSelection(selection));
     if (this.#isClusterScoped(kind)) {
       const names = [...(this.#names.get(kind) ?? [])];
@@ -295,20 +296,23 @@ export class ScopedCluster implements ClusterPort {
         ? []
         : names.map(([name, isRequired]) => ({ selection: { ...selection, name }, isRequired }));
     }
-    return this.#namespaces(more).map((namespace) => ({
+    return this.#namespaces(extraNamespaces).map((namespace) => ({
       selection: { ...selection, namespace },
       isRequired: this.#inGit.get(kind)?.has(namespace) === true,
     }));
   }
 
   #knownNamespaces(): ReadonlySet<string> {
-    return new Set([...this.#recorded, ...[...this.#inGit.values()].flatMap((each) => [...each])]);
+    return new Set([
+      ...this.#recordedNamespaces,
+      ...[...this.#inGit.values()].flatMap((each) => [...each]),
+    ]);
   }
 
-  #namespaces(more: readonly string[] = []): readonly string[] {
-    return [...new Set([...this.#knownNamespaces(), ...this.#likely, ...more])].filter(
-      (each) => each !== "" && this.#policy.allowsNamespace(each),
-    );
+  #namespaces(extraNamespaces: readonly string[] = []): readonly string[] {
+    return [
+      ...new Set([...this.#knownNamespaces(), ...this.#likelyNamespaces, ...extraNamespaces]),
+    ].filter((each) => each !== "" && this.#policy.allowsNamespace(each));
   }
 
   #rescope(): void {
@@ -337,8 +341,8 @@ function describeDenial(id: ObjectId, reason: string): string {
   return `${objectKey(id)}: ${POLICY_DENIAL}: ${reason}`;
 }
 
-function deniedWatch(selection: Selection, reason: string): Following {
-  const state: FollowingState = {
+function deniedWatch(selection: Selection, reason: string): ResourceWatch {
+  const state: WatchState = {
     kind: "unreadable",
     code: "forbidden",
     reason,

@@ -8,10 +8,10 @@ import type {
 } from "../../core/adopt/adoption.ts";
 import { overlayEdits, ownFilesOf } from "../../core/adopt/built/overlay.ts";
 import {
+  compareRenders,
   type FieldGoal,
   findGoal,
   isObjectLost,
-  judgeRender,
 } from "../../core/adopt/built/proof.ts";
 import {
   lineOfEdit,
@@ -23,7 +23,7 @@ import { findUnadoptable, type LocatedDrift } from "../../core/adopt/eligibility
 import { groupBy } from "../../core/base/group-by.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifest/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifest/files/source-tree.ts";
-import type { WrittenManifest } from "../../core/manifest/manifest.ts";
+import type { ParsedManifest } from "../../core/manifest/manifest.ts";
 import { parseJsonText } from "../../core/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { selectSource } from "../render/files.ts";
@@ -31,14 +31,14 @@ import { openSourceCache } from "../render/source-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { describeCheckOut } from "../source/checkout.ts";
 import type { InputOptions } from "../source/inputs.ts";
-import { Draft } from "./draft.ts";
-import { Sharing, valuesPath } from "./sharing.ts";
+import { DraftCommit } from "./draft.ts";
+import { SharedFiles, valuesPath } from "./sharing.ts";
 
 const TRIALS_PER_FIELD_MAX = 12;
 /** No render starts after this long. */
 const SEARCH_MS_MAX = 120_000;
 
-interface BuiltRequest<D extends AdoptableDrift> {
+interface RenderedAdoptionRequest<D extends AdoptableDrift> {
   readonly setup: StackSetup;
   readonly inputs: InputOptions;
   /** The repository, or a working tree. */
@@ -48,9 +48,9 @@ interface BuiltRequest<D extends AdoptableDrift> {
   readonly isCancelled?: () => boolean;
 }
 
-export interface BuiltAdoption<D extends AdoptableDrift> extends Adoption<D> {
+export interface RenderedAdoption<D extends AdoptableDrift> extends Adoption<D> {
   /** Whether a render failed with a transient error, so that another attempt may adopt more. */
-  readonly hadOutage: boolean;
+  readonly hadTransientError: boolean;
 }
 
 /**
@@ -59,11 +59,12 @@ export interface BuiltAdoption<D extends AdoptableDrift> extends Adoption<D> {
  *
  * @throws {SourceError}
  */
-export async function adoptBuilt<D extends AdoptableDrift>(
-  request: BuiltRequest<D>,
-): Promise<BuiltAdoption<D>> {
+export async function adoptRenderedDrift<D extends AdoptableDrift>(
+  request: RenderedAdoptionRequest<D>,
+): Promise<RenderedAdoption<D>> {
   const { setup, source, revision, drifts } = request;
-  if (drifts.length === 0) return { files: new Map(), edited: [], refused: [], hadOutage: false };
+  if (drifts.length === 0)
+    return { files: new Map(), edited: [], refused: [], hadTransientError: false };
   const options = {
     ...describeCheckOut(setup, { ...setup.ports, source, cache: openSourceCache() }),
     ...request.inputs,
@@ -71,16 +72,16 @@ export async function adoptBuilt<D extends AdoptableDrift>(
   const markers = setup.renderers.flatMap((each) => each.markers);
   const { builds } = await selectSource(revision, { ...options, markers });
   const entries = await source.readRepositoryTree(revision);
-  const draft = new Draft(entries, options);
-  const sharing = await Sharing.read(entries, source, setup.stacksOnBranch);
+  const draft = new DraftCommit(entries, options);
+  const sharing = await SharedFiles.read(entries, source, setup.stacksOnBranch);
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const search = new EditSearch<D>(
     { draft, sharing, valuesFiles: options.helm.valuesFiles },
     () => options.now() > deadlineMs || request.isCancelled?.() === true,
   );
-  for (const [unit, located] of groupBy(drifts, ({ file }) => unitOf(file))) {
+  for (const [unit, located] of groupBy(drifts, ({ file }) => renderUnitOf(file))) {
     await search.run(
-      builds.filter(({ path }) => unitOf(path) === unit),
+      builds.filter(({ path }) => renderUnitOf(path) === unit),
       located.map(({ drift }) => drift),
     );
   }
@@ -97,36 +98,36 @@ export async function adoptBuilt<D extends AdoptableDrift>(
       });
     }
   }
-  return { files: draft.edited, edited, refused, hadOutage: draft.hadOutage };
+  return { files: draft.edited, edited, refused, hadTransientError: draft.hadTransientError };
 }
 
 /**
  * The group of builds that is rendered together: one kustomization, or all charts of the stack,
  * because they share its values files.
  */
-function unitOf(file: string): string {
+function renderUnitOf(file: string): string {
   return KUSTOMIZATION_FILE.test(file) ? file : "charts";
 }
 
-interface Unit<D> {
+interface RenderUnit<D> {
   readonly builds: readonly SelectedFile[];
   readonly drifts: readonly D[];
   /** The objects as rendered with the edits accepted so far. */
-  objects: readonly WrittenManifest[];
+  objects: readonly ParsedManifest[];
 }
 
 class EditSearch<D extends AdoptableDrift> {
   readonly outcomes = new Map<D, SourceEdit | UnadoptedReason>();
   readonly #repository: Repository;
-  readonly #isOver: () => boolean;
+  readonly #shouldStop: () => boolean;
 
-  constructor(repository: Repository, isOver: () => boolean) {
+  constructor(repository: Repository, shouldStop: () => boolean) {
     this.#repository = repository;
-    this.#isOver = isOver;
+    this.#shouldStop = shouldStop;
   }
 
   async run(builds: readonly SelectedFile[], drifts: readonly D[]): Promise<void> {
-    const objects = this.#isOver() ? [] : await this.#repository.draft.render(builds);
+    const objects = this.#shouldStop() ? [] : await this.#repository.draft.render(builds);
     if (objects === undefined) return;
     const unit = { builds, drifts, objects };
     for (const drift of drifts) {
@@ -134,46 +135,48 @@ class EditSearch<D extends AdoptableDrift> {
     }
   }
 
-  async #adopt(drift: D, unit: Unit<D>): Promise<SourceEdit | UnadoptedReason> {
-    if (this.#isOver()) return "search-limit";
+  async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | UnadoptedReason> {
+    if (this.#shouldStop()) return "search-limit";
     const goal = findGoal(unit.objects, drift);
     if (typeof goal === "string") return goal;
     // A working tree may encrypt or substitute what the active revision does not.
     const reason = findUnadoptable(drift, { manifest: goal.object, includesRights: true });
     if (reason !== undefined) return reason;
-    const { file } = goal.object.place;
+    const { file } = goal.object.location;
     const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
     if (build === undefined) return "no-file";
     const isOverlay = KUSTOMIZATION_FILE.test(file);
-    const guesses = await (isOverlay ? guessOverlayEdits : guessValuesEdits)(
+    const candidates = await (isOverlay ? findOverlayEdits : findValuesEdits)(
       goal,
       build,
       this.#repository,
     );
-    if (typeof guesses === "string") return guesses;
-    return (await this.#prove(drift, guesses, unit)) ?? (isOverlay ? "kustomize" : "no-value");
+    if (typeof candidates === "string") return candidates;
+    return (
+      (await this.#tryEdits(drift, candidates, unit)) ?? (isOverlay ? "kustomize" : "no-value")
+    );
   }
 
   /**
    * Renders each candidate, and keeps the first that changes only the drifted fields. Returns
    * `undefined` if no candidate affects the field.
    */
-  async #prove(
+  async #tryEdits(
     drift: D,
-    guesses: Iterable<SourceEdit>,
-    unit: Unit<D>,
+    candidates: Iterable<SourceEdit>,
+    unit: RenderUnit<D>,
   ): Promise<SourceEdit | UnadoptedReason | undefined> {
     const { draft } = this.#repository;
     const tried = new Set<string>();
     let reason: UnadoptedReason | undefined;
-    for (const edit of guesses) {
+    for (const edit of candidates) {
       if (tried.size === TRIALS_PER_FIELD_MAX) break;
-      if (this.#isOver()) return "search-limit";
+      if (this.#shouldStop()) return "search-limit";
       if (tried.has(edit.text)) continue;
       tried.add(edit.text);
       const after = await draft.render(unit.builds, edit);
       if (after === undefined) continue;
-      const { adopted, isExact } = judgeRender(unit.objects, after, unit.drifts);
+      const { adopted, isExact } = compareRenders(unit.objects, after, unit.drifts);
       if (adopted.includes(drift) && isExact) {
         draft.keep(edit);
         unit.objects = after;
@@ -192,19 +195,19 @@ class EditSearch<D extends AdoptableDrift> {
 }
 
 /** The edits to try for a field, or why the build has no file that may be edited. */
-type Guesses = Generator<SourceEdit> | UnadoptedReason;
+type CandidateEdits = Generator<SourceEdit> | UnadoptedReason;
 
 interface Repository {
-  readonly draft: Draft;
-  readonly sharing: Sharing;
+  readonly draft: DraftCommit;
+  readonly sharing: SharedFiles;
   readonly valuesFiles: readonly string[];
 }
 
-async function guessOverlayEdits(
+async function findOverlayEdits(
   goal: FieldGoal,
   { path }: SelectedFile,
   { draft, sharing }: Repository,
-): Promise<Guesses> {
+): Promise<CandidateEdits> {
   if (sharing.isBuildShared(path)) return "shared-base";
   const overlay = await draft.open(path);
   if (overlay === undefined) return "no-file";
@@ -216,11 +219,11 @@ async function guessOverlayEdits(
   return overlayEdits(goal, overlay, files);
 }
 
-async function guessValuesEdits(
+async function findValuesEdits(
   goal: FieldGoal,
   chart: SelectedFile,
   repository: Repository,
-): Promise<Guesses> {
+): Promise<CandidateEdits> {
   const file = await findValuesFile(chart.path, repository);
   if (file === undefined) return "no-values-file";
   const values = await readValues(chart, repository.draft);
@@ -253,7 +256,10 @@ async function findValuesFile(
 }
 
 /** An extra template makes Helm print the merged values, which include the defaults of downloaded dependencies. */
-async function readValues(chart: SelectedFile, draft: Draft): Promise<ChartValues | undefined> {
+async function readValues(
+  chart: SelectedFile,
+  draft: DraftCommit,
+): Promise<ChartValues | undefined> {
   const path = posix.join(folderOf(chart.path), "templates/zz-lockstep-values.yaml");
   const { files } = await draft.run([chart], {
     path,

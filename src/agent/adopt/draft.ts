@@ -2,7 +2,7 @@ import { openSourceText, type SourceText } from "../../core/adopt/built/source-e
 import { SourceError } from "../../core/base/errors.ts";
 import type { SelectedFile } from "../../core/manifest/files/selection.ts";
 import type { TreeEntry } from "../../core/manifest/files/source-tree.ts";
-import type { WrittenManifest } from "../../core/manifest/manifest.ts";
+import type { ParsedManifest } from "../../core/manifest/manifest.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { type Outputs, renderFiles } from "../render/outputs.ts";
 import { parseRendered } from "../render/parsing.ts";
@@ -15,7 +15,7 @@ interface FileText {
 }
 
 /** A commit with edits in memory, which can be rendered like the commit itself. */
-export class Draft {
+export class DraftCommit {
   readonly entries: ReadonlyMap<string, TreeEntry>;
   readonly #options: CheckOutOptions;
   readonly #edited = new Map<string, string>();
@@ -32,7 +32,7 @@ export class Draft {
   }
 
   /** Whether a render failed with a transient error. */
-  get hadOutage(): boolean {
+  get hadTransientError(): boolean {
     return this.#hadOutage;
   }
 
@@ -57,7 +57,7 @@ export class Draft {
   async render(
     builds: readonly SelectedFile[],
     trial?: FileText,
-  ): Promise<readonly WrittenManifest[] | undefined> {
+  ): Promise<readonly ParsedManifest[] | undefined> {
     const { variables } = this.#options;
     const { files, problems } = await this.run(builds, trial);
     if (problems.length > 0 || variables?.ok === false) return undefined;

@@ -5,7 +5,7 @@ import {
   folderOf,
   foldersAbove,
   isWithin,
-  plainFolder,
+  normalizeFolder,
   type TreeEntry,
 } from "../../core/manifest/files/source-tree.ts";
 import { parseYaml } from "../../core/manifest/yaml/parser.ts";
@@ -14,7 +14,7 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import { readEditable } from "./draft.ts";
 
 /** Finds the files of a repository that more than one build reads. */
-export class Sharing {
+export class SharedFiles {
   /** The kustomizations, charts and symlinks that name each path. */
   readonly #users = new Map<string, Set<TreeEntry>>();
   readonly #others: readonly StackConfig[];
@@ -24,12 +24,12 @@ export class Sharing {
     entries: readonly TreeEntry[],
     source: SourcePort,
     others: readonly StackConfig[],
-  ): Promise<Sharing> {
-    const sharing = new Sharing(others);
+  ): Promise<SharedFiles> {
+    const sharing = new SharedFiles(others);
     for (const entry of entries.filter(mayRefer)) {
       const text = (await readEditable(source, entry.oid)) ?? "";
-      for (const written of entry.kind === "symlink" ? [text] : referencesIn(entry.path, text)) {
-        const path = plainFolder(posix.join(folderOf(entry.path), written));
+      for (const reference of entry.kind === "symlink" ? [text] : referencesIn(entry.path, text)) {
+        const path = normalizeFolder(posix.join(folderOf(entry.path), reference));
         sharing.#users.set(path, (sharing.#users.get(path) ?? new Set<TreeEntry>()).add(entry));
       }
     }
@@ -51,7 +51,7 @@ export class Sharing {
       foldersAbove(build).some((folder) =>
         [...(this.#users.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
       ) ||
-      this.#others.some(({ source }) => isWithin(build, plainFolder(source.path)))
+      this.#others.some(({ source }) => isWithin(build, normalizeFolder(source.path)))
     );
   }
 
@@ -60,9 +60,9 @@ export class Sharing {
     return (
       this.#isUsed(path, build) ||
       this.#others.some(({ source, helm }) => {
-        const folder = plainFolder(source.path);
+        const folder = normalizeFolder(source.path);
         const chart = isWithin(build, folder) ? folderOf(build) : folder;
-        return helm.valuesFiles.some((written) => valuesPath(chart, written) === path);
+        return helm.valuesFiles.some((reference) => valuesPath(chart, reference) === path);
       })
     );
   }
@@ -73,8 +73,8 @@ export class Sharing {
 }
 
 /** The path of an entry of `helm.valuesFiles` in the repository. */
-export function valuesPath(chartFolder: string, written: string): string {
-  return posix.join(written.startsWith("/") ? "." : chartFolder, written);
+export function valuesPath(chartFolder: string, reference: string): string {
+  return posix.join(reference.startsWith("/") ? "." : chartFolder, reference);
 }
 
 function mayRefer({ kind, path }: TreeEntry): boolean {

@@ -1,7 +1,7 @@
-import { type ApplySetScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
+import { type ApplySetScope, scopeOf, unionScopes } from "../../core/inventory/apply-set.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import type {
-  AnswerStep,
+  AcknowledgeStep,
   ObjectPlan,
   OrphanPlan,
   Plan,
@@ -13,8 +13,8 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import {
+  acknowledgeRevertRequests,
   countWrites,
-  executeAnswers,
   executeSteps,
   type Outcome,
   SKIPPED,
@@ -62,15 +62,15 @@ interface SlowWrite {
   readonly outcome: Outcome | undefined;
 }
 
-type Sent = Pick<Execution, "results" | "answers">;
+type StepOutcomes = Pick<Execution, "results" | "answers">;
 
-const NOTHING_SENT: Sent = { results: new Map(), answers: new Map() };
+const NOTHING_SENT: StepOutcomes = { results: new Map(), answers: new Map() };
 
 /** Executes plans, and tracks slow writes until their outcome can be recorded. */
 export class Executor {
   readonly #setup: StackSetup;
   readonly #parts: Parts;
-  readonly #slow = new Map<ObjectKey, SlowWrite>();
+  readonly #slowWrites = new Map<ObjectKey, SlowWrite>();
   #isWriting = false;
 
   constructor(setup: StackSetup, parts: Parts) {
@@ -84,7 +84,7 @@ export class Executor {
 
   /** Objects that must be held, because the outcome of a write to them has not been recorded. */
   get slowKeys(): readonly ObjectKey[] {
-    return [...this.#slow.keys()];
+    return [...this.#slowWrites.keys()];
   }
 
   /** @param scope The kinds and namespaces in Git. @throws {ClusterError} if the state cannot be recorded. */
@@ -93,7 +93,7 @@ export class Executor {
     const sent = await this.#send(plan, scope, isLeader).finally(() => {
       this.#isWriting = false;
     });
-    const ended = new Map([...this.#slow].filter(([, { outcome }]) => outcome !== undefined));
+    const ended = new Map([...this.#slowWrites].filter(([, { outcome }]) => outcome !== undefined));
     const merged = withEarlierPlans(plan, ended);
     const results = new Map<ObjectKey, Outcome>();
     const steps: PassStep[] = [];
@@ -110,14 +110,14 @@ export class Executor {
       steps.push(...describeStep(key, "answer", outcome));
       if (outcome.kind === "written") writes += 1;
     }
-    for (const key of ended.keys()) this.#slow.delete(key);
+    for (const key of ended.keys()) this.#slowWrites.delete(key);
     const isMoving =
       ended.size > 0 ||
       [...sent.results.values(), ...sent.answers.values()].some(({ kind }) => kind !== "refused");
     return { plan: merged, results, answers: sent.answers, steps, writes, isMoving };
   }
 
-  async #send(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<Sent> {
+  async #send(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<StepOutcomes> {
     const { source, state } = this.#parts;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
@@ -133,7 +133,7 @@ export class Executor {
     const isRecorded = await state.writeAhead(
       {
         revision: plan.revision,
-        scope: steps.length > 0 ? uniteScopes(scope, orphans) : undefined,
+        scope: steps.length > 0 ? unionScopes(scope, orphans) : undefined,
         hooks: plan.hookState,
       },
       mayWrite,
@@ -146,7 +146,7 @@ export class Executor {
       send: async (step, request) => this.#sendStep(plan, step, request),
     };
     const written = await executeSteps(steps, options);
-    const answers = await executeAnswers(plan.active, written, options);
+    const answers = await acknowledgeRevertRequests(plan.active, written, options);
     const deleted = await executeSteps(
       plan.orphans.flatMap(({ step }) => step ?? []),
       options,
@@ -156,20 +156,20 @@ export class Executor {
 
   async #sendStep(
     plan: Plan,
-    step: Step | AnswerStep,
+    step: Step | AcknowledgeStep,
     request: () => Promise<Outcome>,
   ): Promise<Outcome | undefined> {
     const key = objectKey(step.ref.id);
     let late: Outcome | undefined;
     const outcome = await this.#parts.requests.run({
       keys: [key],
-      send: async () => this.#note(key, step, await request()),
+      send: async () => this.#recordOutcome(key, step, await request()),
       onLate: (result) => {
         late = result;
       },
     });
     if (outcome === undefined && "after" in step) {
-      this.#slow.set(key, {
+      this.#slowWrites.set(key, {
         object: plan.active.find((each) => each.step === step),
         orphan: plan.orphans.find((each) => each.step === step),
         get outcome() {
@@ -180,7 +180,7 @@ export class Executor {
     return outcome;
   }
 
-  #note(key: ObjectKey, step: Step | AnswerStep, outcome: Outcome): Outcome {
+  #recordOutcome(key: ObjectKey, step: Step | AcknowledgeStep, outcome: Outcome): Outcome {
     const { config, ports } = this.#setup;
     if (outcome.object !== undefined) this.#parts.cache.noteWritten(key, outcome.object);
     if (outcome.kind === "deleted") this.#parts.cache.noteDeleted(key);

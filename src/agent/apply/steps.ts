@@ -5,9 +5,14 @@ import { ClusterError } from "../../core/base/errors.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { asOfCreate } from "../../core/plan/apply/recreate.ts";
-import { guardBody } from "../../core/plan/desired/request-body.ts";
-import type { AnswerStep, DeleteStep, ObjectPlan, WriteStep } from "../../core/plan/model/plan.ts";
+import { asCreateError } from "../../core/plan/apply/recreate.ts";
+import { withPreconditions } from "../../core/plan/desired/request-body.ts";
+import type {
+  AcknowledgeStep,
+  DeleteStep,
+  ObjectPlan,
+  WriteStep,
+} from "../../core/plan/model/plan.ts";
 import type { StepResult } from "../../core/status/summary.ts";
 import type { ClusterPort, DeleteRequest, JsonPatchOperation } from "../../ports/cluster-port.ts";
 
@@ -26,7 +31,7 @@ export interface StepOptions {
   readonly mayWrite: () => boolean;
   /** Sends a step's requests. It may stop waiting for them and return `undefined`. */
   readonly send?: (
-    step: Step | AnswerStep,
+    step: Step | AcknowledgeStep,
     request: () => Promise<Outcome>,
   ) => Promise<Outcome | undefined>;
 }
@@ -61,7 +66,7 @@ export async function executeSteps(
 }
 
 /** Removes the annotation of each revert request after the object's own step. A crash in between only repeats the revert. */
-export async function executeAnswers(
+export async function acknowledgeRevertRequests(
   objects: readonly ObjectPlan[],
   writes: ReadonlyMap<ObjectKey, Outcome>,
   options: StepOptions,
@@ -77,14 +82,14 @@ export async function executeAnswers(
       async (step) =>
         [
           objectKey(step.ref.id),
-          await attempt(step, options, async () => removeRequest(step, options.cluster)),
+          await attempt(step, options, async () => removeRevertAnnotation(step, options.cluster)),
         ] as const,
     ),
   );
 }
 
 async function attempt(
-  step: Step | AnswerStep,
+  step: Step | AcknowledgeStep,
   { mayWrite, send }: StepOptions,
   request: () => Promise<Outcome>,
 ): Promise<Outcome> {
@@ -94,7 +99,7 @@ async function attempt(
 
 async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<Outcome> {
   if (!("why" in step)) return remove({ ...step, mayWrite }, cluster);
-  const { ref, why, transfer, intent } = step;
+  const { ref, why, transfer, desired } = step;
   let { live } = step;
   if (why === "recreate" && live !== undefined) {
     const guards = { uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite };
@@ -110,7 +115,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
     }
     const { object } = await cluster.apply({
       ref,
-      body: live === undefined ? intent : guardBody(intent, live),
+      body: live === undefined ? desired : withPreconditions(desired, live),
       isDryRun: false,
       mayWrite,
     });
@@ -118,7 +123,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   } catch (error) {
     const failure = { ...failureOf(error), isHalfDone };
     return failure.kind === "refused" && live === undefined
-      ? { ...failure, refusal: asOfCreate(failure.refusal) }
+      ? { ...failure, refusal: asCreateError(failure.refusal) }
       : failure;
   }
 }
@@ -128,7 +133,10 @@ async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Out
 }
 
 /** The patch applies only to the version that was reverted or found to be correct. */
-async function removeRequest({ ref, live }: AnswerStep, cluster: ClusterPort): Promise<Outcome> {
+async function removeRevertAnnotation(
+  { ref, live }: AcknowledgeStep,
+  cluster: ClusterPort,
+): Promise<Outcome> {
   if (annotationOf(live, CONTROL_KEYS.revert) === undefined) return SKIPPED;
   return cluster
     .patchOwnership({ ref, patch: patchOf(live) })

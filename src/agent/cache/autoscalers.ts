@@ -10,7 +10,7 @@ import {
   parseKind,
   versionOf,
 } from "../../core/object/object-id.ts";
-import type { Look } from "../../core/plan/model/look.ts";
+import type { Snapshot } from "../../core/plan/model/look.ts";
 import {
   AUTOSCALERS,
   autoscalerEntries,
@@ -63,30 +63,30 @@ export class Autoscalers {
   }
 
   /** While a list fails, its last known autoscalers still count. */
-  read(): Look["autoscalers"] {
+  read(): Snapshot["autoscalers"] {
     const live: JsonObject[] = [];
-    const unlisted = new Map<string, string>();
+    const listErrors = new Map<string, string>();
     for (const selection of this.#selections) {
       const state = this.#watches.stateOf(selection);
       if (state === undefined) continue;
       for (const object of state.objects.values()) live.push(object);
       const isFailing = state.kind === "unreadable" || state.kind === "syncing";
       if (isFailing && state.resourceVersion === "") {
-        unlisted.set(selection.namespace, state.reason);
+        listErrors.set(selection.namespace, state.reason);
       }
     }
-    return { live, unlisted };
+    return { live, unlisted: listErrors };
   }
 
   #isKedaInUse(kinds: readonly KindAtVersion[]): boolean {
     return (
       kinds.some(({ apiVersion }) => groupOf(apiVersion) === AUTOSCALERS.keda.group) ||
-      this.read().live.some(isOfKeda)
+      this.read().live.some(isOwnedByKeda)
     );
   }
 }
 
-function isOfKeda(object: JsonObject): boolean {
+function isOwnedByKeda(object: JsonObject): boolean {
   const owners = listAt(object, "metadata", "ownerReferences");
   return owners.some(
     (owner) => groupOf(textAt(owner, "apiVersion") ?? "") === AUTOSCALERS.keda.group,
@@ -111,14 +111,14 @@ export async function listAutoscalers(
   cluster: ClusterPort,
   object: JsonObject,
   configured?: readonly AutoscalerEntry[],
-): Promise<Look["autoscalers"]> {
+): Promise<Snapshot["autoscalers"]> {
   const id = idOf(object);
   const { namespace } = id;
   const version = versionOf(textAt(object, "apiVersion") ?? "");
   const path = (await cluster.findKind({ group: id.group, kind: id.kind, version }))?.facts
     .replicasPath;
   const live: JsonObject[] = [];
-  const unlisted = new Map<string, string>();
+  const listErrors = new Map<string, string>();
   for (const { group, kind } of autoscalerKindsOf(id, object, configured)) {
     try {
       const served = await cluster.findKind({ group, kind });
@@ -127,12 +127,12 @@ export async function listAutoscalers(
       live.push(...(await cluster.list({ ...selection, apiVersion: apiVersionOf(served) })));
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
-      unlisted.set(namespace, error.message);
+      listErrors.set(namespace, error.message);
     }
   }
   return {
     live,
-    unlisted,
+    unlisted: listErrors,
     replicasPaths: new Map(path === undefined ? [] : [[kindKey(id), path]]),
   };
 }

@@ -3,11 +3,14 @@ import { put, toggle } from "../../core/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/base/memoize.ts";
-import type { RefusalStatus } from "../../core/documents/status-document.ts";
-import type { SeenHistory } from "../../core/drift/seen-edits.ts";
-import { type Catalogue, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
+import type { ErrorStatus } from "../../core/documents/status-document.ts";
+import type { WatchedHistory } from "../../core/drift/seen-edits.ts";
+import {
+  type AssociationIndex,
+  indexAssociations,
+} from "../../core/graph/associations/catalogue.ts";
 import { isMember } from "../../core/inventory/membership.ts";
-import type { Lint } from "../../core/manifest/manifest.ts";
+import type { Warning } from "../../core/manifest/manifest.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { idOf, labelOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import {
@@ -19,14 +22,14 @@ import {
   objectKey,
   versionOf,
 } from "../../core/object/object-id.ts";
-import type { Sighting } from "../../core/object/sighting.ts";
+import type { Observation } from "../../core/object/sighting.ts";
 import { mayRefer } from "../../core/plan/context/live-edges.ts";
-import type { Desired, Look } from "../../core/plan/model/look.ts";
-import type { SourceReading } from "../../core/restart/source-view.ts";
+import type { DesiredState, Snapshot } from "../../core/plan/model/look.ts";
+import type { ConfigSourceRead } from "../../core/restart/source-view.ts";
 import { findWorkloadNamespaces } from "../../core/rollout/owned/scope.ts";
 import { findRelated, type Related } from "../../core/rollout/pods/related.ts";
-import type { KindFacts, Owned, RolloutReading } from "../../core/rollout/reading.ts";
-import type { Following } from "../../ports/cluster-port.ts";
+import type { KindFacts, OwnedResources, RolloutStatus } from "../../core/rollout/reading.ts";
+import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../access/fallback-watch.ts";
 import { reuse } from "../runtime/identity.ts";
 import {
@@ -46,9 +49,9 @@ import { listMembers, MemberKinds } from "./member-kinds.ts";
 import { OwnedObjects } from "./owned.ts";
 import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { PodIndex, podSelections } from "./pods.ts";
-import { References } from "./references.ts";
+import { ReferencedObjects } from "./references.ts";
 import { RelatedObjects } from "./related.ts";
-import { Responses } from "./responses.ts";
+import { ResponseCache } from "./responses.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
 import { Watches } from "./watches.ts";
 
@@ -56,7 +59,7 @@ import { Watches } from "./watches.ts";
  * The most objects that are watched by name: targets outside the stack, and objects in Git that are
  * not members yet.
  */
-const NAMED_MAX = 500;
+const NAMED_WATCHES_MAX = 500;
 
 /** Each link between a custom resource and its workloads may need a watch. A longer chain continues in the next pass. */
 const OWNER_DEPTH_MAX = 8;
@@ -68,9 +71,9 @@ export const NO_FACTS: KindFacts = {
 };
 
 /** The cluster as the watches show it. The maps are updated in place, and only by `observe`. */
-export interface Observed
+export interface ObservedState
   extends Pick<
-    Look,
+    Snapshot,
     | "sightings"
     | "readings"
     | "gone"
@@ -108,18 +111,18 @@ export class ClusterCache {
   readonly #state: StateStore;
   readonly #queue: WorkQueue;
   readonly #autoscalers: Autoscalers;
-  readonly #references: References;
+  readonly #references: ReferencedObjects;
   readonly #digestKeys: DigestKeys;
   readonly #related: RelatedObjects;
   readonly #owned: OwnedObjects;
-  readonly #catalogue: Catalogue;
-  readonly #responses = new Responses();
+  readonly #catalogue: AssociationIndex;
+  readonly #responses = new ResponseCache();
   readonly #pods = new PodIndex();
-  readonly #sightings = new Map<ObjectKey, Sighting>();
-  readonly #readings = new Map<ObjectKey, RolloutReading>();
+  readonly #observations = new Map<ObjectKey, Observation>();
+  readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
   readonly #referring = new Set<ObjectKey>();
-  readonly #gone = new Map<ObjectKey, JsonObject>();
-  readonly #edits = new Map<ObjectKey, SeenHistory>();
+  readonly #deleted = new Map<ObjectKey, JsonObject>();
+  readonly #edits = new Map<ObjectKey, WatchedHistory>();
   readonly #members = new Set<ObjectKey>();
   readonly #orphans = new Set<ObjectKey>();
   /** By `apiVersion/kind`. */
@@ -127,7 +130,7 @@ export class ClusterCache {
   /** Keys to read again at the next observation, without requesting one. */
   readonly #dirty = new Set<ObjectKey>();
   #named: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
-  #revision: { readonly desired: Desired; readonly index: RevisionIndex } | undefined;
+  #revision: { readonly desired: DesiredState; readonly index: RevisionIndex } | undefined;
   #needsResync = true;
   #version = 0;
 
@@ -139,16 +142,16 @@ export class ClusterCache {
     this.#ownWatches = new Watches({ ...setup.ports, cluster: setup.ports.ownCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
-    this.#references = new References(setup, this.watches);
+    this.#references = new ReferencedObjects(setup, this.watches);
     this.#related = new RelatedObjects(this.watches);
     this.#owned = new OwnedObjects(setup.ports, queue);
     this.#digestKeys = new DigestKeys(setup);
-    this.#catalogue = resolveCatalogue(setup.rules.associations);
+    this.#catalogue = indexAssociations(setup.rules.associations);
   }
 
   /** `undefined` before the first observation. */
-  get readings(): Look["readings"] | undefined {
-    return this.#version === 0 ? undefined : this.#readings;
+  get readings(): Snapshot["readings"] | undefined {
+    return this.#version === 0 ? undefined : this.#rolloutStatuses;
   }
 
   /** The objects that may refer to objects of other stacks. */
@@ -167,14 +170,14 @@ export class ClusterCache {
   }
 
   /** Sends requests only for new watches and unknown kinds. @throws {ClusterError} */
-  async observe(desired: Desired, options: ObserveOptions): Promise<Observed> {
+  async observe(desired: DesiredState, options: ObserveOptions): Promise<ObservedState> {
     const index = this.#indexOf(desired);
     await this.#watch(index, options);
     const stateWatch = this.#ownWatches.stateOf(namedSelection(this.#state.ref));
     const state = stateWatch?.objects.get(objectKey(this.#state.ref.id));
-    if (state !== undefined) this.#state.noticeUpdate(state);
-    else if (stateWatch !== undefined) this.#state.noticeAbsence(stateWatch);
-    await this.kinds.findGone();
+    if (state !== undefined) this.#state.onWatchUpdate(state);
+    else if (stateWatch !== undefined) this.#state.onWatchAbsence(stateWatch);
+    await this.kinds.findRemoved();
     const keys =
       index.references.length === 0
         ? undefined
@@ -200,19 +203,19 @@ export class ClusterCache {
     return {
       index,
       changed,
-      sightings: this.#sightings,
-      readings: this.#readings,
-      gone: this.#gone,
+      observations: this.#observations,
+      readings: this.#rolloutStatuses,
+      gone: this.#deleted,
       edits: this.#edits,
       members: this.#members,
       autoscalers: { ...this.#autoscalers.read(), replicasPaths: indexReplicasPaths(this.#facts) },
-      ...this.kinds.findUnlisted(),
+      ...this.kinds.findListFailures(),
       ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
     };
   }
 
   /** Forbidden watches without which drift, health or a suspension would go unnoticed. */
-  findErrors(): readonly RefusalStatus[] {
+  findErrors(): readonly ErrorStatus[] {
     const errors = this.#setup.ports.cluster.findErrors();
     const state = this.#ownWatches.stateOf(namedSelection(this.#state.ref));
     if (state === undefined || !isForbidden(state)) return errors;
@@ -223,8 +226,8 @@ export class ClusterCache {
   }
 
   /** Warnings about what the stack's permissions hide. */
-  findLints(): readonly Lint[] {
-    return [...this.#setup.ports.cluster.findLints(), ...this.#owned.findLints()];
+  findWarnings(): readonly Warning[] {
+    return [...this.#setup.ports.cluster.findWarnings(), ...this.#owned.findWarnings()];
   }
 
   relist(): void {
@@ -251,9 +254,9 @@ export class ClusterCache {
   }
 
   /** Lists what a freshly read custom resource owns. */
-  async readOwned(object: JsonObject, lists: OwnedLists): Promise<Owned | undefined> {
+  async readOwned(object: JsonObject, lists: OwnedLists): Promise<OwnedResources | undefined> {
     const { namespace } = idOf(object);
-    const cached = this.#readings.get(objectKey(idOf(object)));
+    const cached = this.#rolloutStatuses.get(objectKey(idOf(object)));
     // For a cluster-scoped resource, listing every namespace would take too long.
     const used = new Set(cached?.owned?.objects.map((each) => idOf(each).namespace));
     const selections = this.#namespacesOf(object)
@@ -285,7 +288,7 @@ export class ClusterCache {
    * Records a fresh read of a referenced Secret or ConfigMap. `undefined` means that the read is
    * still running.
    */
-  noteReference(key: ObjectKey, reading: SourceReading | undefined): void {
+  noteReferenceRead(key: ObjectKey, reading: ConfigSourceRead | undefined): void {
     this.#references.noteRead(key, reading);
     this.#dirty.add(key);
   }
@@ -338,7 +341,7 @@ export class ClusterCache {
     );
   }
 
-  #indexOf(desired: Desired): RevisionIndex {
+  #indexOf(desired: DesiredState): RevisionIndex {
     const before = this.#revision;
     const isSame = before !== undefined && haveSameIndex(before.desired, desired, this.#setup);
     const index = isSame ? before.index : indexRevision(desired, this.#setup);
@@ -355,7 +358,7 @@ export class ClusterCache {
     this.#setup.ports.cluster.setRecorded((await this.#state.read()).content.scope.namespaces);
     const members = await this.kinds.select(index, unknownKinds);
     const targets: ObjectRef[] = [];
-    for (const id of index.outerTargets) {
+    for (const id of index.unmanagedTargets) {
       const served = await this.#setup.ports.cluster.findKind({ group: id.group, kind: id.kind });
       targets.push({ id, apiVersion: apiVersionOf(served ?? { group: id.group, version: "v1" }) });
     }
@@ -368,7 +371,7 @@ export class ClusterCache {
     const refs = [...named.values()];
     this.watches.set([
       ...members,
-      ...refs.slice(0, NAMED_MAX).map(namedSelection),
+      ...refs.slice(0, NAMED_WATCHES_MAX).map(namedSelection),
       ...index.podSelections,
       ...refs.flatMap((ref) => podSelections(bodyOfRef(ref), this.#setup.rules.versionPaths)),
       ...this.#related.selections,
@@ -400,28 +403,28 @@ export class ClusterCache {
 
   #refresh(index: RevisionIndex): Set<ObjectKey> {
     const { written } = this.#responses;
-    const sources: Iterable<ObjectKey>[] = [
+    const keySets: Iterable<ObjectKey>[] = [
       this.#dirty,
       written.keys(),
-      this.#gone.keys(),
+      this.#deleted.keys(),
       this.#references.expiring,
       this.#owned.takeResync(),
     ];
     if (this.watches.takeResync() || this.#needsResync) {
-      sources.push(
+      keySets.push(
         index.refs.keys(),
         this.#named.keys(),
-        this.#sightings.keys(),
+        this.#observations.keys(),
         this.#edits.keys(),
         this.#pods.keys,
         this.#references.keys,
       );
       for (const watch of this.watches.all) {
-        sources.push(watch.state().objects.keys(), watch.state().gone.keys());
+        keySets.push(watch.state().objects.keys(), watch.state().gone.keys());
       }
     }
     const keys = this.#queue.take();
-    for (const source of sources) for (const key of source) keys.add(key);
+    for (const source of keySets) for (const key of source) keys.add(key);
     this.#dirty.clear();
     this.#needsResync = false;
     for (const key of keys) {
@@ -433,7 +436,7 @@ export class ClusterCache {
       const changes = [
         this.#references.update(key, written.get(key)),
         this.#refreshObject(key, index.refs.get(key), watches),
-        this.#refreshReading(key),
+        this.#refreshRolloutStatus(key),
         this.#refreshHistory(key, watches),
       ];
       if (!changes.includes(true)) keys.delete(key);
@@ -441,7 +444,7 @@ export class ClusterCache {
     // A custom resource may have been refreshed before the workload whose pod template it uses.
     for (const key of keys) {
       for (const reader of this.#owned.readersOf(key)) {
-        if (this.#refreshReading(reader)) keys.add(reader);
+        if (this.#refreshRolloutStatus(reader)) keys.add(reader);
       }
     }
     return keys;
@@ -450,12 +453,12 @@ export class ClusterCache {
   #refreshObject(
     key: ObjectKey,
     inGit: ObjectRef | undefined,
-    watches: readonly Following[],
+    watches: readonly ResourceWatch[],
   ): boolean {
     const lists = watches.filter(({ selection }) => isMemberSelection(selection));
     const named = watches.filter(({ selection }) => selection.name !== "");
     const ref = inGit ?? this.#named.get(key);
-    const seen =
+    const observed =
       ref &&
       this.#responses.observe(
         key,
@@ -463,19 +466,21 @@ export class ClusterCache {
       );
     const member = this.#findMember(key, lists);
     const isOrphan = member !== undefined && inGit === undefined;
-    const sighting: Sighting | undefined = isOrphan ? { kind: "present", object: member } : seen;
-    if (sighting === undefined) this.#responses.forget(key);
+    const observation: Observation | undefined = isOrphan
+      ? { kind: "present", object: member }
+      : observed;
+    if (observation === undefined) this.#responses.forget(key);
     toggle(this.#orphans, key, isOrphan);
-    const before = this.#sightings.get(key);
+    const before = this.#observations.get(key);
     const isSame =
-      before?.kind === "present" && sighting?.kind === "present"
-        ? before.object === sighting.object
-        : isDeepStrictEqual(before, sighting);
-    if (!isSame) put(this.#sightings, key, sighting);
+      before?.kind === "present" && observation?.kind === "present"
+        ? before.object === observation.object
+        : isDeepStrictEqual(before, observation);
+    if (!isSame) put(this.#observations, key, observation);
     return toggle(this.#members, key, member !== undefined) || !isSame;
   }
 
-  #findMember(key: ObjectKey, lists: readonly Following[]): JsonObject | undefined {
+  #findMember(key: ObjectKey, lists: readonly ResourceWatch[]): JsonObject | undefined {
     if (this.kinds.gone.has(scopeOfKey(key).kind)) return undefined;
     const object = this.#responses.newest(key, lists);
     return object !== undefined && this.#isMember(object) ? object : undefined;
@@ -486,21 +491,21 @@ export class ClusterCache {
   }
 
   readonly #findLive = (key: ObjectKey): JsonObject | undefined => {
-    const sighting = this.#sightings.get(key);
-    return sighting?.kind === "present" ? sighting.object : undefined;
+    const observation = this.#observations.get(key);
+    return observation?.kind === "present" ? observation.object : undefined;
   };
 
-  #refreshReading(key: ObjectKey): boolean {
+  #refreshRolloutStatus(key: ObjectKey): boolean {
     const object = this.#findLive(key);
     const { pods, replicaSets } = this.#pods.track(key, object, this.#setup.rules.versionPaths);
     const related = this.#related.track(key, object && this.relatedOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };
     const owned = this.#owned.track(key, resource, this.#findLive);
     toggle(this.#referring, key, object !== undefined && mayRefer(object, this.#catalogue));
-    if (object === undefined) return this.#readings.delete(key);
+    if (object === undefined) return this.#rolloutStatuses.delete(key);
     const facts =
       this.#facts.get(`${textAt(object, "apiVersion")}/${textAt(object, "kind")}`) ?? NO_FACTS;
-    const before = this.#readings.get(key);
+    const before = this.#rolloutStatuses.get(key);
     if (
       before?.object === object &&
       before.facts === facts &&
@@ -511,7 +516,7 @@ export class ClusterCache {
     ) {
       return false;
     }
-    this.#readings.set(key, {
+    this.#rolloutStatuses.set(key, {
       object,
       pods,
       replicaSets,
@@ -528,20 +533,20 @@ export class ClusterCache {
    * Copies what only a watch can see: the last state of a deleted Job, and the changes of
    * individual writes.
    */
-  #refreshHistory(key: ObjectKey, watches: readonly Following[]): boolean {
-    let gone: JsonObject | undefined;
-    let history: SeenHistory | undefined;
+  #refreshHistory(key: ObjectKey, watches: readonly ResourceWatch[]): boolean {
+    let deleted: JsonObject | undefined;
+    let history: WatchedHistory | undefined;
     for (const watch of watches) {
       const state = watch.state();
       const edits = state.edits?.get(key);
-      gone ??= state.gone.get(key);
+      deleted ??= state.gone.get(key);
       history ??= edits && {
         resourceVersion: resourceVersionOf(state.objects.get(key) ?? {}),
         edits,
       };
     }
     return [
-      put(this.#gone, key, gone),
+      put(this.#deleted, key, deleted),
       put(this.#edits, key, reuse(this.#edits.get(key), history)),
     ].includes(true);
   }

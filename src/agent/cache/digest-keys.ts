@@ -1,7 +1,7 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../core/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/object/object-id.ts";
-import type { SourceView } from "../../core/restart/source-view.ts";
+import type { ConfigSourceView } from "../../core/restart/source-view.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
@@ -14,7 +14,7 @@ const KEYS_NAME = "lockstep-digest-keys";
 /** How long to wait after the Secret could not be created. */
 const RETRY_MS = 60_000;
 
-type Keys = Pick<SourceView, "keys" | "reason">;
+type Keys = Pick<ConfigSourceView, "keys" | "reason">;
 
 /** The keys for the content digests of referenced Secrets and ConfigMaps. */
 export class DigestKeys {
@@ -58,8 +58,8 @@ export class DigestKeys {
   async #create(): Promise<JsonObject> {
     const { ownCluster: cluster, contentKeys } = this.#ports;
     const ref = this.#ref;
-    const seen = await cluster.read(ref);
-    if (seen.kind === "present") return seen.object;
+    const observed = await cluster.read(ref);
+    if (observed.kind === "present") return observed.object;
     const { name, namespace } = ref.id;
     const body = {
       apiVersion: "v1",
@@ -69,11 +69,11 @@ export class DigestKeys {
       data: contentKeys.make(),
     };
     try {
-      return await createOrTake(cluster, { ref, body });
+      return await createOrGet(cluster, { ref, body });
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
       await createAgentNamespace(cluster, namespace);
-      return createOrTake(cluster, { ref, body });
+      return createOrGet(cluster, { ref, body });
     }
   }
 
@@ -93,7 +93,7 @@ export class DigestKeys {
 }
 
 /** Creates the Secret, or returns the existing one if another process was first. */
-async function createOrTake(
+async function createOrGet(
   cluster: ClusterPort,
   request: Parameters<ClusterPort["create"]>[0],
 ): Promise<JsonObject> {

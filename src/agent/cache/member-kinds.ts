@@ -1,7 +1,7 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import { ANY_KIND } from "../../core/inventory/apply-set.ts";
 import { isMember } from "../../core/inventory/membership.ts";
-import type { Lint } from "../../core/manifest/manifest.ts";
+import type { Warning } from "../../core/manifest/manifest.ts";
 import { objectAt, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import {
@@ -12,8 +12,8 @@ import {
   type ObjectRef,
   parseKind,
 } from "../../core/object/object-id.ts";
-import type { Look, StackRules } from "../../core/plan/model/look.ts";
-import type { ClusterPort, FollowingState, Selection } from "../../ports/cluster-port.ts";
+import type { Snapshot, StackRules } from "../../core/plan/model/look.ts";
+import type { ClusterPort, Selection, WatchState } from "../../ports/cluster-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import {
   type KindAtVersion,
@@ -47,7 +47,7 @@ export class MemberKinds {
   #inGit: readonly string[] = [];
   #watched: KindAtVersion[] = [];
   #unserved: string[] = [];
-  #gone = new Set<string>();
+  #removed = new Set<string>();
 
   constructor(ports: StackPorts, state: State, watches: Watches) {
     this.#ports = ports;
@@ -57,7 +57,7 @@ export class MemberKinds {
 
   /** Recorded kinds that no longer exist. */
   get gone(): ReadonlySet<string> {
-    return this.#gone;
+    return this.#removed;
   }
 
   /**
@@ -79,7 +79,7 @@ export class MemberKinds {
     this.#inGit = index.kinds.map(kindKeyOf);
     this.#watched = [...index.kinds];
     this.#unserved = unknown.map(kindKey);
-    this.#gone = new Set();
+    this.#removed = new Set();
     for (const text of await this.#readRecorded()) {
       if (this.#inGit.includes(text)) continue;
       const kind = parseKind(text);
@@ -98,11 +98,11 @@ export class MemberKinds {
   }
 
   /** Finds out which of the unserved kinds were removed from the cluster. */
-  async findGone(): Promise<void> {
-    for (const [kind, reason] of this.findUnlisted().unlisted) {
+  async findRemoved(): Promise<void> {
+    for (const [kind, reason] of this.findListFailures().unlisted) {
       if (reason !== NOT_SERVED || this.#inGit.includes(kind) || !this.#isDue(kind)) continue;
-      if (await isKindGone(this.#ports.ownCluster, kind)) {
-        this.#gone.add(kind);
+      if (await isKindRemoved(this.#ports.ownCluster, kind)) {
+        this.#removed.add(kind);
         continue;
       }
       const count = (this.#backoff.get(kind)?.count ?? 0) + 1;
@@ -112,23 +112,24 @@ export class MemberKinds {
   }
 
   /** Kinds whose members may not all be visible. Read this together with the members, since a watch can fail at any time. */
-  findUnlisted(): Pick<Look, "unlisted" | "unlistable"> {
-    const unlisted = new Map(this.#unserved.map((kind) => [kind, NOT_SERVED]));
-    const unlistable = new Map<string, string>();
+  findListFailures(): Pick<Snapshot, "unlisted" | "listForbidden"> {
+    const listFailed = new Map(this.#unserved.map((kind) => [kind, NOT_SERVED]));
+    const listForbidden = new Map<string, string>();
     for (const selection of this.#selections()) {
       const kind = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
-      const reason = whyUnseen(state);
+      const reason = explainListFailure(state);
       const isForbidden =
         state?.kind === "unreadable" && state.code === "forbidden" && !this.#inGit.includes(kind);
-      if (reason !== undefined) (isForbidden ? unlistable : unlisted).set(kind, reason);
+      if (reason !== undefined) (isForbidden ? listForbidden : listFailed).set(kind, reason);
     }
-    for (const kind of this.#gone) if (unlisted.get(kind) === NOT_SERVED) unlisted.delete(kind);
-    return { unlisted, unlistable };
+    for (const kind of this.#removed)
+      if (listFailed.get(kind) === NOT_SERVED) listFailed.delete(kind);
+    return { unlisted: listFailed, listForbidden };
   }
 
   /** Kinds in Git whose watch has failed after a good list. Their cached objects may be out of date. */
-  findStale(): readonly Lint[] {
+  findStale(): readonly Warning[] {
     return this.#selections().flatMap((selection) => {
       const where = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
@@ -161,7 +162,7 @@ export class MemberKinds {
       if (found.unanswered.length > 0) continue;
       const replacements = [...found.kinds, ...found.unknown];
       this.#state.addKinds(replacements);
-      this.#gone.add(text);
+      this.#removed.add(text);
       for (const each of replacements) kinds.add(each);
       kinds.delete(text);
     }
@@ -173,7 +174,7 @@ export class MemberKinds {
   }
 }
 
-function whyUnseen(state: FollowingState | undefined): string | undefined {
+function explainListFailure(state: WatchState | undefined): string | undefined {
   if (state?.kind === "synced") return undefined;
   if (state?.kind === "not-served") return NOT_SERVED;
   return state?.reason || "the initial list is still in progress";
@@ -183,17 +184,19 @@ function whyUnseen(state: FollowingState | undefined): string | undefined {
  * A kind is removed if no CRD defines it and no aggregated API server has its group. A CRD is
  * deleted only after its last object.
  */
-async function isKindGone(cluster: ClusterPort, kindText: string): Promise<boolean> {
+async function isKindRemoved(cluster: ClusterPort, kindText: string): Promise<boolean> {
   const { group, kind } = parseKind(kindText);
   try {
-    const services = await cluster.list(allOf("apiregistration.k8s.io/v1", "APIService"));
-    const isElsewhere = services.some(
+    const services = await cluster.list(
+      clusterWideSelection("apiregistration.k8s.io/v1", "APIService"),
+    );
+    const isAggregated = services.some(
       (each) =>
         textAt(each, "spec", "group") === group && objectAt(each, "spec", "service") !== undefined,
     );
-    if (isElsewhere) return false;
+    if (isAggregated) return false;
     const definitions = await cluster.list(
-      allOf("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
+      clusterWideSelection("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
     );
     return !definitions.some(
       (each) =>
@@ -205,7 +208,7 @@ async function isKindGone(cluster: ClusterPort, kindText: string): Promise<boole
   }
 }
 
-function allOf(apiVersion: string, kind: string): Selection {
+function clusterWideSelection(apiVersion: string, kind: string): Selection {
   return { apiVersion, kind, namespace: "", labelSelector: "", name: "" };
 }
 

@@ -4,9 +4,9 @@ import type { JsonObject } from "../../core/object/json.ts";
 import { isBuiltInKind } from "../../core/object/kind-family.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { objectKey } from "../../core/object/object-id.ts";
-import { findTemplateSource } from "../../core/rollout/owned/template-source.ts";
+import { findTemplateWorkload } from "../../core/rollout/owned/template-source.ts";
 import { OwnerIndex } from "../../core/rollout/pods/owner-index.ts";
-import type { Owned, RolloutReading } from "../../core/rollout/reading.ts";
+import type { OwnedResources, RolloutStatus } from "../../core/rollout/reading.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 
 export interface ListFailure {
@@ -15,7 +15,7 @@ export interface ListFailure {
   readonly isForbidden: boolean;
 }
 
-interface Listed {
+interface ListResult {
   readonly index: OwnerIndex;
   readonly failures: readonly ListFailure[];
 }
@@ -23,7 +23,7 @@ interface Listed {
 /** Fresh lists of what custom resources own. The resources of one round of queries share the lists of their namespace. */
 export class OwnedLists {
   readonly #cluster: Pick<ClusterPort, "list">;
-  readonly #lists = new Map<string, Promise<Listed>>();
+  readonly #lists = new Map<string, Promise<ListResult>>();
 
   constructor(cluster: Pick<ClusterPort, "list">) {
     this.#cluster = cluster;
@@ -36,20 +36,20 @@ export class OwnedLists {
   async read(
     object: JsonObject,
     selections: readonly Selection[],
-    cached: RolloutReading | undefined,
-  ): Promise<Owned | undefined> {
+    cached: RolloutStatus | undefined,
+  ): Promise<OwnedResources | undefined> {
     const key = [...new Set(selections.map(({ namespace }) => namespace))].join();
     // An operator updates its workloads before its status, so the lists must not be older than the status.
     const isKnown = cached && resourceVersionOf(cached.object) === resourceVersionOf(object);
     const listed = (isKnown ? this.#lists.get(key) : undefined) ?? this.#list(selections);
     this.#lists.set(key, listed);
     const { index, failures } = await listed;
-    const source = findTemplateSource(object);
-    const template = source && (index.get(source) ?? cached?.owned?.templateSource);
+    const source = findTemplateWorkload(object);
+    const template = source && (index.get(source) ?? cached?.owned?.templateWorkload);
     return describeOwned(index.findDescendants(uidOf(object)), failures, template);
   }
 
-  async #list(selections: readonly Selection[]): Promise<Listed> {
+  async #list(selections: readonly Selection[]): Promise<ListResult> {
     const index = new OwnerIndex();
     const failures = await Promise.all(
       selections.map(async (selection): Promise<readonly ListFailure[]> => {
@@ -75,25 +75,25 @@ export class OwnedLists {
 export function describeOwned(
   descendants: readonly JsonObject[],
   failures: readonly ListFailure[],
-  templateSource: JsonObject | undefined,
-): Owned | undefined {
+  templateWorkload: JsonObject | undefined,
+): OwnedResources | undefined {
   // Failed lists of custom kinds are ignored, because such a kind may be unrelated to this
   // resource.
   const own = failures.filter(({ selection: { apiVersion, kind } }) =>
     isBuiltInKind({ apiVersion, kind }),
   );
-  if (descendants.length + own.length === 0 && templateSource === undefined) return undefined;
+  if (descendants.length + own.length === 0 && templateWorkload === undefined) return undefined;
   const missing = new Set(own.map(({ selection }) => `${selection.kind} ${selection.namespace}`));
   return {
-    objects: descendants.filter((each) => canBeJudged(each, missing)),
-    templateSource,
+    objects: descendants.filter((each) => hasVisiblePods(each, missing)),
+    templateWorkload,
     isPartial: own.length > 0,
     unreadable: own.find(({ isForbidden }) => !isForbidden)?.reason,
   };
 }
 
 /** A workload whose pods cannot be seen would never count as rolled out. */
-function canBeJudged(object: JsonObject, missing: ReadonlySet<string>): boolean {
+function hasVisiblePods(object: JsonObject, missing: ReadonlySet<string>): boolean {
   const { kind, namespace } = idOf(object);
   return (
     !missing.has(`Pod ${namespace}`) &&
@@ -101,9 +101,9 @@ function canBeJudged(object: JsonObject, missing: ReadonlySet<string>): boolean 
   );
 }
 
-export function isSameOwned(a: Owned | undefined, b: Owned | undefined): boolean {
+export function isSameOwned(a: OwnedResources | undefined, b: OwnedResources | undefined): boolean {
   return (
-    a?.templateSource === b?.templateSource &&
+    a?.templateWorkload === b?.templateWorkload &&
     a?.isPartial === b?.isPartial &&
     a?.unreadable === b?.unreadable &&
     haveSameItems(a?.objects ?? [], b?.objects ?? [])

@@ -2,13 +2,13 @@ import { Index, put, uniqueBy } from "../../core/base/collections.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import { groupBy } from "../../core/base/group-by.ts";
 import { haveSameItems } from "../../core/base/memoize.ts";
-import type { Lint } from "../../core/manifest/manifest.ts";
+import type { Warning } from "../../core/manifest/manifest.ts";
 import { type JsonObject, listAt } from "../../core/object/json.ts";
 import { idOf, uidOf } from "../../core/object/live-object.ts";
 import { groupOf, type ObjectKey } from "../../core/object/object-id.ts";
-import { findTemplateSource } from "../../core/rollout/owned/template-source.ts";
+import { findTemplateWorkload } from "../../core/rollout/owned/template-source.ts";
 import { OWNED_KINDS, OwnerIndex } from "../../core/rollout/pods/owner-index.ts";
-import type { Owned } from "../../core/rollout/reading.ts";
+import type { OwnedResources } from "../../core/rollout/reading.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../access/fallback-watch.ts";
 import { isNewer, kindKeyOf, selectionKey } from "../runtime/selections.ts";
@@ -18,7 +18,7 @@ import { describeOwned, type ListFailure } from "./owned-lists.ts";
 import { Watches } from "./watches.ts";
 
 /** A warning names at most this many namespaces. */
-const NAMED_NAMESPACES_MAX = 3;
+const WARNING_NAMESPACES_MAX = 3;
 
 /** A custom resource whose workloads are tracked. */
 interface Root {
@@ -26,7 +26,7 @@ interface Root {
   readonly name: string;
   readonly hasOwner: boolean;
   readonly namespaces: readonly string[];
-  readonly templateSource: ObjectKey | undefined;
+  readonly templateWorkload: ObjectKey | undefined;
 }
 
 /**
@@ -48,7 +48,7 @@ export class OwnedObjects {
   /** By `apiVersion/kind`. */
   readonly #isNamespaced = new Map<string, boolean>();
   #needsWatches = false;
-  #lints: readonly Lint[] | undefined;
+  #warnings: readonly Warning[] | undefined;
 
   constructor(ports: Pick<StackPorts, "clock" | "cluster">, queue: WorkQueue) {
     this.#cluster = ports.cluster;
@@ -92,7 +92,7 @@ export class OwnedObjects {
       }
     }
     this.#selections = selections;
-    this.#lints = undefined;
+    this.#warnings = undefined;
     this.#watches.set([...selections.values()].flat());
     await this.#watches.waitForInitialLists();
   }
@@ -127,13 +127,13 @@ export class OwnedObjects {
     key: ObjectKey,
     resource: { readonly object: JsonObject; readonly namespaces: readonly string[] } | undefined,
     findLive: (key: ObjectKey) => JsonObject | undefined,
-  ): Owned | undefined {
+  ): OwnedResources | undefined {
     const root = resource?.namespaces.length
       ? rootOf(resource.object, resource.namespaces)
       : undefined;
     if (!isSameRoot(this.#roots.get(key), root)) this.#setRoot(key, root);
     if (root === undefined) return undefined;
-    const { uid, namespaces, templateSource: source } = root;
+    const { uid, namespaces, templateWorkload: source } = root;
     const failures = namespaces.flatMap((each) => this.#failures.get(each) ?? []);
     const template = source && newest(this.#index.get(source), findLive(source));
     return describeOwned(this.#index.findDescendants(uid), failures, template);
@@ -142,9 +142,9 @@ export class OwnedObjects {
   /**
    * Warns about namespaces in which a missing permission hides the workloads of custom resources.
    */
-  findLints(): readonly Lint[] {
-    this.#lints ??= this.#describeForbidden();
-    return this.#lints;
+  findWarnings(): readonly Warning[] {
+    this.#warnings ??= this.#describeForbidden();
+    return this.#warnings;
   }
 
   relist(): void {
@@ -177,14 +177,14 @@ export class OwnedObjects {
     put(this.#roots, key, root);
     this.#needsWatches = true;
     if (before !== undefined) this.#rootsByUid.delete(before.uid);
-    if (before?.templateSource) this.#rootsBySource.delete(before.templateSource, key);
+    if (before?.templateWorkload) this.#rootsBySource.delete(before.templateWorkload, key);
     for (const namespace of before?.namespaces ?? []) {
       const keys = this.#rootsByNamespace.get(namespace);
       if (keys?.delete(key) === true && keys.size === 0) this.#rootsByNamespace.delete(namespace);
     }
     if (root === undefined) return;
     this.#rootsByUid.set(root.uid, key);
-    if (root.templateSource) this.#rootsBySource.add(root.templateSource, key);
+    if (root.templateWorkload) this.#rootsBySource.add(root.templateWorkload, key);
     for (const namespace of root.namespaces) {
       const keys = this.#rootsByNamespace.get(namespace) ?? new Set<ObjectKey>();
       this.#rootsByNamespace.set(namespace, keys.add(key));
@@ -200,7 +200,7 @@ export class OwnedObjects {
     const key = `${apiVersion}/${kind}`;
     const isNamespaced =
       this.#isNamespaced.get(key) ??
-      (await this.#cluster.findKind({ group: groupOf(apiVersion), kind }).catch(asUnknown))
+      (await this.#cluster.findKind({ group: groupOf(apiVersion), kind }).catch(ignoreApiError))
         ?.isNamespaced;
     if (isNamespaced === undefined) return true;
     this.#isNamespaced.set(key, isNamespaced);
@@ -216,7 +216,7 @@ export class OwnedObjects {
     return [{ selection, reason, isForbidden: isForbidden(state) }];
   }
 
-  #describeForbidden(): readonly Lint[] {
+  #describeForbidden(): readonly Warning[] {
     const forbidden = [...this.#failures].flatMap(([namespace, failures]) =>
       failures
         .filter((each) => each.isForbidden && this.#mayHideWorkloads(each.selection, namespace))
@@ -225,8 +225,8 @@ export class OwnedObjects {
     if (forbidden.length === 0) return [];
     const kinds = [...groupBy(forbidden, ({ kind }) => kind).keys()].toSorted().join(", ");
     const all = [...groupBy(forbidden, ({ namespace }) => namespace).keys()].toSorted();
-    const more = all.length - NAMED_NAMESPACES_MAX;
-    const namespaces = `${all.slice(0, NAMED_NAMESPACES_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+    const more = all.length - WARNING_NAMESPACES_MAX;
+    const namespaces = `${all.slice(0, WARNING_NAMESPACES_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
     const what = `${kinds} cannot be listed in namespace ${namespaces} (forbidden), so a custom resource there may count as rolled out before its pods are; grant list and watch on these kinds, or apply the output of lockstep install again`;
     return [{ where: "permissions", what }];
   }
@@ -250,7 +250,7 @@ export class OwnedObjects {
 }
 
 /** An API error for a kind outside the stack must not fail the pass. */
-function asUnknown(error: unknown): undefined {
+function ignoreApiError(error: unknown): undefined {
   if (!(error instanceof ClusterError)) throw error;
 }
 
@@ -275,7 +275,7 @@ function rootOf(object: JsonObject, namespaces: readonly string[]): Root {
     name: idOf(object).name,
     hasOwner: listAt(object, "metadata", "ownerReferences").length > 0,
     namespaces,
-    templateSource: findTemplateSource(object),
+    templateWorkload: findTemplateWorkload(object),
   };
 }
 
@@ -283,7 +283,7 @@ function isSameRoot(a: Root | undefined, b: Root | undefined): boolean {
   return (
     a?.uid === b?.uid &&
     a?.hasOwner === b?.hasOwner &&
-    a?.templateSource === b?.templateSource &&
+    a?.templateWorkload === b?.templateWorkload &&
     haveSameItems(a?.namespaces ?? [], b?.namespaces ?? [])
   );
 }

@@ -6,12 +6,12 @@ import { isSelected } from "../../core/object/label-index.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
-import type { RolloutReading } from "../../core/rollout/reading.ts";
+import type { RolloutStatus } from "../../core/rollout/reading.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { podSelection, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
-type Pods = Pick<RolloutReading, "pods" | "replicaSets">;
+type Pods = Pick<RolloutStatus, "pods" | "replicaSets">;
 
 const NO_PODS: Pods = { pods: [], replicaSets: [] };
 

@@ -3,8 +3,12 @@ import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { isLabelled } from "../../core/restart/rules.ts";
-import { explainUnnamed } from "../../core/restart/source-report.ts";
-import { listKey, type SourceReading, type SourceView } from "../../core/restart/source-view.ts";
+import { explainWatchLimit } from "../../core/restart/source-report.ts";
+import {
+  type ConfigSourceRead,
+  type ConfigSourceView,
+  listKey,
+} from "../../core/restart/source-view.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { isNewer, namedSelection, scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -13,25 +17,25 @@ import type { RevisionIndex } from "./revision-index.ts";
 import type { Watches } from "./watches.ts";
 
 /** The most referenced objects that are watched by name. */
-const NAMED_MAX = 500;
+const NAMED_WATCHES_MAX = 500;
 
 /** How long to wait before reading an unreadable object again. */
 const RETRY_MS = 60_000;
 
 /** Tracks the Secrets and ConfigMaps whose changes restart the stack's workloads. */
-export class References {
+export class ReferencedObjects {
   readonly #setup: StackSetup;
   readonly #watches: Watches;
-  readonly #followed = new Map<ObjectKey, JsonObject>();
-  readonly #read = new Map<ObjectKey, SourceReading>();
+  readonly #watched = new Map<ObjectKey, JsonObject>();
+  readonly #reads = new Map<ObjectKey, ConfigSourceRead>();
   /** Results of GETs for objects that no watch covers, without their data. */
-  readonly #remembered = new Map<ObjectKey, SourceReading>();
+  readonly #remembered = new Map<ObjectKey, ConfigSourceRead>();
   readonly #retryAtMs = new Map<ObjectKey, number>();
   #used: ReadonlySet<ObjectKey> = new Set();
   /** By `listKey`. */
   #lists: ReadonlyMap<string, Selection> = new Map();
   #named: ReadonlyMap<ObjectKey, Selection> = new Map();
-  #leftOut = 0;
+  #unwatchedCount = 0;
 
   constructor(setup: StackSetup, watches: Watches) {
     this.#setup = setup;
@@ -43,7 +47,7 @@ export class References {
   }
 
   get keys(): readonly ObjectKey[] {
-    return [...this.#used, ...this.#followed.keys(), ...this.#read.keys()];
+    return [...this.#used, ...this.#watched.keys(), ...this.#reads.keys()];
   }
 
   /** Unreadable objects, whose entries expire without an event. */
@@ -67,9 +71,10 @@ export class References {
         .filter(({ isRequested }) => isRequested && !watchesAll)
         .map(({ id }) => [objectKey(id), namedSelection({ id, apiVersion: "v1" })]),
     );
-    this.#named = new Map([...requested].slice(0, NAMED_MAX));
-    this.#leftOut = requested.size - this.#named.size;
-    if (this.#leftOut > 0) ports.log.warn(explainUnnamed(this.#leftOut), { stack: config.name });
+    this.#named = new Map([...requested].slice(0, NAMED_WATCHES_MAX));
+    this.#unwatchedCount = requested.size - this.#named.size;
+    if (this.#unwatchedCount > 0)
+      ports.log.warn(explainWatchLimit(this.#unwatchedCount), { stack: config.name });
   }
 
   /** Reads one object from the watches. `written` is our own write that they may not show yet. @returns whether it changed. */
@@ -77,40 +82,42 @@ export class References {
     const [named, list] = [this.#named.get(key), this.#lists.get(listKey(scopeOfKey(key)))].map(
       (each) => each && this.#watches.stateOf(each),
     );
-    const seen = named?.objects.get(key) ?? list?.objects.get(key);
-    const object = seen && written && isNewer(written, seen) ? written : seen;
+    const watched = named?.objects.get(key) ?? list?.objects.get(key);
+    const object = watched && written && isNewer(written, watched) ? written : watched;
     const isAbsent = named?.kind === "synced" && !named.objects.has(key);
-    const reading =
-      this.#recall(key, object !== undefined) ?? (isAbsent ? ABSENT_READING : undefined);
-    return [put(this.#followed, key, object), put(this.#read, key, reading)].includes(true);
+    const read = this.#findRemembered(key, object !== undefined) ?? (isAbsent ? ABSENT : undefined);
+    return [put(this.#watched, key, object), put(this.#reads, key, read)].includes(true);
   }
 
   /** A fresh read counts until the next `update` of its key. */
-  noteRead(key: ObjectKey, reading: SourceReading | undefined): void {
-    if (reading === undefined) {
-      this.#read.set(key, { isFresh: true, sighting: { kind: "unreadable", reason: SLOW_REASON } });
+  noteRead(key: ObjectKey, read: ConfigSourceRead | undefined): void {
+    if (read === undefined) {
+      this.#reads.set(key, {
+        isFresh: true,
+        observation: { kind: "unreadable", reason: SLOW_REASON },
+      });
       return;
     }
     const { ports, rules } = this.#setup;
-    const { sighting } = reading;
-    this.#read.set(key, reading);
+    const { observation } = read;
+    this.#reads.set(key, read);
     put(
       this.#retryAtMs,
       key,
-      sighting.kind === "unreadable" ? ports.clock.now() + RETRY_MS : undefined,
+      observation.kind === "unreadable" ? ports.clock.now() + RETRY_MS : undefined,
     );
-    if (sighting.kind !== "present") this.#remembered.set(key, { isFresh: false, sighting });
-    else if (sighting.object !== undefined && isLabelled(sighting.object, rules.manager)) {
+    if (observation.kind !== "present") this.#remembered.set(key, { isFresh: false, observation });
+    else if (observation.object !== undefined && isLabelled(observation.object, rules.manager)) {
       this.#remembered.delete(key);
     } else {
       this.#remembered.set(key, {
         isFresh: false,
-        sighting: { kind: "present", object: undefined },
+        observation: { kind: "present", object: undefined },
       });
     }
   }
 
-  view(keys: Pick<SourceView, "keys" | "reason">): SourceView {
+  view(keys: Pick<ConfigSourceView, "keys" | "reason">): ConfigSourceView {
     const lists = new Map(
       [...this.#lists].map(([list, selection]) => {
         const state = this.#watches.stateOf(selection);
@@ -120,10 +127,16 @@ export class References {
         ];
       }),
     );
-    return { ...keys, followed: this.#followed, lists, read: this.#read, leftOut: this.#leftOut };
+    return {
+      ...keys,
+      followed: this.#watched,
+      lists,
+      read: this.#reads,
+      leftOut: this.#unwatchedCount,
+    };
   }
 
-  #recall(key: ObjectKey, isWatched: boolean): SourceReading | undefined {
+  #findRemembered(key: ObjectKey, isWatched: boolean): ConfigSourceRead | undefined {
     const retryAtMs = this.#retryAtMs.get(key);
     if (
       isWatched ||
@@ -137,4 +150,4 @@ export class References {
   }
 }
 
-const ABSENT_READING: SourceReading = { isFresh: false, sighting: { kind: "absent" } };
+const ABSENT: ConfigSourceRead = { isFresh: false, observation: { kind: "absent" } };

@@ -41,12 +41,12 @@ export class RelatedObjects {
    * cannot be found from a subset of the pods.
    */
   track(key: ObjectKey, related: Related | undefined): readonly JsonObject[] | undefined {
-    for (const each of this.#selections.get(key) ?? []) this.#readers.delete(scopeText(each), key);
+    for (const each of this.#selections.get(key) ?? []) this.#readers.delete(scopeKey(each), key);
     this.#selections.delete(key);
     if (related === undefined) return undefined;
     const selections = selectionsOf(related);
     this.#selections.set(key, selections);
-    for (const each of selections) this.#readers.add(scopeText(each), key);
+    for (const each of selections) this.#readers.add(scopeKey(each), key);
     const states = selections.map((each) => this.#watches.stateOf(each));
     const isMissing = related.sources.some(
       ({ isOptional }, index) => isOptional !== true && states[index]?.kind !== "synced",
@@ -82,6 +82,6 @@ function selectionsOf({ sources }: Related): readonly Selection[] {
   }));
 }
 
-function scopeText(selection: Selection): string {
+function scopeKey(selection: Selection): string {
   return `${kindKeyOf(selection)} ${selection.namespace}`;
 }

@@ -2,12 +2,12 @@ import { isJsonEqual, type JsonObject, objectAt } from "../../core/object/json.t
 import { isBuiltInKind } from "../../core/object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
-import type { Sighting } from "../../core/object/sighting.ts";
-import type { Following } from "../../ports/cluster-port.ts";
+import type { Observation } from "../../core/object/sighting.ts";
+import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { hasCaughtUp, isNewer } from "../runtime/selections.ts";
 
 /** Keeps the responses to the stack's own requests until the watches catch up. */
-export class Responses {
+export class ResponseCache {
   readonly #written = new Map<ObjectKey, JsonObject>();
   /**
    * Objects that a GET did not find. A stale entry can only hold other objects, because a create
@@ -45,7 +45,7 @@ export class Responses {
   }
 
   /** The newest known state of an object. `undefined`: it has to be read. */
-  observe(key: ObjectKey, watches: readonly Following[]): Sighting | undefined {
+  observe(key: ObjectKey, watches: readonly ResourceWatch[]): Observation | undefined {
     const object = this.newest(key, watches);
     if (object !== undefined) {
       this.#absent.delete(key);
@@ -66,29 +66,29 @@ export class Responses {
    * Returns our own write while the watches lag behind it. Afterwards it returns what they show,
    * even if the object is gone.
    */
-  newest(key: ObjectKey, watches: readonly Following[]): JsonObject | undefined {
-    const seen = watches
+  newest(key: ObjectKey, watches: readonly ResourceWatch[]): JsonObject | undefined {
+    const watched = watches
       .map((each) => each.state().objects.get(key))
       .find((each) => each !== undefined);
     const written = this.#written.get(key);
-    if (written === undefined) return seen;
-    if (seen !== undefined && isTruncated(seen, written)) return written;
-    const ahead = watches.filter((each) => hasCaughtUp(each.state(), written));
+    if (written === undefined) return watched;
+    if (watched !== undefined && isTruncated(watched, written)) return written;
+    const caughtUp = watches.filter((each) => hasCaughtUp(each.state(), written));
     // Membership comes from the lists by label, so the write is kept until one of those has it.
-    if (ahead.some(({ selection }) => selection.name === "")) this.#written.delete(key);
-    if (ahead.length > 0) return seen;
-    return seen !== undefined && uidOf(seen) === uidOf(written) && isNewer(seen, written)
-      ? seen
+    if (caughtUp.some(({ selection }) => selection.name === "")) this.#written.delete(key);
+    if (caughtUp.length > 0) return watched;
+    return watched !== undefined && uidOf(watched) === uidOf(written) && isNewer(watched, written)
+      ? watched
       : written;
   }
 }
 
 /** For a moment after a CRD changes, open watches still drop the fields that its old schema lacks. */
-function isTruncated(seen: JsonObject, written: JsonObject): boolean {
+function isTruncated(watched: JsonObject, written: JsonObject): boolean {
   return (
-    resourceVersionOf(seen) === resourceVersionOf(written) &&
-    seen["apiVersion"] === written["apiVersion"] &&
-    !isBuiltInKind(seen) &&
-    !isJsonEqual(seen["spec"], written["spec"])
+    resourceVersionOf(watched) === resourceVersionOf(written) &&
+    watched["apiVersion"] === written["apiVersion"] &&
+    !isBuiltInKind(watched) &&
+    !isJsonEqual(watched["spec"], written["spec"])
   );
 }

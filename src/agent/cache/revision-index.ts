@@ -1,6 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { uniqueBy } from "../../core/base/collections.ts";
-import { type Catalogue, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
+import {
+  type AssociationIndex,
+  indexAssociations,
+} from "../../core/graph/associations/catalogue.ts";
 import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type ApplySetScope, scopeOf } from "../../core/inventory/apply-set.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
@@ -10,11 +13,11 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
 import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { restartChoice, templateOf } from "../../core/restart/rules.ts";
-import { sourceId } from "../../core/restart/source-view.ts";
-import { findOperatorSources, findSources } from "../../core/restart/sources.ts";
+import { configSourceId } from "../../core/restart/source-view.ts";
+import { findConfigSources, findOperatorSources } from "../../core/restart/sources.ts";
 import { namespacesOf } from "../../core/rollout/owned/scope.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
@@ -34,7 +37,7 @@ export interface RevisionIndex {
   /**
    * Dependency targets that are not in Git. They can hold writes, but are never written themselves.
    */
-  readonly outerTargets: readonly ObjectId[];
+  readonly unmanagedTargets: readonly ObjectId[];
   readonly versionGated: ReadonlySet<ObjectKey>;
 }
 
@@ -47,18 +50,18 @@ interface Reference {
 
 type Setup = Pick<StackSetup, "rules" | "stateId">;
 
-export function indexRevision({ manifests, graph }: Desired, setup: Setup): RevisionIndex {
+export function indexRevision({ manifests, graph }: DesiredState, setup: Setup): RevisionIndex {
   const index = indexManifests(manifests, setup);
   const targets = graph.edges.filter((edge) => !edge.informational).map(({ target }) => target);
   return {
     ...index,
     versionGated: findVersionGated(graph.edges),
-    outerTargets: uniqueBy(targets, objectKey).filter((id) => !index.refs.has(objectKey(id))),
+    unmanagedTargets: uniqueBy(targets, objectKey).filter((id) => !index.refs.has(objectKey(id))),
   };
 }
 
 /** Whether two revisions have the same index. Only the manifests that differ are examined. */
-export function haveSameIndex(a: Desired, b: Desired, setup: Setup): boolean {
+export function haveSameIndex(a: DesiredState, b: DesiredState, setup: Setup): boolean {
   if (a === b) return true;
   if (a.manifests.length !== b.manifests.length || a.graph.edges !== b.graph.edges) return false;
   const onlyInA = a.manifests.filter((each, at) => each !== b.manifests[at]);
@@ -69,8 +72,8 @@ export function haveSameIndex(a: Desired, b: Desired, setup: Setup): boolean {
 function indexManifests(
   manifests: readonly Manifest[],
   { rules, stateId }: Setup,
-): Omit<RevisionIndex, "outerTargets" | "versionGated"> {
-  const catalogue = resolveCatalogue(rules.associations);
+): Omit<RevisionIndex, "unmanagedTargets" | "versionGated"> {
+  const catalogue = indexAssociations(rules.associations);
   const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
   return {
     refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
@@ -100,15 +103,15 @@ function indexManifests(
 function findReferences(
   manifest: Manifest,
   { restarts }: Setup["rules"],
-  catalogue: Catalogue,
+  catalogue: AssociationIndex,
 ): readonly Reference[] {
   const { id, body } = manifest;
   const choice = restartChoice(body);
   if (restarts.watch === "off" || choice === "off") return [];
   const template = templateOf(id, restarts);
-  const ofPods = template === undefined ? [] : findSources(body, template, restarts);
+  const ofPods = template === undefined ? [] : findConfigSources(body, template, restarts);
   return [...ofPods, ...findOperatorSources(manifest, catalogue)].map((source) => ({
-    id: sourceId(source, id.namespace),
+    id: configSourceId(source, id.namespace),
     isRequested: choice === "on",
   }));
 }

@@ -1,7 +1,7 @@
 import { uniqueBy } from "../../core/base/collections.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { objectKey } from "../../core/object/object-id.ts";
-import type { Look } from "../../core/plan/model/look.ts";
+import type { Snapshot } from "../../core/plan/model/look.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import { listKey } from "../../core/restart/source-view.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -26,15 +26,15 @@ export class UnwatchedSecrets {
   /** Empty unless the plan has a new edit. */
   async read(
     plan: Plan,
-    look: Look,
+    snapshot: Snapshot,
     { references }: RevisionIndex,
   ): Promise<readonly JsonObject[]> {
     const ids = references
       .map(({ id }) => id)
-      .filter((id) => id.kind === "Secret" && !look.members.has(objectKey(id)))
-      .filter((id) => look.sources?.followed.has(objectKey(id)) !== true)
+      .filter((id) => id.kind === "Secret" && !snapshot.members.has(objectKey(id)))
+      .filter((id) => snapshot.sources?.followed.has(objectKey(id)) !== true)
       // If listing Secrets is forbidden in a namespace, reading them would be too.
-      .filter((id) => look.sources?.lists.get(listKey(id)) === "");
+      .filter((id) => snapshot.sources?.lists.get(listKey(id)) === "");
     if (ids.length === 0) return [];
     const edits = plan.active
       .flatMap(({ drifts }) => drifts)
@@ -43,7 +43,7 @@ export class UnwatchedSecrets {
     if (edits.every((each) => this.#edits.has(each))) return [];
     this.#edits = new Set(edits);
     const refs = uniqueBy(ids, objectKey).map((id) => ({ id, apiVersion: "v1" }));
-    const seen = await this.#ports.cluster.readMany(refs.slice(0, READS_MAX));
-    return [...seen.values()].flatMap((each) => (each.kind === "present" ? [each.object] : []));
+    const observed = await this.#ports.cluster.readMany(refs.slice(0, READS_MAX));
+    return [...observed.values()].flatMap((each) => (each.kind === "present" ? [each.object] : []));
   }
 }

@@ -2,9 +2,9 @@ import { Index } from "../../core/base/collections.ts";
 import { groupOf, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import type {
   ClusterPort,
-  Following,
-  FollowingState,
+  ResourceWatch,
   Selection,
+  WatchState,
 } from "../../ports/cluster-port.ts";
 import { kindKeyOf, scopeOfKey, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -23,9 +23,9 @@ interface Ports extends Pick<StackPorts, "clock"> {
 export class Watches {
   readonly #ports: Ports;
   readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
-  readonly #watches = new Map<string, Following>();
-  /** By `scopeText`. */
-  readonly #byScope = new Index<Following>();
+  readonly #watches = new Map<string, ResourceWatch>();
+  /** By `scopeKey`. */
+  readonly #byScope = new Index<ResourceWatch>();
   readonly #listed = new Trigger();
   #needsResync = false;
 
@@ -34,16 +34,16 @@ export class Watches {
     this.#queue = queue;
   }
 
-  get all(): readonly Following[] {
+  get all(): readonly ResourceWatch[] {
     return [...this.#watches.values()];
   }
 
-  stateOf(selection: Selection): FollowingState | undefined {
+  stateOf(selection: Selection): WatchState | undefined {
     return this.#watches.get(selectionKey(selection))?.state();
   }
 
   /** The watches that could show an object, at any API version. */
-  covering(key: ObjectKey): readonly Following[] {
+  covering(key: ObjectKey): readonly ResourceWatch[] {
     const { kind, namespace } = scopeOfKey(key);
     const inNamespace = namespace === "" ? [] : this.#byScope.get(`${kind} ${namespace}`);
     return [...this.#byScope.get(`${kind} `), ...inNamespace, ...this.#byScope.get(key)];
@@ -56,15 +56,15 @@ export class Watches {
       if (wanted.delete(key)) continue;
       watch.stop();
       this.#watches.delete(key);
-      this.#byScope.delete(scopeText(watch.selection), watch);
+      this.#byScope.delete(scopeKey(watch.selection), watch);
       this.#needsResync = true;
     }
     for (const [key, selection] of wanted) {
-      const watch = this.#ports.cluster.follow(selection, (changed) =>
+      const watch = this.#ports.cluster.watch(selection, (changed) =>
         this.#onChange(selection, changed),
       );
       this.#watches.set(key, watch);
-      this.#byScope.add(scopeText(selection), watch);
+      this.#byScope.add(scopeKey(selection), watch);
       this.#needsResync = true;
     }
   }
@@ -97,7 +97,7 @@ export class Watches {
   }
 }
 
-function scopeText(selection: Selection): string {
+function scopeKey(selection: Selection): string {
   return selection.name === ""
     ? `${kindKeyOf(selection)} ${selection.namespace}`
     : keyOfNamed(selection);

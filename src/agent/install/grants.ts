@@ -13,7 +13,7 @@ import type { ClusterInspector } from "../../ports/inspector.ts";
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
-export async function holdsRole(
+export async function hasAllPermissionsOfRole(
   denied: Permission,
   user: string | undefined,
   manifests: readonly Manifest[],
@@ -26,9 +26,9 @@ export async function holdsRole(
       : { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name };
   let role = manifests.find((each) => objectKey(each.id) === objectKey(id))?.body;
   if (role === undefined) {
-    const seen = await inspector.cluster.read({ id, apiVersion: `${RBAC_GROUP}/v1` });
-    if (seen.kind !== "present") return false;
-    role = seen.object;
+    const observed = await inspector.cluster.read({ id, apiVersion: `${RBAC_GROUP}/v1` });
+    if (observed.kind !== "present") return false;
+    role = observed.object;
   }
   if (verb === "escalate" && objectAt(role, "aggregationRule") !== undefined) return false;
   const granted = permissionsIn(role, namespace);

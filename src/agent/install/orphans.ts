@@ -3,7 +3,7 @@ import type { Mode } from "../../core/base/mode.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { ANY_KIND, applySetId } from "../../core/inventory/apply-set.ts";
 import { isMember } from "../../core/inventory/membership.ts";
-import { parentId, readParent } from "../../core/inventory/stack-parent.ts";
+import { readStoredState, stateConfigMapId } from "../../core/inventory/stack-parent.ts";
 import { readStatus } from "../../core/inventory/status-text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
@@ -14,7 +14,7 @@ import {
   parseKind,
   parseObjectId,
 } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
 import { modeIn } from "../../core/plan/model/mode.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { memberLabel } from "../runtime/selections.ts";
@@ -26,7 +26,7 @@ interface Orphan extends ObjectId {
 }
 
 /** A stack's objects and recorded kinds in the cluster, apart from the objects in Git. */
-export interface Leftovers {
+export interface StackOrphans {
   readonly leaving: readonly Orphan[];
   /** The kinds in the inventory. */
   readonly recordedKinds?: readonly string[];
@@ -44,13 +44,15 @@ interface Options {
  */
 export async function findOrphans(
   stack: StackConfig,
-  { manifests }: Pick<Desired, "manifests">,
+  { manifests }: Pick<DesiredState, "manifests">,
   { agent, cluster, sha256 }: Options,
-): Promise<Leftovers> {
-  const ids = [stack.name, ...stack.renamedFrom].map((name) => parentId(name, agent.namespace));
-  const seen = await cluster.readMany(ids.map((id) => ({ id, apiVersion: "v1" })));
-  const states = [...seen.values()].flatMap((each) =>
-    each.kind === "present" ? [readParent(each.object)] : [],
+): Promise<StackOrphans> {
+  const ids = [stack.name, ...stack.renamedFrom].map((name) =>
+    stateConfigMapId(name, agent.namespace),
+  );
+  const observed = await cluster.readMany(ids.map((id) => ({ id, apiVersion: "v1" })));
+  const states = [...observed.values()].flatMap((each) =>
+    each.kind === "present" ? [readStoredState(each.object)] : [],
   );
   const inStatus = states
     .flatMap(({ status }) => readStatus(status) ?? [])

@@ -3,10 +3,10 @@ import { uniqueBy } from "../../core/base/collections.ts";
 import { groupBy } from "../../core/base/group-by.ts";
 import type { Mode } from "../../core/base/mode.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { findDependentKinds, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
+import { findDependentKinds, indexAssociations } from "../../core/graph/associations/catalogue.ts";
 import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type Permission, RBAC_GROUP } from "../../core/install/rbac.ts";
-import { parentId } from "../../core/inventory/stack-parent.ts";
+import { stateConfigMapId } from "../../core/inventory/stack-parent.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { isBuiltInKind } from "../../core/object/kind-family.ts";
@@ -19,13 +19,13 @@ import {
   parseKind,
 } from "../../core/object/object-id.ts";
 import type { ResourceNames } from "../../core/object/resource-names.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
 import { chooseMode, modeIn } from "../../core/plan/model/mode.ts";
 import { isProtectedKind } from "../../core/plan/policy/keep.ts";
 import { USED_BY_PODS } from "../../core/plan/prune/pod-use.ts";
 import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { compileTemplates, restartChoice, templateOf } from "../../core/restart/rules.ts";
-import { findOperatorSources, findSources } from "../../core/restart/sources.ts";
+import { findConfigSources, findOperatorSources } from "../../core/restart/sources.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import { findWorkloadNamespaces, namespacesOf } from "../../core/rollout/owned/scope.ts";
 import { OWNED_KINDS } from "../../core/rollout/pods/owner-index.ts";
@@ -34,14 +34,14 @@ import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import { POD_CONTROLLERS } from "../planning/pod-users.ts";
 import { kindKeyOf } from "../runtime/selections.ts";
 import { inputsSecretId } from "../source/input-history.ts";
-import type { Leftovers } from "./orphans.ts";
+import type { StackOrphans } from "./orphans.ts";
 
 type Kind = Pick<ObjectId, "group" | "kind">;
 
 /** The inputs from which a stack's permissions are computed. */
-export interface StackContent extends Leftovers {
+export interface StackContent extends StackOrphans {
   readonly stack: StackConfig;
-  readonly desired: Pick<Desired, "manifests" | "graph">;
+  readonly desired: Pick<DesiredState, "manifests" | "graph">;
 }
 
 /** By `Kind.group`. */
@@ -54,7 +54,7 @@ export interface StackPermissions {
 }
 
 /** Verbs on a kind. Without a namespace in the whole cluster, and without a name on every object. */
-interface Need extends Kind {
+interface AccessRule extends Kind {
   readonly verbs: readonly string[];
   readonly namespace?: string;
   readonly name?: string;
@@ -111,7 +111,7 @@ export function permissionsOf(
 }
 
 /** Names come from Git, and must not become wildcards. */
-function expand(needs: readonly Need[], resources: Resources): readonly Permission[] {
+function expand(needs: readonly AccessRule[], resources: Resources): readonly Permission[] {
   return needs.flatMap(({ verbs, group, kind, namespace = "", name = "", isOptional = false }) => {
     const resource = resources.get(kindKey({ group, kind }));
     if (resource === undefined || `${group}${resource.plural}`.includes("*")) return [];
@@ -131,12 +131,12 @@ function stateNeeds(
   { stack, desired }: StackContent,
   namespace: string,
   hasRestarts: boolean,
-): readonly Need[] {
-  const state = parentId(stack.name, namespace);
+): readonly AccessRule[] {
+  const state = stateConfigMapId(stack.name, namespace);
   const hasInputs =
     stack.substitute !== undefined ||
     desired.manifests.some(({ rendering }) => rendering !== undefined);
-  const needs: Need[] = [
+  const needs: AccessRule[] = [
     { ...state, verbs: [...READ, ...APPLY] },
     { ...LEASE, namespace, verbs: ["get", ...APPLY] },
   ];
@@ -144,7 +144,7 @@ function stateNeeds(
   if (hasInputs) needs.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
   // RBAC cannot limit a POST by name.
   if (hasRestarts || hasInputs) needs.push({ ...SECRET, namespace, verbs: ["create"] });
-  for (const earlier of stack.renamedFrom.map((name) => parentId(name, namespace))) {
+  for (const earlier of stack.renamedFrom.map((name) => stateConfigMapId(name, namespace))) {
     const ids = [earlier, inputsSecretId(earlier), { ...earlier, ...LEASE }];
     needs.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
   }
@@ -156,10 +156,10 @@ function stateNeeds(
  * distinguish a removed API from an unavailable one.
  */
 function definitionNeeds(
-  { desired, leaving, recordedKinds = [] }: StackContent,
+  { desired, leaving: orphans, recordedKinds = [] }: StackContent,
   resources: Resources,
-): readonly Need[] {
-  const members = [...desired.manifests.map(({ id }) => id), ...leaving];
+): readonly AccessRule[] {
+  const members = [...desired.manifests.map(({ id }) => id), ...orphans];
   const targets = desired.graph.edges.map(({ target }) => target);
   const custom = [...members, ...targets].filter(isCustomKind);
   // Without the lists, a member's kind that is no longer served holds every prune.
@@ -181,7 +181,7 @@ function isCustomKind(kind: Kind): boolean {
 }
 
 /** Observed objects need `create` and `patch` too: RBAC treats a dry run as a write. */
-function objectNeeds(manifest: Manifest, stack: StackConfig): readonly Need[] {
+function objectNeeds(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
   const { id } = manifest;
   const mode = modeInStack(id, modeIn(manifest.body), stack);
   const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
@@ -204,14 +204,14 @@ function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[
   return isProtected || mode === "off" || mode === "observe" ? [] : ["delete"];
 }
 
-function workloadNeeds({ id, body }: Manifest, { ownership }: StackConfig): readonly Need[] {
+function workloadNeeds({ id, body }: Manifest, { ownership }: StackConfig): readonly AccessRule[] {
   return [
     ...podNeeds(id, body),
     ...watchNeeds(id, autoscalerKindsOf(id, body, ownership.autoscalers)),
   ];
 }
 
-function podNeeds(id: ObjectId, body: JsonObject): readonly Need[] {
+function podNeeds(id: ObjectId, body: JsonObject): readonly AccessRule[] {
   const pods = podSelectionOf(body);
   if (pods === undefined) return [];
   return watchNeeds(
@@ -224,10 +224,10 @@ function podNeeds(id: ObjectId, body: JsonObject): readonly Need[] {
  * A claim's StorageClass shows whether it binds late, and a custom resource's pods may show its
  * running version.
  */
-function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
+function relatedNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
   const { versionPaths } = compileHealth(stack.health);
   const gated = findVersionGated(desired.graph.edges);
-  return desired.manifests.flatMap(({ id, body }): readonly Need[] => {
+  return desired.manifests.flatMap(({ id, body }): readonly AccessRule[] => {
     if (kindKey(id) === "PersistentVolumeClaim") {
       return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH }];
     }
@@ -249,7 +249,7 @@ function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
  * A custom resource's health depends on the workloads that it owns. Intermediate owners are usually
  * in the resource's API group.
  */
-function ownedNeeds({ stack, desired }: StackContent, resources: Resources): readonly Need[] {
+function ownedNeeds({ stack, desired }: StackContent, resources: Resources): readonly AccessRule[] {
   const { health } = compileHealth(stack.health);
   const ids = desired.manifests.map(({ id }) => id);
   const targets = desired.graph.edges
@@ -272,7 +272,7 @@ function ownedNeeds({ stack, desired }: StackContent, resources: Resources): rea
   );
 }
 
-function watchNeeds({ namespace }: ObjectId, kinds: readonly Kind[]): readonly Need[] {
+function watchNeeds({ namespace }: ObjectId, kinds: readonly Kind[]): readonly AccessRule[] {
   return namespace === ""
     ? []
     : kinds.map(({ group, kind }) => ({ group, kind, namespace, verbs: WATCH }));
@@ -286,12 +286,15 @@ function stubOf({ group, kind, namespace, name }: ObjectId): JsonObject {
   };
 }
 
-function restartNeeds(manifest: Manifest, { secrets, associations }: StackConfig): readonly Need[] {
+function restartNeeds(
+  manifest: Manifest,
+  { secrets, associations }: StackConfig,
+): readonly AccessRule[] {
   const { id, body } = manifest;
   if (secrets.watch === "off" || restartChoice(body) === "off") return [];
   const template = templateOf(id, { templates: compileTemplates(secrets) });
-  const ofPods = template === undefined ? [] : findSources(body, template, secrets);
-  const ofOperator = findOperatorSources(manifest, resolveCatalogue(associations));
+  const ofPods = template === undefined ? [] : findConfigSources(body, template, secrets);
+  const ofOperator = findOperatorSources(manifest, indexAssociations(associations));
   return [...ofPods, ...ofOperator].map(({ kind }) => ({
     group: "",
     kind,
@@ -307,7 +310,7 @@ function restartNeeds(manifest: Manifest, { secrets, associations }: StackConfig
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
-function grantNeeds({ id, body }: Manifest): readonly Need[] {
+function grantNeeds({ id, body }: Manifest): readonly AccessRule[] {
   if (id.group !== RBAC_GROUP) return [];
   if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"] }];
   const [kind, name] = [textAt(body, "roleRef", "kind"), textAt(body, "roleRef", "name")];
@@ -315,8 +318,8 @@ function grantNeeds({ id, body }: Manifest): readonly Need[] {
 }
 
 /** Without these, installing again right after a commit would take away the permission to prune. */
-function orphanNeeds({ stack, leaving }: StackContent): readonly Need[] {
-  return leaving.flatMap(({ ownMode, ...id }) => {
+function orphanNeeds({ stack, leaving: orphans }: StackContent): readonly AccessRule[] {
+  return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
     return [...readNeeds(id), ...podNeeds(id, stubOf(id)), { ...id, verbs }];
@@ -324,7 +327,7 @@ function orphanNeeds({ stack, leaving }: StackContent): readonly Need[] {
 }
 
 /** A cluster-scoped object can be watched by name, but then a restarted agent cannot find it as an orphan. */
-function readNeeds(id: ObjectId): readonly Need[] {
+function readNeeds(id: ObjectId): readonly AccessRule[] {
   const wholeKind = { ...id, name: "", verbs: READ };
   return id.namespace === ""
     ? [
@@ -334,7 +337,7 @@ function readNeeds(id: ObjectId): readonly Need[] {
     : [wholeKind];
 }
 
-function dependencyNeeds({ stack, desired }: StackContent): readonly Need[] {
+function dependencyNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
   const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   const targets = desired.graph.edges.filter(
     ({ informational, target }) => !informational && !inGit.has(objectKey(target)),
@@ -352,10 +355,10 @@ function dependencyNeeds({ stack, desired }: StackContent): readonly Need[] {
 }
 
 /** An unready custom resource holds a prune until the pods show that they do not use the orphan. */
-function unreadyNeeds({ desired, leaving }: StackContent): readonly Need[] {
+function unreadyNeeds({ desired, leaving: orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
   if (!ids.some(isCustomKind)) return [];
-  const namespaces = new Set([...ids, ...leaving].map(({ namespace }) => namespace));
+  const namespaces = new Set([...ids, ...orphans].map(({ namespace }) => namespace));
   namespaces.delete("");
   return [...namespaces].map((namespace) => ({ ...parseKind("Pod"), namespace, verbs: ["list"] }));
 }
@@ -364,9 +367,9 @@ function unreadyNeeds({ desired, leaving }: StackContent): readonly Need[] {
  * Before a prune, the agent checks whether any pod uses the object. Without these permissions, it
  * checks only the stack's own rollouts.
  */
-function podUserNeeds({ stack, desired, leaving }: StackContent): readonly Need[] {
+function podUserNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
   if (!stack.prune.isEnabled) return [];
-  const used = [...desired.manifests.map(({ id }) => id), ...leaving].filter((id) =>
+  const used = [...desired.manifests.map(({ id }) => id), ...orphans].filter((id) =>
     USED_BY_PODS.has(kindKey(id)),
   );
   const kinds = ["Pod", ...POD_CONTROLLERS.map(kindKeyOf)].map(parseKind);
@@ -376,9 +379,9 @@ function podUserNeeds({ stack, desired, leaving }: StackContent): readonly Need[
 }
 
 /** A downgrade waits until the kinds that can refer to its object are read in each namespace of the stack. */
-function downgradeNeeds({ stack, desired, leaving }: StackContent): readonly Need[] {
+function downgradeNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
-  const used = new Set([...ids, ...leaving].map(({ namespace }) => namespace || stack.namespace));
+  const used = new Set([...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace));
   const allowed = stack.allow?.namespaces ?? [];
   return [...new Set(ids.map(kindKey))]
     .flatMap((kind) => findDependentKinds(kind, stack.associations))
@@ -397,7 +400,7 @@ function downgradeNeeds({ stack, desired, leaving }: StackContent): readonly Nee
 function tenantDependentNeeds(
   { stack, desired }: StackContent,
   others: readonly StackContent[],
-): readonly Need[] {
+): readonly AccessRule[] {
   const tenants = others.filter(
     ({ stack: other }) =>
       other.serviceAccount !== undefined && other.name !== stack.name && maySee(stack, other),
@@ -411,7 +414,7 @@ function tenantDependentNeeds(
 }
 
 /** The permissions to assess the readiness of an object outside the stack. */
-function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly Need[] {
+function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly AccessRule[] {
   const hasPods = podSelectionOf(stubOf(id), compileHealth(health).versionPaths) !== undefined;
   return [
     { ...id, verbs: READ },
@@ -426,9 +429,9 @@ function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly Need[] 
  *
  * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/registry/admissionregistration
  */
-function parameterNeeds({ desired }: StackContent): readonly Need[] {
+function parameterNeeds({ desired }: StackContent): readonly AccessRule[] {
   const all = desired.manifests.filter(({ id }) => id.group === "admissionregistration.k8s.io");
-  return all.flatMap(({ id, body }): readonly Need[] => {
+  return all.flatMap(({ id, body }): readonly AccessRule[] => {
     const kind = textAt(body, "spec", "paramKind", "kind");
     if (kind === undefined) return [];
     const group = groupOf(textAt(body, "spec", "paramKind", "apiVersion") ?? "");

@@ -3,7 +3,7 @@ import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import type { Membership } from "./membership.ts";
 
 /** How long a free Lease is left to the other replicas. */
-const VACANCY_MS_MAX = 12_000;
+const FREE_LEASE_WAIT_MS = 12_000;
 /** The pause in hand-overs after the other replicas left a stack without a leader. */
 const BACKOFF_MS = 300_000;
 
@@ -15,7 +15,7 @@ export class StackBalancer {
   /** Includes Leases that are being acquired, because all stacks try at the same time. */
   readonly #held = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
-  #keepsAllUntilMs = 0;
+  #noHandOverUntilMs = 0;
 
   constructor(members: Membership, stacks: number, clock: ClockPort) {
     this.#members = members;
@@ -36,7 +36,7 @@ export class StackBalancer {
   get hasSurplus(): boolean {
     return (
       this.#held.size > this.#members.shareOf(this.#stacks) &&
-      this.#clock.now() >= this.#keepsAllUntilMs &&
+      this.#clock.now() >= this.#noHandOverUntilMs &&
       this.#members.arePeersReady
     );
   }
@@ -52,8 +52,8 @@ export class StackBalancer {
       const nowMs = this.#clock.now();
       const sinceMs = this.#freeSinceMs.get(name) ?? nowMs;
       this.#freeSinceMs.set(name, sinceMs);
-      if (nowMs - sinceMs < VACANCY_MS_MAX) return false;
-      this.#keepsAllUntilMs = nowMs + BACKOFF_MS;
+      if (nowMs - sinceMs < FREE_LEASE_WAIT_MS) return false;
+      this.#noHandOverUntilMs = nowMs + BACKOFF_MS;
     }
     this.#held.add(name);
     return true;

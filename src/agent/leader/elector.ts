@@ -2,7 +2,7 @@ import { stackObjectName } from "../../core/base/stack-object-name.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import { orWarning } from "../runtime/errors.ts";
+import { warnOnApiError } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 
 /**
@@ -22,7 +22,7 @@ const RETRY_MS = 1_000;
 /** Shown as the holder while a free Lease is left to others. */
 const NEXT_HOLDER = "being elected";
 
-type Holding = Pick<LeasePort, "hold">;
+type LeaseAcquirer = Pick<LeasePort, "hold">;
 
 interface ElectorOptions {
   readonly stack: string;
@@ -67,7 +67,7 @@ export class LeaderElector {
   }
 
   /** Acquires or renews the Lease. @throws {ClusterError} */
-  async acquire(lease: Holding): Promise<LeaseState> {
+  async acquire(lease: LeaseAcquirer): Promise<LeaseState> {
     if (this.#leadsUntilMs === Number.POSITIVE_INFINITY) this.#leadsUntilMs = undefined;
     const state = await lease.hold(stackObjectName(this.#options.stack));
     this.observe(state);
@@ -75,9 +75,9 @@ export class LeaderElector {
   }
 
   /** Like `acquire`, but logs API errors. A Lease that cannot be renewed lasts until it expires. */
-  async tryAcquire(lease: Holding): Promise<void> {
+  async tryAcquire(lease: LeaseAcquirer): Promise<void> {
     const { log, stack } = this.#options;
-    const state = await orWarning(log, stack, async () => this.acquire(lease));
+    const state = await warnOnApiError(log, stack, async () => this.acquire(lease));
     if (state !== undefined) return;
     this.#nextAttemptMs = this.isLeader ? RETRY_MS : RENEW_MS;
     if (!this.isLeader) this.#stepDown();
@@ -131,7 +131,7 @@ export class LeaderElector {
   async release(lease: LeasePort): Promise<void> {
     const { log, stack } = this.#options;
     if (this.isLeader) {
-      await orWarning(log, stack, async () => lease.release(stackObjectName(stack)));
+      await warnOnApiError(log, stack, async () => lease.release(stackObjectName(stack)));
     }
   }
 

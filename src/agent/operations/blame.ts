@@ -3,7 +3,7 @@ import { ClusterError } from "../../core/base/errors.ts";
 import { Memos } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { Blame } from "../../core/documents/blame.ts";
-import type { RefusalStatus } from "../../core/documents/status-document.ts";
+import type { ErrorStatus } from "../../core/documents/status-document.ts";
 import { keepLiveValues } from "../../core/inputs/generated/generated-fields.ts";
 import { appliedDigestOf } from "../../core/inputs/render-digest.ts";
 import { isMember } from "../../core/inventory/membership.ts";
@@ -16,15 +16,15 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../core/object/object-id.ts";
-import { buildIntent } from "../../core/plan/desired/intent.ts";
-import { findReleaseGrounds } from "../../core/plan/desired/released-paths.ts";
-import { findReleased } from "../../core/released/releases.ts";
+import { buildDesiredObject } from "../../core/plan/desired/intent.ts";
+import { findUnmanagedPathInputs } from "../../core/plan/desired/released-paths.ts";
+import { findUnmanagedPaths } from "../../core/released/releases.ts";
 import { type BlameInput, describeBlame } from "../../core/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** One stack's result for the object that `blame` names. */
-export type BlameAnswer =
+export type BlameResult =
   | { readonly kind: "found"; readonly blame: Blame }
   /** The object is in Git, but not in the cluster. */
   | { readonly kind: "missing"; readonly id: string; readonly stack: string }
@@ -32,12 +32,12 @@ export type BlameAnswer =
   | { readonly kind: "unmanaged"; readonly id: string }
   | { readonly kind: "unreadable"; readonly id: string; readonly reason: string }
   /** The object is neither in Git nor in the cluster, or Git cannot be read. */
-  | UnknownAnswer;
+  | UnknownResult;
 
-export interface UnknownAnswer {
+export interface UnknownResult {
   readonly kind: "unknown";
   readonly problems: readonly Problem[];
-  readonly refusal: RefusalStatus | undefined;
+  readonly refusal: ErrorStatus | undefined;
 }
 
 /**
@@ -47,18 +47,19 @@ export interface UnknownAnswer {
  * stack's namespace.
  * @throws {ClusterError}
  */
-export async function blameObject(stack: Reconciler, asked: ObjectId): Promise<BlameAnswer> {
+export async function blameObject(stack: Reconciler, requested: ObjectId): Promise<BlameResult> {
   await stack.source.fetch();
   await stack.source.activate();
-  const manifest = findManifest(stack.source.desired?.manifests ?? [], asked);
-  const ref = await findRef(stack, asked, manifest);
-  if (ref === undefined) return unknownAnswer(stack);
+  const manifest = findManifest(stack.source.desired?.manifests ?? [], requested);
+  const ref = await findRef(stack, requested, manifest);
+  if (ref === undefined) return unknownResult(stack);
   const id = objectKey(ref.id);
-  const sighting = await stack.setup.ports.cluster.read(ref);
-  if (sighting.kind === "present") return blameLive(stack, ref.id, sighting.object, manifest);
-  if (sighting.kind === "unreadable") return { kind: "unreadable", id, reason: sighting.reason };
+  const observation = await stack.setup.ports.cluster.read(ref);
+  if (observation.kind === "present") return blameLive(stack, ref.id, observation.object, manifest);
+  if (observation.kind === "unreadable")
+    return { kind: "unreadable", id, reason: observation.reason };
   return manifest === undefined
-    ? unknownAnswer(stack)
+    ? unknownResult(stack)
     : { kind: "missing", id, stack: stack.setup.config.name };
 }
 
@@ -67,11 +68,11 @@ async function blameLive(
   id: ObjectId,
   live: JsonObject,
   manifest: Manifest | undefined,
-): Promise<BlameAnswer> {
+): Promise<BlameResult> {
   const { rules } = stack.setup;
   const isOurs = manifest !== undefined || isMember(live, rules);
   if (!isOurs) return { kind: "unmanaged", id: objectKey(id) };
-  const git = manifest === undefined ? undefined : await readGit(stack, live, manifest);
+  const git = manifest === undefined ? undefined : await readDesired(stack, live, manifest);
   const input = { id, live, manifest, git, rules, secrets: stack.source.inputs.secrets };
   const { fields } = describeBlame(input);
   if (fields.some((each) => !each.setByGit || each.desired !== undefined)) await readSecrets(stack);
@@ -99,7 +100,7 @@ async function readSecrets({ cache, otherStacks, source: { active } }: Reconcile
  * The desired object and its unmanaged paths. As for drift, the baseline is the commit that the
  * object was last applied from.
  */
-async function readGit(
+async function readDesired(
   stack: Reconciler,
   live: JsonObject,
   manifest: Manifest,
@@ -108,14 +109,14 @@ async function readGit(
   const { applied, revision } = await readApplied(stack, live, manifest);
   const autoscalers = await listAutoscalers(ports.cluster, live, rules.autoscalers);
   const desired = { manifests: stack.source.desired?.manifests ?? [] };
-  const grounds = findReleaseGrounds({ autoscalers, desired, nowMs: ports.clock.now(), rules });
+  const inputs = findUnmanagedPathInputs({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const fields = applied.rendering?.generated ?? [];
   const { body } = keepLiveValues({ body: applied.body, fields, live: [live] }, new Map());
   const stamp = { rules, revision, digest: ports.digest, memos: new Memos() };
   return {
-    intent: buildIntent({ ...applied, body }, stamp).body,
+    desired: buildDesiredObject({ ...applied, body }, stamp).body,
     revision,
-    released: findReleased({ id: manifest.id, body: manifest.body, live }, grounds).paths,
+    released: findUnmanagedPaths({ id: manifest.id, body: manifest.body, live }, inputs).paths,
   };
 }
 
@@ -142,32 +143,33 @@ async function readApplied(
   return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : newest;
 }
 
-function findManifest(manifests: readonly Manifest[], asked: ObjectId): Manifest | undefined {
-  const exact = manifests.find(({ id }) => objectKey(id) === objectKey(asked));
-  if (exact !== undefined || asked.namespace !== "") return exact;
-  const alike = manifests.filter(
-    ({ id }) => objectKey({ ...id, namespace: "" }) === objectKey(asked),
+function findManifest(manifests: readonly Manifest[], requested: ObjectId): Manifest | undefined {
+  const exact = manifests.find(({ id }) => objectKey(id) === objectKey(requested));
+  if (exact !== undefined || requested.namespace !== "") return exact;
+  const sameName = manifests.filter(
+    ({ id }) => objectKey({ ...id, namespace: "" }) === objectKey(requested),
   );
-  return alike.length === 1 ? alike[0] : undefined;
+  return sameName.length === 1 ? sameName[0] : undefined;
 }
 
 /** Returns `undefined` if the object is not in Git and the cluster does not serve its kind. */
 async function findRef(
   stack: Reconciler,
-  asked: ObjectId,
+  requested: ObjectId,
   manifest: Manifest | undefined,
 ): Promise<ObjectRef | undefined> {
   if (manifest !== undefined) return { id: manifest.id, apiVersion: manifest.apiVersion };
-  const { group, kind } = asked;
+  const { group, kind } = requested;
   const served = await stack.setup.ports.cluster.findKind({ group, kind });
   if (served === undefined) return undefined;
-  const home = asked.namespace === "" ? stack.setup.config.namespace : asked.namespace;
-  const namespace = served.isNamespaced ? home : "";
+  const requestedNamespace =
+    requested.namespace === "" ? stack.setup.config.namespace : requested.namespace;
+  const namespace = served.isNamespaced ? requestedNamespace : "";
   const apiVersion = apiVersionOf({ group, version: served.version });
-  return { id: { ...asked, namespace }, apiVersion };
+  return { id: { ...requested, namespace }, apiVersion };
 }
 
-export function unknownAnswer(stack: Reconciler): UnknownAnswer {
+export function unknownResult(stack: Reconciler): UnknownResult {
   const problems = stack.source.desired === undefined ? stack.source.problems : [];
   return { kind: "unknown", problems, refusal: stack.errors.get("source") };
 }

@@ -19,26 +19,26 @@ import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
  * @param requested Without a namespace, the stack's namespace is used.
  * @throws {ClusterError}
  */
-export async function disownSource(
+export async function removeWaveOwners(
   stack: Pick<Reconciler, "setup">,
-  asked: ObjectId,
-  how: { readonly isDryRun: boolean },
+  requested: ObjectId,
+  options: { readonly isDryRun: boolean },
 ): Promise<StackDisown> {
-  const namespace = asked.namespace === "" ? stack.setup.config.namespace : asked.namespace;
-  const id = { ...asked, namespace };
-  return retryConflicts(async () => disownOnce(stack, id, how));
+  const namespace = requested.namespace === "" ? stack.setup.config.namespace : requested.namespace;
+  const id = { ...requested, namespace };
+  return retryConflicts(async () => removeWaveOwnersOnce(stack, id, options));
 }
 
-async function disownOnce(
+async function removeWaveOwnersOnce(
   { setup }: Pick<Reconciler, "setup">,
   id: ObjectId,
   { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<StackDisown> {
   const { cluster } = setup.ports;
   const ref = { id, apiVersion: "v1" };
-  const told = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
+  const common = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
   const source = liveOrThrow(await cluster.read(ref));
-  if (source === undefined) return { ...told, source: "absent", ...NOTHING };
+  if (source === undefined) return { ...common, source: "absent", ...NO_OWNERS };
   const owners = findWaveOwners(source);
   const ours: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] = [];
   for (const owner of owners) {
@@ -50,7 +50,7 @@ async function disownOnce(
     await cluster.patchOwnership({ ref, patch: planDisown(source, uids) });
   }
   return {
-    ...told,
+    ...common,
     source: "present",
     disowned: ours.map(({ key }) => key),
     finalizers: ours.filter(({ live }) => hasFinalizer(live)).map(({ key }) => key),
@@ -58,7 +58,7 @@ async function disownOnce(
   };
 }
 
-const NOTHING = { disowned: [], finalizers: [], kept: [] } as const;
+const NO_OWNERS = { disowned: [], finalizers: [], kept: [] } as const;
 
 /**
  * Returns the workload that an owner reference names, if its uid matches and it is a member of the
@@ -70,9 +70,11 @@ async function readOwner(
   namespace: string,
 ): Promise<JsonObject | undefined> {
   const id = { group: "apps", kind, namespace, name };
-  const seen = await ports.cluster.read({ id, apiVersion: "apps/v1" });
-  if (seen.kind !== "present") return undefined;
-  return uidOf(seen.object) === uid && isMember(seen.object, rules) ? seen.object : undefined;
+  const observed = await ports.cluster.read({ id, apiVersion: "apps/v1" });
+  if (observed.kind !== "present") return undefined;
+  return uidOf(observed.object) === uid && isMember(observed.object, rules)
+    ? observed.object
+    : undefined;
 }
 
 function keyOf({ kind, name }: WaveOwner, namespace: string): string {

@@ -8,20 +8,20 @@ import { readStateObject } from "../state/store.ts";
  * What identifies a stack in a cluster: the state ConfigMaps and ApplySet ids of its current and
  * earlier names.
  */
-export interface StackTraces {
+export interface StackIdentity {
   readonly name: string;
   readonly stateIds: readonly ObjectId[];
   readonly applySets: readonly string[];
   readonly ports: Pick<StackPorts, "cluster" | "ownCluster">;
 }
 
-export function tracesOf({
+export function identityOfStack({
   config,
   stateId,
-  earlierParents,
+  earlierStateIds: earlierParents,
   rules,
   ports,
-}: StackSetup): StackTraces {
+}: StackSetup): StackIdentity {
   return {
     name: config.name,
     stateIds: [stateId, ...earlierParents],
@@ -35,7 +35,7 @@ export function tracesOf({
  *
  * @throws {ClusterError} `no-such-stack` unless the cluster has the state or a member of one of the stacks.
  */
-export async function requireStack(stacks: readonly StackTraces[]): Promise<void> {
+export async function requireStackInCluster(stacks: readonly StackIdentity[]): Promise<void> {
   for (const { stateIds, ports } of stacks) {
     for (const id of stateIds) {
       if ((await readStateObject(ports.ownCluster, id)) !== undefined) return;

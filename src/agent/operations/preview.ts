@@ -1,4 +1,4 @@
-import { isSaidByGit } from "../../core/adopt/eligibility.ts";
+import { isAlreadyInGit } from "../../core/adopt/eligibility.ts";
 import type { StackDifferences } from "../../core/documents/difference.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { Drift } from "../../core/drift/drift.ts";
@@ -57,13 +57,13 @@ function isAdopted(
 ): boolean {
   const manifests = source.desired?.manifests ?? [];
   const manifest = manifests[indexOfKey(manifests, id)];
-  return manifest !== undefined && isSaidByGit(drift, manifest);
+  return manifest !== undefined && isAlreadyInGit(drift, manifest);
 }
 
 /**
  * The input of `adopt` for one stack. The drifts have unmasked values, which must not be printed.
  */
-export interface Adoptable {
+export interface AdoptableDrifts {
   readonly status: StackStatus;
   /** The manifests of the active revision. */
   readonly manifests: readonly Manifest[];
@@ -72,19 +72,19 @@ export interface Adoptable {
 }
 
 /** Drift classes in which the live value equals the one in Git. */
-const EQUAL: ReadonlySet<Drift["class"]> = new Set(["coowned", "legacy"]);
+const CLASSES_WITHOUT_DIFFERENCE: ReadonlySet<Drift["class"]> = new Set(["coowned", "legacy"]);
 
 /**
  * Finds the drift of a stack that could be copied into Git. Writes nothing. @throws {ClusterError}
  */
-export async function findAdoptable(stack: Reconciler): Promise<Adoptable> {
+export async function findAdoptableDrifts(stack: Reconciler): Promise<AdoptableDrifts> {
   await stack.source.fetch();
   const { status, drifts } = await stack.pass({ isPreview: true });
   const manifests = stack.source.desired?.manifests ?? [];
   const open = drifts.filter(
     ({ drift, action }) =>
       action !== "ignored" &&
-      !EQUAL.has(drift.class) &&
+      !CLASSES_WITHOUT_DIFFERENCE.has(drift.class) &&
       !isAdopted(stack, objectKey(drift.id), drift),
   );
   const isKnown = !stack.errors.has("cluster");

@@ -10,13 +10,13 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
  *
  * @throws {ClusterError} if the state ConfigMap cannot be read.
  */
-export async function readWatchedStatus(stack: Reconciler): Promise<StackStatus | undefined> {
+export async function readStatusWithLiveness(stack: Reconciler): Promise<StackStatus | undefined> {
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
   const { ports, rules } = stack.setup;
   const lease = await ports.ownCluster.read(leaseRef(stack.setup.stateId));
-  const parent = stack.state.current?.live;
+  const stateConfigMap = stack.state.current?.live;
   const { manager } = rules;
-  const watch = assessWatch({ lease, parent, manager, nowMs: ports.clock.now() });
+  const watch = assessWatch({ lease, parent: stateConfigMap, manager, nowMs: ports.clock.now() });
   return { ...withSuspension(status, stack.state.suspension), watch };
 }

@@ -36,20 +36,20 @@ interface SyncOptions {
  * @throws {ClusterError} for an API error that affects the whole stack.
  */
 export async function syncStack(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
-  const answered = await waitForHolder(stack, options);
-  if (answered !== undefined) return answered;
-  const atRest = options.isOnePass ? undefined : await syncToRest(stack, options);
+  const holderStatus = await waitForHolder(stack, options);
+  if (holderStatus !== undefined) return holderStatus;
+  const finalStatus = options.isOnePass ? undefined : await syncUntilSettled(stack, options);
   return await stack.elector.whileLeading(options.lease, async () => {
-    const status = atRest ?? (await syncOnce(stack, options));
+    const status = finalStatus ?? (await syncOnce(stack, options));
     await stack.flush();
-    return withOwnRefusals(stack, status);
+    return withOwnErrors(stack, status);
   });
 }
 
 /** Runs exactly one pass on the current tip. */
 async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   await stack.source.fetch();
-  const outcome = await stack.pass({ isOnly: true });
+  const outcome = await stack.pass({ isSinglePass: true });
   const { status } = outcome;
   options.onStatus(status, outcome);
   if (stack.elector.isLeader || status.inSync) return status;
@@ -59,7 +59,7 @@ async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackS
   );
 }
 
-async function syncToRest(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
+async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   const { clock } = stack.setup.ports;
   const ended = new AbortController();
   function end(): void {
@@ -73,12 +73,12 @@ async function syncToRest(stack: Reconciler, options: SyncOptions): Promise<Stac
     lease: options.lease,
     keepsLease: true,
     onStatus: options.onStatus,
-    isDone: ({ requeues }) => !requeues && stack.hasFinished && !stack.isWaitingForSibling,
+    isDone: ({ requeues }) => !requeues && stack.hasFinished && !stack.isWaitingForOtherStack,
   });
   stopTimer();
   options.signal.removeEventListener("abort", end);
-  const isCutShort = ended.signal.reason === TIMED_OUT && !stack.status.inSync;
-  return isCutShort ? { ...stack.status, timedOut: true } : stack.status;
+  const hasTimedOut = ended.signal.reason === TIMED_OUT && !stack.status.inSync;
+  return hasTimedOut ? { ...stack.status, timedOut: true } : stack.status;
 }
 
 /**
@@ -102,11 +102,11 @@ async function waitForHolder(
       stack.setup,
     );
     if (state.kind === "held") return undefined;
-    if (holder === "") await beginToWait(stack, state.holder);
+    if (holder === "") await startWaiting(stack, state.holder);
     if (holder === "") firstExpiryMs = state.expiresAtMs;
     holder = state.holder;
-    const answer = await askHolder(stack, options, state.expiresAtMs > firstExpiryMs);
-    if (answer !== undefined) return answer;
+    const finalStatus = await readHolderStatus(stack, options, state.expiresAtMs > firstExpiryMs);
+    if (finalStatus !== undefined) return finalStatus;
     await pause(clock, HOLDER_POLL_MS);
   }
   const status = await stack.state.readStatus();
@@ -154,7 +154,7 @@ export async function withTimeout<Result>(
  * Returns the holder's status if it is final. A killed holder leaves a status too, so it counts
  * only if the Lease has been renewed since (`isAlive`).
  */
-async function askHolder(
+async function readHolderStatus(
   stack: Reconciler,
   { onStatus, hasConfirmed }: SyncOptions,
   isAlive: boolean,
@@ -162,19 +162,23 @@ async function askHolder(
   stack.state.invalidate();
   const status = (await stack.state.readStatus()) ?? stack.status;
   onStatus(status);
-  if (stack.errors.has("source")) return withOwnRefusals(stack, status);
-  const isUnheard =
+  if (stack.errors.has("source")) return withOwnErrors(stack, status);
+  const isConfirmationPending =
     hasConfirmed && status.orphans.some(({ confirm }) => confirm === stack.source.tip);
   // The holder has yet to see a confirmed reset.
   const isOutdated =
     stack.state.current?.content.revision === stack.source.tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");
   const isDone =
-    isAlive && !isOutdated && status.tip === stack.source.tip && isAtRest(status) && !isUnheard;
+    isAlive &&
+    !isOutdated &&
+    status.tip === stack.source.tip &&
+    isAtRest(status) &&
+    !isConfirmationPending;
   return isDone ? status : undefined;
 }
 
-async function beginToWait(stack: Reconciler, holder: string): Promise<void> {
+async function startWaiting(stack: Reconciler, holder: string): Promise<void> {
   const name = stack.setup.config.name;
   stack.setup.ports.log.info("a running agent holds the stack's Lease; waiting for it to sync", {
     stack: name,
@@ -187,7 +191,7 @@ async function beginToWait(stack: Reconciler, holder: string): Promise<void> {
  * Adds this process's own errors, such as a failed fetch, to a status that another agent may have
  * written.
  */
-function withOwnRefusals(stack: Reconciler, status: StackStatus): StackStatus {
+function withOwnErrors(stack: Reconciler, status: StackStatus): StackStatus {
   const own = stack.errors
     .list()
     .filter(({ message }) => !status.refusals.some((each) => each.message === message));

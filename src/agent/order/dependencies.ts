@@ -3,7 +3,7 @@ import { AgentError } from "../../core/base/errors.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { withoutReady } from "../../core/documents/status-predicates.ts";
-import type { Desired, StackWait } from "../../core/plan/model/look.ts";
+import type { DesiredState, StackWait } from "../../core/plan/model/look.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import { withDependencies } from "../../core/stacks/related.ts";
 import { checkDependency, waitForStack } from "../../core/stacks/rollout.ts";
@@ -12,7 +12,7 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { OtherStacks } from "../siblings/other-stacks.ts";
 
 /** How long a result is reused, and so how often a held stack reads its dependencies. */
-const ANSWER_MS = 2_000;
+const RESULT_TTL_MS = 2_000;
 
 /**
  * How long a sync waits for a missing kind after the dependencies have rolled out. The server's discovery, our cache of
@@ -27,7 +27,7 @@ interface Parts {
   readonly currentStatus: () => StackStatus;
 }
 
-interface Answer {
+interface CheckResult {
   readonly revision: string;
   readonly waits: readonly StackWait[];
   readonly untilMs: number;
@@ -38,11 +38,11 @@ interface Answer {
 export class StackDependencies {
   readonly #parts: Parts;
   readonly #stacks: readonly StackConfig[];
-  #answer: Answer | undefined;
+  #result: CheckResult | undefined;
   #isReading = false;
   /** The dependencies that hold the current pass. Empty if the pass did not need to check. */
   #waits: readonly StackWait[] = [];
-  #opened: { readonly revision: string; readonly atMs: number } | undefined;
+  #unblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
 
   constructor(parts: Parts) {
@@ -63,28 +63,28 @@ export class StackDependencies {
   }
 
   get retryAtMs(): number | undefined {
-    const atMs = (this.#opened?.atMs ?? -Infinity) + NEW_KIND_MS;
+    const atMs = (this.#unblocked?.atMs ?? -Infinity) + NEW_KIND_MS;
     const missesKind =
       this.#passAtMs < atMs &&
       withoutReady(this.#parts.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
     return missesKind || this.#waits.length > 0
-      ? this.#parts.setup.ports.clock.now() + ANSWER_MS
+      ? this.#parts.setup.ports.clock.now() + RESULT_TTL_MS
       : undefined;
   }
 
   /** Starts a pass with the last result, if it is still valid. */
-  begin({ revision }: Desired): readonly StackWait[] | "unread" {
+  begin({ revision }: DesiredState): readonly StackWait[] | "unread" {
     if (this.#stacks.length === 0) return this.#waits;
     this.#passAtMs = this.#parts.setup.ports.clock.now();
-    const answer = this.#answer;
+    const result = this.#result;
     const isValid =
-      answer?.revision === revision &&
-      this.#passAtMs < answer.untilMs &&
-      answer.localProgress === this.#parts.otherStacks.localProgress(this.#stacks);
-    this.#waits = isValid ? answer.waits : [];
-    return isValid ? answer.waits : "unread";
+      result?.revision === revision &&
+      this.#passAtMs < result.untilMs &&
+      result.localProgress === this.#parts.otherStacks.localProgress(this.#stacks);
+    this.#waits = isValid ? result.waits : [];
+    return isValid ? result.waits : "unread";
   }
 
   /**
@@ -92,7 +92,7 @@ export class StackDependencies {
    *
    * @param isOnlyPass A single pass cannot wait for the leaders' reports, and may be of a commit that they never see.
    */
-  async read(desired: Desired, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+  async read(desired: DesiredState, isOnlyPass: boolean): Promise<readonly StackWait[]> {
     const waits = this.#isReading
       ? undefined
       : await this.#parts.requests.run({
@@ -105,7 +105,7 @@ export class StackDependencies {
     return this.#waits;
   }
 
-  async #read(desired: Desired, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+  async #read(desired: DesiredState, isOnlyPass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
     const localProgress = this.#parts.otherStacks.localProgress(this.#stacks);
     this.#isReading = true;
@@ -116,25 +116,25 @@ export class StackDependencies {
     });
     const waits = found.filter((each) => each !== undefined);
     const atMs = this.#parts.setup.ports.clock.now();
-    if (waits.length > 0) this.#opened = undefined;
-    else if (this.#opened?.revision !== revision) this.#opened = { revision, atMs };
-    this.#answer = { revision, waits, localProgress, untilMs: atMs + ANSWER_MS };
+    if (waits.length > 0) this.#unblocked = undefined;
+    else if (this.#unblocked?.revision !== revision) this.#unblocked = { revision, atMs };
+    this.#result = { revision, waits, localProgress, untilMs: atMs + RESULT_TTL_MS };
     return waits;
   }
 
   async #check(
     stack: StackConfig,
-    desired: Desired,
+    desired: DesiredState,
     isOnlyPass: boolean,
   ): Promise<StackWait | undefined> {
     const { otherStacks, setup } = this.#parts;
     try {
-      const seen = isOnlyPass
-        ? { status: await otherStacks.plan(stack), isAttended: true }
+      const observed = isOnlyPass
+        ? { status: await otherStacks.plan(stack), hasAgent: true }
         : await otherStacks.readStatus(stack);
-      const tip = await otherStacks.findTip(stack, `${desired.revision} ${seen.status.tip}`);
+      const tip = await otherStacks.findTip(stack, `${desired.revision} ${observed.status.tip}`);
       return checkDependency(
-        { ...seen, tip, isVisible: maySee(setup.config, stack) },
+        { ...observed, tip, isVisible: maySee(setup.config, stack) },
         desired.graph,
       );
     } catch (error) {

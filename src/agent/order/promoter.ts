@@ -14,7 +14,7 @@ import {
 import { rolloutOf } from "../../core/stacks/rollout.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { PromotionPort } from "../../ports/promotion-port.ts";
-import type { PublishContext } from "../publish/context.ts";
+import type { PublisherContext } from "../publish/context.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import type { OtherStacks } from "../siblings/other-stacks.ts";
@@ -26,7 +26,7 @@ const BACKOFF: Backoff = { firstMs: 60_000 };
 /** If the health is unknown for this long, the healthy period starts again. */
 const UNKNOWN_MS_MAX = 30_000;
 
-interface Parts extends Pick<PublishContext, "setup" | "currentStatus" | "elector" | "queue"> {
+interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly otherStacks: Pick<OtherStacks, "readStatus">;
 }
 
@@ -82,9 +82,9 @@ export class Promoter {
     const { elector, setup } = this.#parts;
     while (!signal.aborted) {
       const commit = this.#parts.currentStatus().revision;
-      const isOpen = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
+      const isPending = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
       if (!elector.isLeader) this.#healthy = undefined;
-      else if (isOpen) {
+      else if (isPending) {
         const outcome = await this.#check(target, commit);
         if (outcome !== undefined) this.#report({ branch: target.branch, commit, ...outcome });
       }

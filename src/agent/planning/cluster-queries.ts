@@ -6,23 +6,23 @@ import {
   objectKey,
   versionOf,
 } from "../../core/object/object-id.ts";
-import type { Sighting } from "../../core/object/sighting.ts";
+import type { Observation } from "../../core/object/sighting.ts";
 import type {
-  DryRunAnswer,
+  DryRunResult,
   EarlierManifest,
   FoundDependents,
   ListedPods,
-  ProbeAnswer,
+  ProbeResult,
 } from "../../core/plan/model/look.ts";
-import type { Question } from "../../core/plan/model/plan.ts";
-import type { SourceReading } from "../../core/restart/source-view.ts";
+import type { Query } from "../../core/plan/model/plan.ts";
+import type { ConfigSourceRead } from "../../core/restart/source-view.ts";
 import { quoteLastWarning } from "../../core/rollout/owned/warning-event.ts";
 import {
   labelSelectorText,
   type PodSelection,
   podSelectionOf,
 } from "../../core/rollout/pods/selector.ts";
-import type { RolloutReading } from "../../core/rollout/reading.ts";
+import type { RolloutStatus } from "../../core/rollout/reading.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { type ClusterCache, NO_FACTS } from "../cache/cluster-cache.ts";
 import type { OwnedLists } from "../cache/owned-lists.ts";
@@ -31,22 +31,22 @@ import { podSelection } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
-export type QueryAnswer = { readonly object: ObjectKey } & (
-  | { readonly ask: "object"; readonly value: Sighting; readonly reading?: RolloutReading }
-  | { readonly ask: "source"; readonly value: SourceReading }
+export type QueryResult = { readonly object: ObjectKey } & (
+  | { readonly ask: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }
+  | { readonly ask: "source"; readonly value: ConfigSourceRead }
   | { readonly ask: "dependents"; readonly value: FoundDependents }
   | { readonly ask: "siblings" }
   | { readonly ask: "pods"; readonly key: string; readonly value: ListedPods }
   | { readonly ask: "warning"; readonly key: string; readonly value: string }
-  | { readonly ask: "at-version"; readonly key: string; readonly value: Sighting }
-  | { readonly ask: "dry-run"; readonly key: string; readonly value: DryRunAnswer }
-  | { readonly ask: "probe"; readonly key: string; readonly value: ProbeAnswer }
+  | { readonly ask: "at-version"; readonly key: string; readonly value: Observation }
+  | { readonly ask: "dry-run"; readonly key: string; readonly value: DryRunResult }
+  | { readonly ask: "probe"; readonly key: string; readonly value: ProbeResult }
   | { readonly ask: "manifest-at"; readonly key: string; readonly value: EarlierManifest }
 );
 
-export type Query<Type extends Question["ask"]> = Extract<Question, { readonly ask: Type }>;
+export type QueryOf<Type extends Query["ask"]> = Extract<Query, { readonly ask: Type }>;
 
-export type ClusterQuery = Query<
+export type ClusterQuery = QueryOf<
   "object" | "at-version" | "source" | "rollout" | "pods" | "warning" | "dry-run" | "probe"
 >;
 
@@ -66,7 +66,7 @@ export async function queryCluster(
   query: ClusterQuery,
   ports: Ports,
   scope: RolloutScope,
-): Promise<QueryAnswer> {
+): Promise<QueryResult> {
   const { cluster } = ports;
   const { ask, ref } = query;
   const object = objectKey(ref.id);
@@ -76,12 +76,12 @@ export async function queryCluster(
     case "rollout":
       return { ask: "object", object, ...(await readRollout(ref, ports, scope)) };
     case "source": {
-      const seen = await read(ref, cluster);
-      const sighting =
-        seen.kind === "not-served"
+      const observed = await read(ref, cluster);
+      const observation =
+        observed.kind === "not-served"
           ? ({ kind: "unreadable", reason: "the cluster does not serve its kind" } as const)
-          : seen;
-      return { ask, object, value: { isFresh: true, sighting } };
+          : observed;
+      return { ask, object, value: { isFresh: true, observation } };
     }
     case "at-version":
       return { ask, object, key: query.key, value: await read(ref, cluster) };
@@ -101,11 +101,11 @@ export async function queryCluster(
   }
 }
 
-async function read(ref: ObjectRef, cluster: ClusterPort): Promise<Sighting> {
+async function read(ref: ObjectRef, cluster: ClusterPort): Promise<Observation> {
   return cluster.read(ref).catch(asUnreadable);
 }
 
-function asUnreadable(error: unknown): Sighting {
+function asUnreadable(error: unknown): Observation {
   if (!(error instanceof ClusterError)) throw error;
   return { kind: "unreadable", reason: error.message };
 }
@@ -114,7 +114,7 @@ async function readRollout(
   ref: ObjectRef,
   { cluster, clock }: Ports,
   { paths, cache, lists }: RolloutScope,
-): Promise<{ readonly value: Sighting; readonly reading?: RolloutReading }> {
+): Promise<{ readonly value: Observation; readonly rollout?: RolloutStatus }> {
   const readAtMs = clock.now();
   try {
     const served = await cluster.findKind({
@@ -130,7 +130,7 @@ async function readRollout(
     const related = wanted && (await listRelated(wanted, cluster));
     return {
       value,
-      reading: {
+      rollout: {
         object,
         ...pods,
         related,
@@ -149,7 +149,7 @@ async function readPods(
   ref: ObjectRef,
   wanted: PodSelection | undefined,
   cluster: ClusterPort,
-): Promise<Pick<RolloutReading, "pods" | "replicaSets">> {
+): Promise<Pick<RolloutStatus, "pods" | "replicaSets">> {
   if (wanted === undefined) return { pods: [], replicaSets: [] };
   const labelSelector = labelSelectorText(wanted.selector);
   const { namespace } = ref.id;
@@ -163,7 +163,7 @@ async function readPods(
 }
 
 async function readWarning(
-  { ref, uid }: Query<"warning">,
+  { ref, uid }: QueryOf<"warning">,
   cluster: ClusterPort,
   { managers }: RolloutScope,
 ): Promise<string> {
@@ -185,9 +185,9 @@ async function readWarning(
 }
 
 export async function dryRun(
-  { ref, body }: Pick<Query<"dry-run">, "ref" | "body">,
+  { ref, body }: Pick<QueryOf<"dry-run">, "ref" | "body">,
   cluster: ClusterPort,
-): Promise<DryRunAnswer> {
+): Promise<DryRunResult> {
   try {
     const { object } = await cluster.apply({ ref, body, isDryRun: true });
     return { kind: "accepted", object };
@@ -198,7 +198,7 @@ export async function dryRun(
   }
 }
 
-async function probe({ ref, body }: Query<"probe">, cluster: ClusterPort): Promise<ProbeAnswer> {
+async function probe({ ref, body }: QueryOf<"probe">, cluster: ClusterPort): Promise<ProbeResult> {
   try {
     return { kind: "clean", object: await cluster.probeCreate({ ref, body }) };
   } catch (error) {

@@ -5,7 +5,7 @@ import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
 import { APPLY_SET_KEYS, type ApplySetScope } from "../../core/inventory/apply-set.ts";
-import { readParent, toolOf } from "../../core/inventory/stack-parent.ts";
+import { readStoredState, toolOf } from "../../core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { mayDeclareVersion, WORKLOAD_KINDS } from "../../core/object/kind-family.ts";
 import { idOf, labelOf } from "../../core/object/live-object.ts";
@@ -17,10 +17,10 @@ import {
   objectKey,
   parseKind,
 } from "../../core/object/object-id.ts";
-import type { FoundDependents, UnseenKind } from "../../core/plan/model/look.ts";
+import type { FoundDependents, UnlistedKind } from "../../core/plan/model/look.ts";
 import type { ScopedCluster } from "../access/scoped-cluster.ts";
 import { memberLabel } from "../runtime/selections.ts";
-import type { SiblingSetup, StackSetup } from "../runtime/setup.ts";
+import type { OtherStackSetup, StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 
 /** A kind with more objects counts as a failed list. */
@@ -41,7 +41,7 @@ type OwnState = Pick<StateStore, "memberSets" | "current">;
  * Finds the objects that may depend on targets whose version is about to go down: kinds that can refer to a target, and members of
  * other stacks, which may have a `lockstep.dev/after` annotation.
  */
-export async function answerDependents(
+export async function searchDependents(
   setup: StackSetup,
   state: OwnState,
   targets: readonly ObjectId[],
@@ -61,8 +61,8 @@ export async function answerDependents(
   for (const target of kinds) {
     const referring = findDependentKinds(target, setup.rules.associations);
     const found = await run(referring.map((kind) => ({ cluster, kind, labelSelector: "" })));
-    const unseen = [...others.unseen, ...members.unseen];
-    byKind.set(target, join([found, { objects: ofOthers, unseen }]));
+    const listFailures = [...others.unseen, ...members.unseen];
+    byKind.set(target, join([found, { objects: ofOthers, unseen: listFailures }]));
   }
   return new Map(targets.map((id) => [objectKey(id), byKind.get(kindKey(id)) ?? join([])]));
 }
@@ -70,7 +70,7 @@ export async function answerDependents(
 interface MemberSearches {
   readonly searches: readonly Search[];
   /** Set if state ConfigMaps could not be read, although that is permitted. */
-  readonly unseen: readonly UnseenKind[];
+  readonly unseen: readonly UnlistedKind[];
 }
 
 /**
@@ -101,7 +101,7 @@ async function findMemberSearches(
     const foreign = states
       .filter((each) => toolOf(each) === "lockstep")
       .filter((each) => !known.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
-      .flatMap((each) => readParent(each).scope.kinds);
+      .flatMap((each) => readStoredState(each).scope.kinds);
     const guessed = [...WORKLOAD_KINDS, ...(state.current?.content.scope.kinds ?? [])];
     const searches: Search[] = [...new Set(isComplete ? foreign : [...foreign, ...guessed])]
       .filter(canDepend)
@@ -111,59 +111,62 @@ async function findMemberSearches(
         labelSelector,
         ...(!isComplete && { wherePermitted: [] }),
       }));
-    const ofSiblings = await pLimit(setup.concurrency).map(visible, async (sibling) => {
-      const scope = await readScope(sibling, setup);
-      const { config, applySetId } = sibling;
+    const ofOtherStacks = await pLimit(setup.concurrency).map(visible, async (other) => {
+      const scope = await readScope(other, setup);
+      const { config, applySetId } = other;
       const referring = targetKinds.flatMap((each) =>
         findDependentKinds(each, config.associations).filter((kind) => scope.kinds.includes(kind)),
       );
-      const theirs = setup.clusterFor(config);
+      const otherCluster = setup.clusterFor(config);
       return [...new Set([...scope.kinds.filter(canDepend), ...referring])].map((kind) => ({
-        cluster: theirs,
+        cluster: otherCluster,
         kind,
-        labelSelector: memberLabel(applySetId, ...sibling.earlierSets),
+        labelSelector: memberLabel(applySetId, ...other.earlierSets),
         wherePermitted: scope.namespaces,
       }));
     });
-    return { searches: [...searches, ...ofSiblings.flat()], unseen: [] };
+    return { searches: [...searches, ...ofOtherStacks.flat()], unseen: [] };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return { searches: [], unseen: [unseenOf("ConfigMap", error)] };
+    return { searches: [], unseen: [listFailureOf("ConfigMap", error)] };
   }
 }
 
 /** @throws {ClusterError} */
-async function readScope({ stateId }: SiblingSetup, { ports }: StackSetup): Promise<ApplySetScope> {
-  const seen = await ports.ownCluster.read({ id: stateId, apiVersion: "v1" });
-  return seen.kind === "present"
-    ? readParent(seen.object).scope
+async function readScope(
+  { stateId }: OtherStackSetup,
+  { ports }: StackSetup,
+): Promise<ApplySetScope> {
+  const observed = await ports.ownCluster.read({ id: stateId, apiVersion: "v1" });
+  return observed.kind === "present"
+    ? readStoredState(observed.object).scope
     : { kinds: WORKLOAD_KINDS, namespaces: [] };
 }
 
 /** A kind that is not served has no objects. */
 async function search(wanted: Search): Promise<FoundDependents> {
   const { cluster, labelSelector, wherePermitted } = wanted;
-  const asked = parseKind(wanted.kind);
+  const groupKind = parseKind(wanted.kind);
   try {
-    const served = await cluster.findKind(asked);
+    const served = await cluster.findKind(groupKind);
     if (served === undefined) return join([]);
     const apiVersion = apiVersionOf(served);
-    const selection = { apiVersion, kind: asked.kind, namespace: "", name: "", labelSelector };
+    const selection = { apiVersion, kind: groupKind.kind, namespace: "", name: "", labelSelector };
     const objects =
       wherePermitted === undefined
         ? await cluster.list(selection)
         : (await cluster.listPermitted(selection, wherePermitted)).objects;
     if (objects.length <= OBJECTS_MAX) return { objects, unseen: [] };
     const reason = `there are more than ${OBJECTS_MAX}`;
-    return { objects: [], unseen: [{ ...asked, reason, isForbidden: false }] };
+    return { objects: [], unseen: [{ ...groupKind, reason, isForbidden: false }] };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     if (error.code === "unknown-kind") return join([]);
-    return { objects: [], unseen: [unseenOf(wanted.kind, error)] };
+    return { objects: [], unseen: [listFailureOf(wanted.kind, error)] };
   }
 }
 
-function unseenOf(kind: string, { message, code }: ClusterError): UnseenKind {
+function listFailureOf(kind: string, { message, code }: ClusterError): UnlistedKind {
   return { ...parseKind(kind), reason: message, isForbidden: code === "forbidden" };
 }
 

@@ -12,20 +12,20 @@ import { type PlannedPass } from "./planner-state.ts";
 /** Adds field diffs to the status of a preview. A change that the plan did not dry-run is dry-run here. */
 export async function addDiffs(
   status: StackStatus,
-  { plan, look }: PlannedPass,
+  { plan, snapshot }: PlannedPass,
   { ports, rules, concurrency }: StackSetup,
   secrets: SecretValues,
 ): Promise<StackStatus> {
   async function describe({ ref, pending }: ObjectPlan): Promise<Partial<ObjectStatus>> {
     if (pending?.step === undefined) return {};
     const { step, live } = pending;
-    const answer =
+    const result =
       live &&
-      (look.dryRuns.get(preflightKey(objectKey(ref.id), step.intentHash)) ??
-        (await dryRun({ ref, body: step.intent }, ports.cluster)));
+      (snapshot.dryRuns.get(preflightKey(objectKey(ref.id), step.desiredHash)) ??
+        (await dryRun({ ref, body: step.desired }, ports.cluster)));
     return diffChange(
       { ...pending, step },
-      answer?.kind === "accepted" ? answer.object : undefined,
+      result?.kind === "accepted" ? result.object : undefined,
       { manager: rules.manager, secrets },
     );
   }

@@ -3,7 +3,7 @@ import pLimit from "p-limit";
 import { ClusterError } from "../../core/base/errors.ts";
 import { resourceVersionOf } from "../../core/object/live-object.ts";
 import {
-  type ExternalReading,
+  type ExternalStatus,
   type ExternalTarget,
   externalKey,
 } from "../../core/rollout/versions/external.ts";
@@ -22,12 +22,12 @@ const POLL_MS_MIN = 100;
 
 const UNPOLLED = { answer: { kind: "unpolled" }, secretVersion: "" } as const;
 
-type Reading = Omit<ExternalReading, "source">;
+type PollResult = Omit<ExternalStatus, "source">;
 
 interface Polled {
   readonly target: ExternalTarget;
   readonly askedAtMs: number;
-  readonly reading: Reading;
+  readonly rollout: PollResult;
 }
 
 /** The versions of targets outside the cluster. They cannot be watched, so they are polled. */
@@ -41,13 +41,13 @@ export class ExternalTargets {
   }
 
   /** The cached results. Sends no request. */
-  read(): Map<string, ExternalReading> {
+  read(): Map<string, ExternalStatus> {
     const { config, ports } = this.#setup;
     const freshAfterMs = ports.clock.now() - Math.min(FRESH_MS, config.external.pollMs);
     return new Map(
-      [...this.#targets].map(([key, { reading, askedAtMs }]) => [
+      [...this.#targets].map(([key, { rollout: result, askedAtMs: polledAtMs }]) => [
         key,
-        { ...reading, source: askedAtMs > freshAfterMs ? "fresh" : "cache" },
+        { ...result, source: polledAtMs > freshAfterMs ? "fresh" : "cache" },
       ]),
     );
   }
@@ -55,12 +55,15 @@ export class ExternalTargets {
   async ask(
     targets: readonly ExternalTarget[],
     signal?: AbortSignal,
-  ): Promise<ReadonlyMap<string, ExternalReading>> {
+  ): Promise<ReadonlyMap<string, ExternalStatus>> {
     return new Map(
       await pLimit(CONCURRENCY).map(
         targets,
         async (target) =>
-          [externalKey(target), { ...(await this.#ask(target, signal)), source: "fresh" }] as const,
+          [
+            externalKey(target),
+            { ...(await this.#pollOne(target, signal)), source: "fresh" },
+          ] as const,
       ),
     );
   }
@@ -78,20 +81,21 @@ export class ExternalTargets {
     while (allow.length > 0 && !signal.aborted) {
       const oldestMs = Math.min(
         clock.now(),
-        ...[...this.#targets.values()].map(({ askedAtMs }) => askedAtMs),
+        ...[...this.#targets.values()].map(({ askedAtMs: polledAtMs }) => polledAtMs),
       );
       await pause(clock, Math.max(POLL_MS_MIN, oldestMs + pollMs - clock.now()), signal);
       if (signal.aborted) return;
       const due = [...this.#targets].filter(
-        ([, { askedAtMs }]) => clock.now() - askedAtMs >= pollMs,
+        ([, { askedAtMs: polledAtMs }]) => clock.now() - polledAtMs >= pollMs,
       );
-      const answers = await this.ask(
+      const results = await this.ask(
         due.map(([, { target }]) => target),
         signal,
       );
       if (
         due.some(
-          ([key, { reading }]) => !isDeepStrictEqual(reading.answer, answers.get(key)?.answer),
+          ([key, { rollout: result }]) =>
+            !isDeepStrictEqual(result.answer, results.get(key)?.answer),
         )
       ) {
         onChange();
@@ -99,35 +103,38 @@ export class ExternalTargets {
     }
   }
 
-  async #ask(target: ExternalTarget, signal: AbortSignal | undefined): Promise<Reading> {
+  async #pollOne(target: ExternalTarget, signal: AbortSignal | undefined): Promise<PollResult> {
     const key = externalKey(target);
-    const askedAtMs = this.#setup.ports.clock.now();
+    const polledAtMs = this.#setup.ports.clock.now();
     if (!this.#targets.has(key)) {
       if (this.#targets.size >= TARGETS_MAX) {
         return { answer: { kind: "unreachable", fault: "too-many" }, secretVersion: "" };
       }
       // It counts against the limit while its request runs.
-      this.#targets.set(key, { target, askedAtMs, reading: UNPOLLED });
+      this.#targets.set(key, { target, askedAtMs: polledAtMs, rollout: UNPOLLED });
     }
-    const reading = await this.#request(target, signal);
-    this.#targets.set(key, { target, askedAtMs, reading });
-    return reading;
+    const result = await this.#request(target, signal);
+    this.#targets.set(key, { target, askedAtMs: polledAtMs, rollout: result });
+    return result;
   }
 
   /** The Secret is read each time, so that a change to it counts at once. */
-  async #request({ ref, kind }: ExternalTarget, signal: AbortSignal | undefined): Promise<Reading> {
+  async #request(
+    { ref, kind }: ExternalTarget,
+    signal: AbortSignal | undefined,
+  ): Promise<PollResult> {
     const { config, ports } = this.#setup;
     try {
-      const seen = await ports.cluster.read(ref);
-      if (seen.kind !== "present") return UNPOLLED;
+      const observed = await ports.cluster.read(ref);
+      if (observed.kind !== "present") return UNPOLLED;
       const answer = await ports.external.ask({
         kind,
-        secret: seen.object,
+        secret: observed.object,
         allow: config.external.allow,
         endpoints: config.external.endpoints,
         signal,
       });
-      return { answer, secretVersion: resourceVersionOf(seen.object) };
+      return { answer, secretVersion: resourceVersionOf(observed.object) };
     } catch (error) {
       // The edge to the Secret reports the API error.
       if (!(error instanceof ClusterError)) throw error;

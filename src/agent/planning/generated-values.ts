@@ -12,7 +12,7 @@ import {
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { isJsonEqual, type JsonObject } from "../../core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Desired, EarlierManifest, Look } from "../../core/plan/model/look.ts";
+import type { DesiredState, EarlierManifest, Snapshot } from "../../core/plan/model/look.ts";
 
 /**
  * Puts live values into the fields that a chart generates. This happens for each plan rather than for each render, so a write
@@ -22,7 +22,7 @@ export class GeneratedValues {
   /** The last live version that had all its generated fields: a deleted Secret is recreated with its password. */
   #lastComplete = new Map<ObjectKey, JsonObject>();
   /** The planner caches by the identity of manifests. */
-  readonly #kept = new WeakMap<Manifest, Manifest>();
+  readonly #withLiveValues = new WeakMap<Manifest, Manifest>();
   readonly #findGenerating = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter((each) => fieldsOf(each).length > 0),
   );
@@ -30,7 +30,11 @@ export class GeneratedValues {
   /** By `manifestAtKey`: earlier manifests that have generated fields. */
   readonly #earlier = new Map<string, Manifest>();
   #active:
-    | { readonly desired: Desired; readonly generating: readonly Manifest[]; kept: Desired }
+    | {
+        readonly desired: DesiredState;
+        readonly generating: readonly Manifest[];
+        kept: DesiredState;
+      }
     | undefined;
 
   noteEarlier(key: string, manifest: EarlierManifest): void {
@@ -43,8 +47,8 @@ export class GeneratedValues {
    * Returns the snapshot with live values in its generated fields. Objects whose values differ from
    * the previous call are added to `changed`.
    */
-  keepIn(look: Look, changed: Set<ObjectKey>): Look {
-    const { desired } = look;
+  withLiveValues(snapshot: Snapshot, changed: Set<ObjectKey>): Snapshot {
+    const { desired } = snapshot;
     if (this.#active?.desired !== desired) {
       this.#active = {
         desired,
@@ -54,23 +58,23 @@ export class GeneratedValues {
     }
     const active = this.#active;
     for (const [key, each] of this.#earlier) {
-      if (look.earlier.get(key) !== each) this.#earlier.delete(key);
+      if (snapshot.earlier.get(key) !== each) this.#earlier.delete(key);
     }
     const objects = new Map(
       [...this.#earlier.values(), ...active.generating].map((each) => [
         each,
-        this.#describe(each, look),
+        this.#describe(each, snapshot),
       ]),
     );
     this.#remember(objects);
-    if (objects.size === 0) return look;
+    if (objects.size === 0) return snapshot;
     const replacements = new Map([...objects.values()].flatMap(findReplacements));
     const refused = new Map(desired.graph.refused);
     let isSame = active.kept !== desired;
     for (const [manifest, object] of objects) {
       const { body, conflicts } = keepLiveValues(object, replacements);
-      if (!isJsonEqual(this.#kept.get(manifest)?.body, body)) {
-        this.#kept.set(manifest, { ...manifest, body });
+      if (!isJsonEqual(this.#withLiveValues.get(manifest)?.body, body)) {
+        this.#withLiveValues.set(manifest, { ...manifest, body });
         changed.add(objectKey(manifest.id));
         isSame = false;
       }
@@ -87,22 +91,26 @@ export class GeneratedValues {
       active.kept = {
         ...desired,
         graph,
-        manifests: desired.manifests.map((each) => this.#kept.get(each) ?? each),
+        manifests: desired.manifests.map((each) => this.#withLiveValues.get(each) ?? each),
       };
     }
-    const kept = this.#kept;
+    const withLiveValues = this.#withLiveValues;
     function get(key: string): EarlierManifest | undefined {
-      const each = look.earlier.get(key);
-      return typeof each === "object" ? (kept.get(each) ?? each) : each;
+      const each = snapshot.earlier.get(key);
+      return typeof each === "object" ? (withLiveValues.get(each) ?? each) : each;
     }
-    return { ...look, desired: active.kept, earlier: { get, keys: () => look.earlier.keys() } };
+    return {
+      ...snapshot,
+      desired: active.kept,
+      earlier: { get, keys: () => snapshot.earlier.keys() },
+    };
   }
 
-  #describe(manifest: Manifest, { sightings }: Look): GeneratedObject {
+  #describe(manifest: Manifest, { observations }: Snapshot): GeneratedObject {
     const key = objectKey(manifest.id);
-    const sighting = sightings.get(key);
+    const observation = observations.get(key);
     const versions = [
-      sighting?.kind === "present" ? sighting.object : undefined,
+      observation?.kind === "present" ? observation.object : undefined,
       this.#lastComplete.get(key),
     ];
     return {
@@ -130,7 +138,7 @@ function fieldsOf({ rendering }: Manifest): readonly GeneratedField[] {
   return rendering?.generated ?? [];
 }
 
-function describeConflict({ id, place }: Manifest, { path }: GeneratedField): Problem {
+function describeConflict({ id, location: place }: Manifest, { path }: GeneratedField): Problem {
   return {
     where: place.file,
     what: `${objectKey(id)}: ${pathText(path)} mixes a generated value with text that changed, so its live value cannot be kept`,

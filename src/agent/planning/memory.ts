@@ -2,26 +2,26 @@ import { put } from "../../core/base/collections.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { ObjectFights } from "../../core/drift/fights/fight.ts";
 import { readFights, renderFights } from "../../core/inventory/fight-text.ts";
-import { EMPTY_PARENT, type StackParent } from "../../core/inventory/stack-parent.ts";
+import { EMPTY_STORED_STATE, type StoredState } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
-import { NO_MEMORY, type ObjectMemory } from "../../core/plan/model/look.ts";
+import { NO_HISTORY, type ObjectHistory } from "../../core/plan/model/look.ts";
 
-export type FightTexts = Pick<StackParent, "fights" | "restarts">;
+export type StoredFights = Pick<StoredState, "fights" | "restarts">;
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */
-export class Memory {
+export class HistoryStore {
   readonly #onChange: (key: ObjectKey) => void;
-  readonly #entries = new Map<ObjectKey, ObjectMemory>();
+  readonly #entries = new Map<ObjectKey, ObjectHistory>();
   /** The few entries with a fight, restarts, a finished Job or a backoff. */
-  readonly #notable = new Map<ObjectKey, ObjectMemory>();
-  #stored: FightTexts = EMPTY_PARENT;
+  readonly #withState = new Map<ObjectKey, ObjectHistory>();
+  #stored: StoredFights = EMPTY_STORED_STATE;
   #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
     this.#onChange = onChange;
   }
 
-  get entries(): ReadonlyMap<ObjectKey, ObjectMemory> {
+  get entries(): ReadonlyMap<ObjectKey, ObjectHistory> {
     return this.#entries;
   }
 
@@ -29,7 +29,7 @@ export class Memory {
     return this.#select(({ fights }) => fights.whole && fights);
   }
 
-  get endedJobs(): StackParent["endedJobs"] {
+  get endedJobs(): StoredState["endedJobs"] {
     return this.#select(({ ended }) => ended);
   }
 
@@ -38,7 +38,7 @@ export class Memory {
   }
 
   /** A single restart of a workload is not worth storing. */
-  get fightTexts(): FightTexts {
+  get storedFights(): StoredFights {
     const repeated = this.#select(({ restarts }) =>
       (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
     );
@@ -47,7 +47,7 @@ export class Memory {
 
   /** Whether a rejected write is about to be retried, because a prune may have freed its port, name or quota, or a webhook may be repaired. */
   get isRetrying(): boolean {
-    return [...this.#notable.values()].some(
+    return [...this.#withState.values()].some(
       ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > this.#plannedAtMs,
     );
   }
@@ -57,16 +57,16 @@ export class Memory {
     this.#plannedAtMs = atMs;
   }
 
-  set(key: ObjectKey, entry: ObjectMemory | undefined): void {
+  set(key: ObjectKey, entry: ObjectHistory | undefined): void {
     if (!put(this.#entries, key, entry)) return;
-    const notable =
+    const hasState =
       entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
-    put(this.#notable, key, notable && entry);
+    put(this.#withState, key, hasState && entry);
     this.#onChange(key);
   }
 
   /** Continues from what an earlier run or another leader stored. */
-  restore(status: StackStatus | undefined, { endedJobs }: StackParent): void {
+  restore(status: StackStatus | undefined, { endedJobs }: StoredState): void {
     if (status !== undefined) {
       for (const key of this.#entries.keys()) this.set(key, undefined);
       for (const object of status.objects) {
@@ -79,13 +79,13 @@ export class Memory {
       for (const { id, mode, unappliedMark } of status.orphans) {
         this.#update(id, () => ({ ownMode: mode, unappliedMark }));
       }
-      this.#stored = EMPTY_PARENT;
+      this.#stored = EMPTY_STORED_STATE;
     }
     for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));
   }
 
   /** Merges fights and restarts that another process stored. For each object the newer record wins. */
-  mergeFights(texts: FightTexts): void {
+  mergeFights(texts: StoredFights): void {
     for (const part of ["fights", "restarts"] as const) {
       if (texts[part] === this.#stored[part]) continue;
       for (const [id, stored] of readFights(texts[part])) {
@@ -97,22 +97,22 @@ export class Memory {
     this.noteStored(texts);
   }
 
-  noteStored({ fights, restarts }: FightTexts): void {
+  noteStored({ fights, restarts }: StoredFights): void {
     this.#stored = { fights, restarts };
   }
 
-  #update(id: string, change: (known: ObjectMemory) => Partial<ObjectMemory>): void {
+  #update(id: string, change: (known: ObjectHistory) => Partial<ObjectHistory>): void {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a stored key; an invalid one is never looked up
     const key = id as ObjectKey;
-    const known = this.#entries.get(key) ?? NO_MEMORY;
+    const known = this.#entries.get(key) ?? NO_HISTORY;
     this.set(key, { ...known, ...change(known) });
   }
 
   #select<Value>(
-    valueOf: (entry: ObjectMemory) => Value | undefined,
+    valueOf: (entry: ObjectHistory) => Value | undefined,
   ): ReadonlyMap<ObjectKey, Value> {
     const values = new Map<ObjectKey, Value>();
-    for (const [key, entry] of this.#notable) put(values, key, valueOf(entry));
+    for (const [key, entry] of this.#withState) put(values, key, valueOf(entry));
     return values;
   }
 }
@@ -122,7 +122,7 @@ function lastOf({ whole }: ObjectFights): number {
 }
 
 /** The status of a stack that is off does not show the modes of its objects. */
-function ownModeOf({ mode, modeFrom }: StackStatus["objects"][number]): ObjectMemory["ownMode"] {
+function ownModeOf({ mode, modeFrom }: StackStatus["objects"][number]): ObjectHistory["ownMode"] {
   if (modeFrom === "stack" && mode === "off") return undefined;
   return modeFrom === "object" ? mode : "none";
 }

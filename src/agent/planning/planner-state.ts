@@ -4,14 +4,14 @@ import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { RETRY_KEY } from "../../core/hooks/state.ts";
 import { Receipts } from "../../core/inventory/receipts.ts";
-import type { StackParent } from "../../core/inventory/stack-parent.ts";
+import type { StoredState } from "../../core/inventory/stack-parent.ts";
 import { annotationOf, labelOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";
-import { learnChanges } from "../../core/plan/memory.ts";
-import type { Look } from "../../core/plan/model/look.ts";
+import { findHistoryUpdates } from "../../core/plan/memory.ts";
+import type { Snapshot } from "../../core/plan/model/look.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Planner } from "../../core/plan/planner.ts";
-import { findHolders } from "../../core/status/waits.ts";
+import { findUnmanagedBlockers } from "../../core/status/waits.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../cache/revision-index.ts";
 import type { StackDependencies } from "../order/dependencies.ts";
@@ -21,13 +21,13 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { OtherStacks } from "../siblings/other-stacks.ts";
 import type { ActiveRevision, SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
-import type { QueryAnswer } from "./cluster-queries.ts";
+import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
 import { GeneratedValues } from "./generated-values.ts";
-import type { Memory } from "./memory.ts";
+import type { HistoryStore } from "./memory.ts";
 import { PodUsers } from "./pod-users.ts";
-import { ofType, Queries, type QueryParts } from "./queries.ts";
-import { Snapshot } from "./snapshot.ts";
+import { ofType, type QueryParts, QueryRunner } from "./queries.ts";
+import { SnapshotBuilder } from "./snapshot.ts";
 
 /** Rounds of queries in one pass: reads, earlier commits, dry runs, probes, fresh reads, and a spare for each. */
 const ROUNDS_MAX = 12;
@@ -36,7 +36,7 @@ const ROUNDS_MAX = 12;
  * A full plan of a large stack takes seconds. It yields to the event loop after this many objects,
  * so that Leases, probes and other stacks keep running.
  */
-const STEPS_AT_ONCE = 200;
+const OBJECTS_PER_YIELD = 200;
 
 /**
  * The content whose keyed digest seals receipts. It has no kind, so that digest appears on no
@@ -57,13 +57,13 @@ interface Parts extends QueryParts {
 export interface PlannedPass {
   readonly plan: Plan;
   /** Its maps are valid until the next pass begins. */
-  readonly look: Look;
+  readonly snapshot: Snapshot;
   readonly index: RevisionIndex;
 }
 
 interface PlanOptions {
   readonly mayWrite: boolean;
-  readonly isOnlyLook: boolean;
+  readonly isSinglePass: boolean;
   /** Objects with a write whose outcome has not been recorded yet. */
   readonly writing?: readonly ObjectKey[];
 }
@@ -77,8 +77,8 @@ export class PlannerState {
   readonly receipts: Receipts;
   readonly #setup: StackSetup;
   readonly #parts: Parts;
-  readonly #queries: Queries;
-  readonly #snapshot = new Snapshot();
+  readonly #queries: QueryRunner;
+  readonly #builder = new SnapshotBuilder();
   readonly #generated = new GeneratedValues();
   readonly #podUsers = new PodUsers();
   /** Objects in Git that exist without being members. No member watch shows them. */
@@ -95,13 +95,13 @@ export class PlannerState {
   constructor(setup: StackSetup, parts: Parts) {
     this.#setup = setup;
     this.#parts = parts;
-    this.#queries = new Queries(setup, parts);
+    this.#queries = new QueryRunner(setup, parts);
     this.receipts = new Receipts(setup.ports.digest, [setup.version, setup.rules]);
     this.external = new ExternalTargets(setup);
   }
 
-  get memory(): Memory {
-    return this.#snapshot.memory;
+  get memory(): HistoryStore {
+    return this.#builder.memory;
   }
 
   get isQuerying(): boolean {
@@ -110,10 +110,10 @@ export class PlannerState {
 
   /** Whether the last plan held an object because of a slow request. */
   get hasSlowObjects(): boolean {
-    return this.#snapshot.held.size > 0;
+    return this.#builder.held.size > 0;
   }
 
-  restore(status: StackStatus | undefined, stored: StackParent): void {
+  restore(status: StackStatus | undefined, stored: StoredState): void {
     this.memory.restore(status, stored);
     this.receipts.restore(stored.receipts);
     this.#needsFullPlan = true;
@@ -123,65 +123,68 @@ export class PlannerState {
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
     const { cache, otherStacks } = this.#parts;
     const { index, ...first } = await this.#observe(active, options);
-    let look: Look = first;
-    let plan = await this.#planOnce(look);
+    let snapshot: Snapshot = first;
+    let plan = await this.#planOnce(snapshot);
     try {
       this.#isQuerying = true;
-      for (let round = 0; plan.questions.length > 0 && round < ROUNDS_MAX; round += 1) {
-        const [{ answers, slow }, external] = await Promise.all([
-          this.#queries.answer(plan.questions),
+      for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
+        const [{ answers: queryResults, slow }, external] = await Promise.all([
+          this.#queries.answer(plan.queries),
           this.external.ask(
-            ofType(plan.questions, "external").map(({ ref, kind }) => ({ ref, kind })),
+            ofType(plan.queries, "external").map(({ ref, kind }) => ({ ref, kind })),
           ),
         ]);
-        this.#add(answers, slow);
-        if (plan.questions.some(({ ask }) => ask === "stacks")) {
-          look = {
-            ...look,
-            stackWaits: await this.#parts.dependencies.read(active.desired, options.isOnlyLook),
+        this.#add(queryResults, slow);
+        if (plan.queries.some(({ ask }) => ask === "stacks")) {
+          snapshot = {
+            ...snapshot,
+            stackWaits: await this.#parts.dependencies.read(active.desired, options.isSinglePass),
           };
         }
         if (external.size > 0) {
-          look = { ...look, external: new Map([...look.external, ...external]) };
+          snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };
         }
-        if (answers.some(({ ask }) => ask === "siblings")) {
-          look = { ...look, siblings: otherStacks.describe(cache.orphans) };
+        if (queryResults.some(({ ask }) => ask === "siblings")) {
+          snapshot = { ...snapshot, siblings: otherStacks.describe(cache.orphans) };
         }
-        plan = await this.#planOnce(look);
+        plan = await this.#planOnce(snapshot);
       }
     } finally {
       this.#isQuerying = false;
     }
-    return { plan, look, index };
+    return { plan, snapshot, index };
   }
 
   /** Updates the history from a complete plan and the outcomes of its steps. */
-  learn({ plan, look, index }: PlannedPass, results: Parameters<typeof learnChanges>[1]): void {
+  learn(
+    { plan, snapshot, index }: PlannedPass,
+    results: Parameters<typeof findHistoryUpdates>[1],
+  ): void {
     this.external.retain(plan.outside);
-    this.#podUsers.note(plan, look.nowMs);
-    this.memory.notePlanned(look.nowMs);
-    for (const [key, entry] of learnChanges(plan, results, look)) {
+    this.#podUsers.note(plan, snapshot.nowMs);
+    this.memory.notePlanned(snapshot.nowMs);
+    for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
       this.memory.set(key, entry);
       this.receipts.note(key, entry);
     }
     for (const { ref, step, drifts } of plan.active) {
       if (step === undefined && drifts.length > 0) {
-        this.#snapshot.keepDriftAnswers(objectKey(ref.id));
+        this.#builder.keepDriftDryRuns(objectKey(ref.id));
       }
     }
     const watched = new Set(this.#watchedByName().map(({ id }) => objectKey(id)));
     for (const key of [...this.#touched, ...this.#unmanaged.keys()]) {
       const ref = index.refs.get(key);
-      const seen = look.sightings.get(key);
+      const observed = snapshot.observations.get(key);
       const isUnmanaged =
-        seen?.kind === "present" &&
-        labelOf(seen.object, CONTROL_KEYS.partOf) !== look.rules.applySetId &&
+        observed?.kind === "present" &&
+        labelOf(observed.object, CONTROL_KEYS.partOf) !== snapshot.rules.applySetId &&
         results.get(key)?.kind !== "written";
       put(this.#unmanaged, key, isUnmanaged ? ref : undefined);
-      if (ref === undefined && !look.members.has(key)) this.#snapshot.forget(key);
+      if (ref === undefined && !snapshot.members.has(key)) this.#builder.forget(key);
     }
     this.#touched.clear();
-    this.#blocking = findHolders(plan, look);
+    this.#blocking = findUnmanagedBlockers(plan, snapshot);
     // An object may change before its watch starts, and no event would report that.
     if (this.#watchedByName().some(({ id }) => !watched.has(objectKey(id)))) {
       this.#parts.queue.requestPass();
@@ -195,7 +198,7 @@ export class PlannerState {
   async #observe(
     active: ActiveRevision,
     options: PlanOptions,
-  ): Promise<Look & Pick<PlannedPass, "index">> {
+  ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, otherStacks, requests, state } = this.#parts;
     const { ports, rules } = this.#setup;
     const { desired, unknownKinds } = active;
@@ -206,25 +209,25 @@ export class PlannerState {
     });
     const nowMs = ports.clock.now();
     const { writing = [] } = options;
-    this.#snapshot.begin(observed, nowMs);
-    this.#add(this.#queries.takeLate(), [...requests.heldKeys, ...writing]);
+    this.#builder.begin(observed, nowMs);
+    this.#add(this.#queries.takeLateResults(), [...requests.heldKeys, ...writing]);
     if (desired.revision !== this.#revision) {
       this.#revision = desired.revision;
-      this.#snapshot.forgetSiblings();
+      this.#builder.forgetOtherStacks();
       otherStacks.invalidate();
     }
     const { content, live } = await state.read();
     const { changed, ...cluster } = observed;
     // A slow create of an object that has left Git may produce a member that no watch shows yet.
-    const unseen = writing.filter(
+    const pendingCreates = writing.filter(
       (key) => !observed.index.refs.has(key) && !observed.members.has(key),
     );
     return {
       ...cluster,
-      ...this.#snapshot.parts,
+      ...this.#builder.parts,
       unlisted: new Map([
         ...observed.unlisted,
-        ...unseen.map(
+        ...pendingCreates.map(
           (key) => [scopeOfKey(key).kind, `a write to ${key} has not been answered yet`] as const,
         ),
       ]),
@@ -235,7 +238,7 @@ export class PlannerState {
       desired,
       unparsed: active.leftOut.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
       podUsers: this.#podUsers.read(cache.watches, changed.size > 0, nowMs),
-      isOnlyLook: options.isOnlyLook,
+      isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
       siblings: otherStacks.describe(cache.orphans),
       stackWaits: this.#parts.dependencies.begin(desired),
@@ -258,26 +261,26 @@ export class PlannerState {
     return commit;
   }
 
-  #add(answers: readonly QueryAnswer[], slow: readonly ObjectKey[]): void {
+  #add(queryResults: readonly QueryResult[], slow: readonly ObjectKey[]): void {
     const { cache } = this.#parts;
     const nowMs = this.#setup.ports.clock.now();
-    for (const answer of answers) {
-      this.#snapshot.add(answer, nowMs);
-      if (answer.ask === "source") cache.noteReference(answer.object, answer.value);
-      if (answer.ask === "object" && answer.value.kind === "absent") {
-        cache.noteAbsent(answer.object);
+    for (const result of queryResults) {
+      this.#builder.add(result, nowMs);
+      if (result.ask === "source") cache.noteReferenceRead(result.object, result.value);
+      if (result.ask === "object" && result.value.kind === "absent") {
+        cache.noteAbsent(result.object);
       }
-      if (answer.ask === "manifest-at") this.#generated.noteEarlier(answer.key, answer.value);
+      if (result.ask === "manifest-at") this.#generated.noteEarlier(result.key, result.value);
     }
     for (const key of slow) {
-      this.#snapshot.hold(key);
-      cache.noteReference(key, undefined);
+      this.#builder.hold(key);
+      cache.noteReferenceRead(key, undefined);
     }
   }
 
-  async #planOnce(look: Look): Promise<Plan> {
-    const changed = this.#snapshot.takeChanged();
-    const input = this.#generated.keepIn(look, changed);
+  async #planOnce(snapshot: Snapshot): Promise<Plan> {
+    const changed = this.#builder.takeChanged();
+    const input = this.#generated.withLiveValues(snapshot, changed);
     for (const key of changed) this.#touched.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;
@@ -285,7 +288,7 @@ export class PlannerState {
     for (let count = 1; ; count += 1) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      if (count % STEPS_AT_ONCE === 0) await setImmediate();
+      if (count % OBJECTS_PER_YIELD === 0) await setImmediate();
     }
   }
 }

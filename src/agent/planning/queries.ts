@@ -1,7 +1,7 @@
 import { groupBy } from "../../core/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { manifestAtKey } from "../../core/plan/model/look.ts";
-import type { Question } from "../../core/plan/model/plan.ts";
+import type { Query } from "../../core/plan/model/plan.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { OwnedLists } from "../cache/owned-lists.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -11,11 +11,11 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import {
   type ClusterQuery,
-  type Query,
-  type QueryAnswer,
+  type QueryOf,
+  type QueryResult,
   queryCluster,
 } from "./cluster-queries.ts";
-import { answerDependents } from "./dependents.ts";
+import { searchDependents } from "./dependents.ts";
 
 /** More reads than this are sent as one batch, which the adapter may turn into a LIST. */
 const SINGLE_READS_MAX = 16;
@@ -35,10 +35,10 @@ export interface QueryParts {
 }
 
 /** Runs the planner's queries against the cluster, Git and the other stacks. */
-export class Queries {
+export class QueryRunner {
   readonly #setup: StackSetup;
   readonly #parts: QueryParts;
-  readonly #late: QueryAnswer[] = [];
+  readonly #lateResults: QueryResult[] = [];
   readonly #extensions = new Map<
     ObjectKey,
     { readonly waitMs: number; readonly untilMs: number }
@@ -50,61 +50,52 @@ export class Queries {
   }
 
   /** Returns the results that arrived after their pass had continued without them. */
-  takeLate(): readonly QueryAnswer[] {
+  takeLateResults(): readonly QueryResult[] {
     const nowMs = this.#setup.ports.clock.now();
     for (const [key, { untilMs }] of this.#extensions) {
       if (untilMs < nowMs) this.#extensions.delete(key);
     }
-    return this.#late.splice(0);
+    return this.#lateResults.splice(0);
   }
 
   /** @returns the results, and the objects whose request is slow. */
   async answer(
-    questions: readonly Question[],
-  ): Promise<{ readonly answers: readonly QueryAnswer[]; readonly slow: readonly ObjectKey[] }> {
-    const reads = ofType(questions, "object");
+    queries: readonly Query[],
+  ): Promise<{ readonly answers: readonly QueryResult[]; readonly slow: readonly ObjectKey[] }> {
+    const reads = ofType(queries, "object");
     const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singles = [
       ...(isBatch ? [] : reads),
-      ...ofType(
-        questions,
-        "at-version",
-        "source",
-        "rollout",
-        "pods",
-        "warning",
-        "dry-run",
-        "probe",
-      ),
+      ...ofType(queries, "at-version", "source", "rollout", "pods", "warning", "dry-run", "probe"),
     ];
     const slow: ObjectKey[] = [];
     const held = new Set(this.#parts.requests.heldKeys);
-    const earlier = ofType(questions, "manifest-at");
-    const unanswered = earlier.filter(({ ref }) => held.has(objectKey(ref.id))).map(asUnreachable);
+    const earlier = ofType(queries, "manifest-at");
+    const unreachable = earlier.filter(({ ref }) => held.has(objectKey(ref.id))).map(asUnreachable);
     const lists = new OwnedLists(this.#setup.ports.cluster);
-    const askOne = async (query: ClusterQuery): Promise<QueryAnswer | undefined> => {
+    const runOne = async (query: ClusterQuery): Promise<QueryResult | undefined> => {
       const key = objectKey(query.ref.id);
-      const answer = held.has(key) ? undefined : await this.#askCluster(query, lists);
-      if (answer === undefined) slow.push(key);
-      return answer;
+      const result = held.has(key) ? undefined : await this.#queryCluster(query, lists);
+      if (result === undefined) slow.push(key);
+      return result;
     };
-    const answers = await Promise.all([
-      this.#readMany(isBatch ? reads : [], askOne),
-      mapConcurrently(singles, this.#setup.concurrency, askOne),
-      this.#askGitInTime(
+    const results = await Promise.all([
+      this.#readMany(isBatch ? reads : [], runOne),
+      mapConcurrently(singles, this.#setup.concurrency, runOne),
+      this.#queryGitWithTimeout(
         earlier.filter(({ ref }) => !held.has(objectKey(ref.id))),
         slow,
       ),
-      this.#askSiblings(ofType(questions, "siblings"), slow),
-      this.#askDependents(ofType(questions, "dependents"), slow),
+      this.#queryOtherStacks(ofType(queries, "siblings"), slow),
+      this.#queryDependents(ofType(queries, "dependents"), slow),
     ]);
     return {
-      answers: [...unanswered, ...answers.flat()].filter((each) => each !== undefined),
+      answers: [...unreachable, ...results.flat()].filter((each) => each !== undefined),
       slow,
     };
   }
 
-  async #askCluster(query: ClusterQuery, lists: OwnedLists): Promise<QueryAnswer | undefined> {
+  async #queryCluster(query: ClusterQuery, lists: OwnedLists): Promise<QueryResult | undefined> {
     const { ports, rules } = this.#setup;
     const key = objectKey(query.ref.id);
     return this.#parts.requests.run({
@@ -117,48 +108,48 @@ export class Queries {
           lists,
           managers: [rules.manager, ...rules.renamedFrom],
         }),
-      onLate: (answer, durationMs) => {
+      onLate: (result, durationMs) => {
         // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.
-        if (isSuccessfulRead(answer)) this.#extendWait(key, durationMs);
-        else this.#late.push(answer);
+        if (isSuccessfulRead(result)) this.#extendWait(key, durationMs);
+        else this.#lateResults.push(result);
       },
     });
   }
 
   async #readMany(
-    queries: readonly Query<"object">[],
-    askOne: (query: ClusterQuery) => Promise<QueryAnswer | undefined>,
-  ): Promise<readonly QueryAnswer[]> {
+    queries: readonly QueryOf<"object">[],
+    runOne: (query: ClusterQuery) => Promise<QueryResult | undefined>,
+  ): Promise<readonly QueryResult[]> {
     const refs = queries.map(({ ref }) => ref);
-    const seen = await this.#setup.ports.cluster.readMany(refs, async (ref) => {
-      const answer = await askOne({ ask: "object", ref });
-      return answer?.ask === "object" ? answer.value : { kind: "unreadable", reason: SLOW_REASON };
+    const observed = await this.#setup.ports.cluster.readMany(refs, async (ref) => {
+      const result = await runOne({ ask: "object", ref });
+      return result?.ask === "object" ? result.value : { kind: "unreadable", reason: SLOW_REASON };
     });
-    return [...seen].map(([object, value]) => ({ ask: "object", object, value }));
+    return [...observed].map(([object, value]) => ({ ask: "object", object, value }));
   }
 
-  async #askGitInTime(
-    queries: readonly Query<"manifest-at">[],
+  async #queryGitWithTimeout(
+    queries: readonly QueryOf<"manifest-at">[],
     slow: ObjectKey[],
-  ): Promise<readonly QueryAnswer[]> {
-    return this.#askTogether(queries, slow, {
+  ): Promise<readonly QueryResult[]> {
+    return this.#runBatch(queries, slow, {
       waitMs: GIT_WAIT_MS,
-      send: async () => this.#askGit(queries),
-      keepsLate: () => true,
+      send: async () => this.#queryGit(queries),
+      keepsLateResult: () => true,
     });
   }
 
-  async #askGit(queries: readonly Query<"manifest-at">[]): Promise<readonly QueryAnswer[]> {
+  async #queryGit(queries: readonly QueryOf<"manifest-at">[]): Promise<readonly QueryResult[]> {
     const { source } = this.#parts;
     // Another process may have applied that commit because it is ahead of us. If the tip moved, this pass writes nothing.
     await source.fetch();
-    const answers: QueryAnswer[] = [];
+    const results: QueryResult[] = [];
     for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
       const wanted = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
       const found = await source.readEarlier(commit, wanted);
       for (const [object, digest] of wanted) {
         const value = typeof found === "string" ? found : (found.get(object) ?? "lost");
-        answers.push({
+        results.push({
           ask: "manifest-at",
           object,
           key: manifestAtKey(object, commit, digest),
@@ -166,33 +157,33 @@ export class Queries {
         });
       }
     }
-    return answers;
+    return results;
   }
 
-  async #askSiblings(
-    queries: readonly Query<"siblings">[],
+  async #queryOtherStacks(
+    queries: readonly QueryOf<"siblings">[],
     slow: ObjectKey[],
-  ): Promise<readonly QueryAnswer[]> {
+  ): Promise<readonly QueryResult[]> {
     const { otherStacks, source } = this.#parts;
     const revision = source.desired?.revision;
-    return this.#askTogether(queries, slow, {
+    return this.#runBatch(queries, slow, {
       waitMs: GIT_WAIT_MS,
       send: async () => {
         await otherStacks.refresh();
         return queries.map(({ ask, ref }) => ({ ask, object: objectKey(ref.id) }));
       },
       // A later commit may have moved the objects.
-      keepsLate: () => source.desired?.revision === revision,
+      keepsLateResult: () => source.desired?.revision === revision,
     });
   }
 
-  async #askDependents(
-    queries: readonly Query<"dependents">[],
+  async #queryDependents(
+    queries: readonly QueryOf<"dependents">[],
     slow: ObjectKey[],
-  ): Promise<readonly QueryAnswer[]> {
-    return this.#askTogether(queries, slow, {
+  ): Promise<readonly QueryResult[]> {
+    return this.#runBatch(queries, slow, {
       send: async () => {
-        const found = await answerDependents(
+        const found = await searchDependents(
           this.#setup,
           this.#parts.state,
           queries.map(({ ref }) => ref.id),
@@ -200,7 +191,7 @@ export class Queries {
         return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));
       },
       // A late result may close the gate, but not open it.
-      keepsLate: (answer) => answer.ask === "dependents" && answer.value.unseen.length > 0,
+      keepsLateResult: (result) => result.ask === "dependents" && result.value.unseen.length > 0,
     });
   }
 
@@ -208,31 +199,31 @@ export class Queries {
    * Sends one request for several objects. If it is slow, they are added to `slow`. If a late
    * result is not kept, the next pass repeats the query.
    */
-  async #askTogether(
-    queries: readonly Question[],
+  async #runBatch(
+    queries: readonly Query[],
     slow: ObjectKey[],
     request: {
       readonly waitMs?: number;
-      readonly send: () => Promise<readonly QueryAnswer[]>;
-      readonly keepsLate: (answer: QueryAnswer) => boolean;
+      readonly send: () => Promise<readonly QueryResult[]>;
+      readonly keepsLateResult: (result: QueryResult) => boolean;
     },
-  ): Promise<readonly QueryAnswer[]> {
+  ): Promise<readonly QueryResult[]> {
     const keys = queries.map(({ ref }) => objectKey(ref.id));
     const [first] = keys;
     if (first === undefined) return [];
-    const answers = await this.#parts.requests.run({
+    const results = await this.#parts.requests.run({
       keys,
       waitMs: request.waitMs ?? this.#extensions.get(first)?.waitMs,
       send: request.send,
       onLate: (late, durationMs) => {
-        for (const answer of late) {
-          if (request.keepsLate(answer)) this.#late.push(answer);
-          else this.#extendWait(answer.object, durationMs);
+        for (const result of late) {
+          if (request.keepsLateResult(result)) this.#lateResults.push(result);
+          else this.#extendWait(result.object, durationMs);
         }
       },
     });
-    if (answers === undefined) for (const key of keys) slow.push(key);
-    return answers ?? [];
+    if (results === undefined) for (const key of keys) slow.push(key);
+    return results ?? [];
   }
 
   #extendWait(key: ObjectKey, durationMs: number): void {
@@ -241,23 +232,23 @@ export class Queries {
   }
 }
 
-export function ofType<Type extends Question["ask"]>(
-  questions: readonly Question[],
+export function ofType<Type extends Query["ask"]>(
+  queries: readonly Query[],
   ...types: readonly Type[]
-): readonly Query<Type>[] {
-  return questions.filter((each): each is Query<Type> => types.some((type) => type === each.ask));
+): readonly QueryOf<Type>[] {
+  return queries.filter((each): each is QueryOf<Type> => types.some((type) => type === each.ask));
 }
 
 /** The result for an object that already has a slow request. */
-function asUnreachable({ ask, ref, commit, digest }: Query<"manifest-at">): QueryAnswer {
+function asUnreachable({ ask, ref, commit, digest }: QueryOf<"manifest-at">): QueryResult {
   const object = objectKey(ref.id);
   return { ask, object, key: manifestAtKey(object, commit, digest), value: "unreachable" };
 }
 
-function isSuccessfulRead(answer: QueryAnswer): boolean {
-  if (answer.ask === "pods") return answer.value !== "unreadable";
-  if (answer.ask === "source") return answer.value.sighting.kind !== "unreadable";
-  return answer.ask === "object" && answer.value.kind !== "unreadable";
+function isSuccessfulRead(result: QueryResult): boolean {
+  if (result.ask === "pods") return result.value !== "unreadable";
+  if (result.ask === "source") return result.value.observation.kind !== "unreadable";
+  return result.ask === "object" && result.value.kind !== "unreadable";
 }
 
 /** Unlike p-limit, this creates no promise for an item until its turn, and a first sync has thousands. */

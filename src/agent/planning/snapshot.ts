@@ -1,22 +1,22 @@
 import { put } from "../../core/base/collections.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
-import type { Sighting } from "../../core/object/sighting.ts";
+import type { Observation } from "../../core/object/sighting.ts";
 import {
-  type DryRunAnswer,
+  type DryRunResult,
   type EarlierManifest,
   type FoundDependents,
-  type Hearing,
   isPreflightKey,
   type ListedPods,
-  type Look,
-  type ProbeAnswer,
-  RECREATION,
+  type ProbeResult,
+  RECREATE_PROBE_PREFIX,
+  type Snapshot,
+  type StackCheck,
 } from "../../core/plan/model/look.ts";
-import type { RolloutReading } from "../../core/rollout/reading.ts";
-import type { Observed } from "../cache/cluster-cache.ts";
+import type { RolloutStatus } from "../../core/rollout/reading.ts";
+import type { ObservedState } from "../cache/cluster-cache.ts";
 import { SLOW_REASON } from "../runtime/slow-requests.ts";
-import type { QueryAnswer } from "./cluster-queries.ts";
-import { Memory } from "./memory.ts";
+import type { QueryResult } from "./cluster-queries.ts";
+import { HistoryStore } from "./memory.ts";
 
 /** A rejected dry run is repeated after this time, because its cause, such as a policy, can go away without an event. */
 const REJECTED_MS = 60_000;
@@ -28,10 +28,10 @@ const WARNING_MS = 300_000;
 const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
 
 type KeyedParts = Pick<
-  Look,
-  | "sightings"
+  Snapshot,
+  | "observations"
   | "readings"
-  | "freshlySeen"
+  | "freshlyRead"
   | "heard"
   | "dependents"
   | "earlier"
@@ -47,23 +47,29 @@ type KeyedParts = Pick<
  * Builds the planner's input for each object from the cache and the query results, and records
  * which objects changed.
  */
-export class Snapshot {
+export class SnapshotBuilder {
   #changed = new Set<ObjectKey>();
   readonly #markChanged = (key: ObjectKey): void => {
     this.#changed.add(key);
   };
-  readonly memory = new Memory(this.#markChanged);
-  readonly #earlier = new Answers<EarlierManifest>(this.#markChanged);
-  readonly #dryRuns = new Answers<DryRunAnswer>(this.#markChanged);
-  readonly #probes = new Answers<ProbeAnswer>(this.#markChanged);
-  readonly #versions = new Answers<Sighting>(this.#markChanged);
-  readonly #warnings = new Answers<string>(this.#markChanged);
-  readonly #answers = [this.#earlier, this.#dryRuns, this.#probes, this.#versions, this.#warnings];
+  readonly memory = new HistoryStore(this.#markChanged);
+  readonly #earlier = new QueryResults<EarlierManifest>(this.#markChanged);
+  readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
+  readonly #probes = new QueryResults<ProbeResult>(this.#markChanged);
+  readonly #versions = new QueryResults<Observation>(this.#markChanged);
+  readonly #warnings = new QueryResults<string>(this.#markChanged);
+  readonly #allResults = [
+    this.#earlier,
+    this.#dryRuns,
+    this.#probes,
+    this.#versions,
+    this.#warnings,
+  ];
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
   readonly #pods = new Map<string, ListedPods>();
-  readonly #heard = new Map<ObjectKey, Hearing>();
-  readonly #sightings = new Map<ObjectKey, Sighting>();
-  readonly #readings = new Map<ObjectKey, RolloutReading>();
+  readonly #checked = new Map<ObjectKey, StackCheck>();
+  readonly #observations = new Map<ObjectKey, Observation>();
+  readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
   readonly #fresh = new Set<ObjectKey>();
   /** Objects with a slow request. */
   readonly #held = new Set<ObjectKey>();
@@ -72,10 +78,10 @@ export class Snapshot {
 
   get parts(): KeyedParts {
     return {
-      sightings: this.#sightings,
-      readings: this.#readings,
-      freshlySeen: this.#fresh,
-      heard: this.#heard,
+      observations: this.#observations,
+      readings: this.#rolloutStatuses,
+      freshlyRead: this.#fresh,
+      heard: this.#checked,
       dependents: this.#dependents,
       earlier: this.#earlier.values,
       dryRuns: this.#dryRuns.values,
@@ -95,13 +101,14 @@ export class Snapshot {
    * Starts a pass, so that earlier reads no longer count as fresh. A held object keeps its dry
    * runs, so that it makes progress even if each one is slow.
    */
-  begin(observed: Observed, nowMs: number): void {
-    for (const answers of this.#answers) answers.expire(nowMs, this.#held);
+  begin(observed: ObservedState, nowMs: number): void {
+    for (const results of this.#allResults) results.expire(nowMs, this.#held);
     for (const key of [...this.#overlaid, ...observed.changed]) {
-      put(this.#sightings, key, observed.sightings.get(key));
-      put(this.#readings, key, observed.readings.get(key));
-      const heard = this.#heard.get(key);
-      if (heard?.isNow === true) this.#heard.set(key, { ...heard, isNow: false });
+      put(this.#observations, key, observed.observations.get(key));
+      put(this.#rolloutStatuses, key, observed.readings.get(key));
+      const checked = this.#checked.get(key);
+      if (checked?.isFromThisPass === true)
+        this.#checked.set(key, { ...checked, isFromThisPass: false });
       this.#changed.add(key);
     }
     for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents, this.#pods]) {
@@ -120,49 +127,49 @@ export class Snapshot {
    */
   hold(key: ObjectKey): void {
     this.#held.add(key);
-    this.#sightings.set(key, { kind: "unreadable", reason: SLOW_REASON });
-    this.#readings.delete(key);
+    this.#observations.set(key, { kind: "unreadable", reason: SLOW_REASON });
+    this.#rolloutStatuses.delete(key);
     this.#fresh.add(key);
     this.#overlay(key);
   }
 
-  add(answer: QueryAnswer, nowMs: number): void {
-    const { object } = answer;
-    switch (answer.ask) {
+  add(result: QueryResult, nowMs: number): void {
+    const { object } = result;
+    switch (result.ask) {
       case "object":
-        return this.#addRead(answer);
+        return this.#addRead(result);
       case "dependents":
-        this.#dependents.set(object, answer.value);
+        this.#dependents.set(object, result.value);
         break;
       case "siblings":
-        this.#heard.set(object, { atMs: nowMs, isNow: true });
+        this.#checked.set(object, { atMs: nowMs, isFromThisPass: true });
         break;
       case "pods":
-        this.#pods.set(answer.key, answer.value);
+        this.#pods.set(result.key, result.value);
         break;
       case "source":
         break;
       case "warning":
-        return this.#warnings.set(answer, nowMs + WARNING_MS);
+        return this.#warnings.set(result, nowMs + WARNING_MS);
       case "at-version":
-        return this.#versions.set(answer, answer.value.kind === "unreadable" ? 0 : Infinity);
+        return this.#versions.set(result, result.value.kind === "unreadable" ? 0 : Infinity);
       case "dry-run":
-        return this.#dryRuns.set(answer, isLastingRejection(answer) ? nowMs + REJECTED_MS : 0);
+        return this.#dryRuns.set(result, isCacheableRejection(result) ? nowMs + REJECTED_MS : 0);
       case "probe":
-        return this.#probes.set(answer, isLastingProbe(answer) ? Infinity : 0);
+        return this.#probes.set(result, isCacheableProbe(result) ? Infinity : 0);
       case "manifest-at":
         return this.#earlier.set(
-          answer,
-          typeof answer.value === "string" ? nowMs + MISSING_MS[answer.value] : Infinity,
+          result,
+          typeof result.value === "string" ? nowMs + MISSING_MS[result.value] : Infinity,
         );
     }
     this.#overlay(object);
   }
 
-  #addRead({ object, value, reading }: Extract<QueryAnswer, { ask: "object" }>): void {
+  #addRead({ object, value, rollout }: Extract<QueryResult, { ask: "object" }>): void {
     if (this.#held.has(object)) return;
-    this.#sightings.set(object, value);
-    if (reading !== undefined) this.#readings.set(object, reading);
+    this.#observations.set(object, value);
+    if (rollout !== undefined) this.#rolloutStatuses.set(object, rollout);
     this.#fresh.add(object);
     this.#overlay(object);
   }
@@ -171,18 +178,18 @@ export class Snapshot {
    * Keeps the dry runs of drift that is not reverted. They are valid until the object's next
    * version.
    */
-  keepDriftAnswers(object: ObjectKey): void {
+  keepDriftDryRuns(object: ObjectKey): void {
     this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));
   }
 
   /** The other stacks have to be checked again after each commit. */
-  forgetSiblings(): void {
-    for (const key of this.#heard.keys()) this.#changed.add(key);
-    this.#heard.clear();
+  forgetOtherStacks(): void {
+    for (const key of this.#checked.keys()) this.#changed.add(key);
+    this.#checked.clear();
   }
 
   forget(object: ObjectKey): void {
-    for (const answers of this.#answers) answers.forget(object);
+    for (const results of this.#allResults) results.forget(object);
   }
 
   #overlay(key: ObjectKey): void {
@@ -192,16 +199,19 @@ export class Snapshot {
 }
 
 /** An accepted dry run and a rejected preflight are stored in the object's history instead. */
-function isLastingRejection({ key, value }: Answer<DryRunAnswer>): boolean {
+function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolean {
   return value.kind === "refused" && value.refusal.retry !== "after-wait" && !isPreflightKey(key);
 }
 
 /** A probe that leads to a delete must be fresh. */
-function isLastingProbe({ key, value }: Answer<ProbeAnswer>): boolean {
-  return (value.kind === "clean" || value.retry !== "after-wait") && !key.startsWith(RECREATION);
+function isCacheableProbe({ key, value }: KeyedResult<ProbeResult>): boolean {
+  return (
+    (value.kind === "clean" || value.retry !== "after-wait") &&
+    !key.startsWith(RECREATE_PROBE_PREFIX)
+  );
 }
 
-interface Answer<Value> {
+interface KeyedResult<Value> {
   readonly object: ObjectKey;
   readonly key: string;
   readonly value: Value;
@@ -214,7 +224,7 @@ interface Answer<Value> {
 const PER_OBJECT_MAX = 4;
 
 /** The results of one type of query. Each belongs to one object and has its own expiry. */
-class Answers<Value> {
+class QueryResults<Value> {
   readonly #onChange: (object: ObjectKey) => void;
   readonly #values = new Map<string, Value>();
   readonly #byObject = new Map<ObjectKey, readonly string[]>();
@@ -229,14 +239,14 @@ class Answers<Value> {
   }
 
   /** @param untilMs 0 for this pass only. */
-  set({ object, key, value }: Answer<Value>, untilMs: number): void {
+  set({ object, key, value }: KeyedResult<Value>, untilMs: number): void {
     const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
     this.#byObject.set(object, others.concat(key));
     this.#values.set(key, value);
     put(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
     // The running pass may still need the results above the limit, so they expire only after it.
-    const lasting = others.filter((each) => !this.#expiring.has(each));
-    for (const old of lasting.slice(0, -PER_OBJECT_MAX)) {
+    const permanent = others.filter((each) => !this.#expiring.has(each));
+    for (const old of permanent.slice(0, -PER_OBJECT_MAX)) {
       this.#expiring.set(old, { object, untilMs: 0 });
     }
     this.#onChange(object);

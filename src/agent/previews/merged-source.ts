@@ -1,6 +1,10 @@
 import { merge } from "node-diff3";
 import { SourceError } from "../../core/base/errors.ts";
-import { isWithin, plainFolder, type TreeEntry } from "../../core/manifest/files/source-tree.ts";
+import {
+  isWithin,
+  normalizeFolder,
+  type TreeEntry,
+} from "../../core/manifest/files/source-tree.ts";
 import { type SourcePort } from "../../ports/source-port.ts";
 
 /** Merging takes quadratic time in the lines between the first and the last change of a file. */
@@ -41,7 +45,7 @@ export async function mergeSource(
     findTip: async () => head,
     readRepositoryTree,
     async readTree(commit) {
-      const folder = plainFolder(path);
+      const folder = normalizeFolder(path);
       const own = (await readRepositoryTree(commit)).filter((each) => isWithin(each.path, folder));
       if (own.length > 0) return own;
       throw new SourceError("not-found", `the stack's path ${path} would not exist`);

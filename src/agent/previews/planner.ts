@@ -7,13 +7,13 @@ import type { StackStatus } from "../../core/documents/status-document.ts";
 import { withPlaceholders } from "../../core/inputs/placeholders.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
 import { Comparison } from "../../core/previews/comparison.ts";
 import { reviewPullRequest } from "../../core/previews/disclosure.ts";
 import { describeRef } from "../../core/source/ref.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
-import type { LedgerPort } from "../../ports/ledger-port.ts";
+import type { ReportBranchPort } from "../../ports/ledger-port.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -40,7 +40,7 @@ const CONCURRENCY = 4;
 export interface PreviewPorts {
   readonly forge: ForgePort & { readonly previews: PreviewForge };
   /** Discards reports. */
-  readonly ledger: LedgerPort;
+  readonly ledger: ReportBranchPort;
   readonly openSource: (stack: StackConfig) => SourcePort;
   /** These renderers decrypt nothing. */
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
@@ -70,7 +70,7 @@ export class PreviewPlanner {
   readonly #ports: PreviewPorts;
   readonly #options: CheckOutOptions;
   readonly #tip: string;
-  readonly #active: Desired | undefined;
+  readonly #active: DesiredState | undefined;
   #before: Rendered | undefined;
   #tipInputs: string | undefined;
 
@@ -155,7 +155,7 @@ export class PreviewPlanner {
       const keys = await readInputKeys(commit, [...plain, ...builds], options);
       return this.#stack.setup.ports.digest(JSON.stringify([keys.toSorted(), problems]));
     } catch (error) {
-      return asProblem(error, options.path).what;
+      return asValidationError(error, options.path).what;
     }
   }
 
@@ -173,7 +173,7 @@ export class PreviewPlanner {
     } catch (error) {
       return {
         ok: false,
-        problems: [asProblem(error, this.#options.path)],
+        problems: [asValidationError(error, this.#options.path)],
         leftOut: [],
         placeholders,
       };
@@ -187,7 +187,7 @@ export class PreviewPlanner {
   ): Promise<Preview> {
     const current = this.#stack.status;
     const desired = found.comparison.toPlan(after.desired);
-    const shadow = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
+    const previewStack = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
       checkOut: async (_, { digests }) => {
         // Receipts, which save a dry run for each untouched object, are sealed with the stack's digest key.
         await digests?.(this.#stack.source.inputs.keySecret !== undefined);
@@ -196,8 +196,8 @@ export class PreviewPlanner {
       readManifests: async (commit) => this.#readApplied(commit, current),
     });
     try {
-      await shadow.source.fetch();
-      const { status, planned } = await shadow.pass({ isPreview: true });
+      await previewStack.source.fetch();
+      const { status, planned } = await previewStack.pass({ isPreview: true });
       const outage = status.refusals.find(({ id }) => id === "");
       if (planned === undefined) {
         throw new ClusterError("unreachable", outage?.message ?? "the plan is incomplete");
@@ -205,8 +205,13 @@ export class PreviewPlanner {
       const review = reviewPullRequest({
         ...found,
         current,
-        look: planned.look,
-        planned: await addDiffs(status, planned, shadow.setup, this.#stack.source.inputs.secrets),
+        snapshot: planned.snapshot,
+        planned: await addDiffs(
+          status,
+          planned,
+          previewStack.setup,
+          this.#stack.source.inputs.secrets,
+        ),
       });
       const isTransient =
         outage !== undefined ||
@@ -217,7 +222,7 @@ export class PreviewPlanner {
         );
       return { review, isTransient: isTransient && review.failures.length > 0 };
     } finally {
-      await shadow.close();
+      await previewStack.close();
     }
   }
 
@@ -249,7 +254,7 @@ export class PreviewPlanner {
       config: { ...setup.config, substitute: undefined, dependsOn: undefined, promote: undefined },
       renderers: this.#options.renderers,
       openRenderers: this.#ports.openRenderers,
-      openSibling: (sibling) =>
+      openOtherSource: (sibling) =>
         sibling.source.url === own.url && describeRef(sibling.source) === describeRef(own)
           ? sourceAt(sibling.source.path)
           : this.#ports.openSource(sibling),
@@ -281,7 +286,7 @@ function reviewOf(problems: readonly Problem[]): Review {
  * Turns an error that the pull request's content causes into a validation error. Any other error is
  * thrown again.
  */
-function asProblem(error: unknown, where: string): Problem {
+function asValidationError(error: unknown, where: string): Problem {
   if (
     !(error instanceof SourceError) ||
     !["not-found", "unsupported", "too-large"].includes(error.code)

@@ -25,7 +25,7 @@ const POLL_MS = 50;
 type Stack = PreviewedStack & Pick<Reconciler, "elector" | "errors" | "hasFinished" | "isIdle">;
 
 /** The last preview of a pull request. */
-interface Handled {
+interface PreviewRecord {
   readonly head: string;
   /** The state of the stack and the merge base at that time. */
   readonly against: string;
@@ -39,10 +39,10 @@ export class PreviewPublisher {
   readonly #ports: PreviewPorts;
   readonly #source: SourcePort;
   readonly #trigger = new Trigger();
-  readonly #handled = new Map<number, Handled>();
+  readonly #records = new Map<number, PreviewRecord>();
   /** The context of the commit status. It also identifies the comment. */
-  readonly #context: string;
-  #noted = "";
+  readonly #statusContext: string;
+  #lastStackState = "";
   #isRequested = false;
 
   constructor(stack: Stack, ports: PreviewPorts) {
@@ -50,7 +50,7 @@ export class PreviewPublisher {
     this.#stack = stack;
     this.#ports = ports;
     this.#source = ports.openSource(config);
-    this.#context = `lockstep/${clusterName}/${config.name}/preview`;
+    this.#statusContext = `lockstep/${clusterName}/${config.name}/preview`;
   }
 
   /** Requests another round over the pull requests. */
@@ -65,8 +65,12 @@ export class PreviewPublisher {
     const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision}`;
     // Pods are replaced all the time, so refresh only the first time that the stack settles after a
     // commit.
-    if (this.#noted === `${state} true` || this.#noted === `${state} ${hasFinished}`) return;
-    this.#noted = `${state} ${hasFinished}`;
+    if (
+      this.#lastStackState === `${state} true` ||
+      this.#lastStackState === `${state} ${hasFinished}`
+    )
+      return;
+    this.#lastStackState = `${state} ${hasFinished}`;
     this.refresh();
   }
 
@@ -107,11 +111,11 @@ export class PreviewPublisher {
   async publish(signal: AbortSignal): Promise<void> {
     const { elector, errors, setup } = this.#stack;
     this.#isRequested = false;
-    if (!elector.isLeader) this.#handled.clear();
+    if (!elector.isLeader) this.#records.clear();
     if (signal.aborted || !elector.isLeader || errors.has("cluster")) return;
     const pulls = await this.#ports.forge.previews.listOpen(setup.config.source.branch);
     const open = new Set(pulls.map(({ number }) => number));
-    for (const number of this.#handled.keys()) if (!open.has(number)) this.#handled.delete(number);
+    for (const number of this.#records.keys()) if (!open.has(number)) this.#records.delete(number);
     if (this.#hasSeenTip) await this.#updateAll(pulls, signal);
   }
 
@@ -140,7 +144,7 @@ export class PreviewPublisher {
     for (const pull of due) {
       await this.#yieldToSync(signal);
       if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
-      const isRefresh = this.#handled.get(pull.number)?.head === pull.headCommit;
+      const isRefresh = this.#records.get(pull.number)?.head === pull.headCommit;
       await this.#handle(pull, { planner, tip, state });
       // A new push does not queue behind the refreshes that a merge causes.
       if (isRefresh && this.#isRequested) return;
@@ -157,7 +161,7 @@ export class PreviewPublisher {
     const pushed: OpenPullRequest[] = [];
     const outdated: OpenPullRequest[] = [];
     for (const pull of pulls) {
-      const known = this.#handled.get(pull.number);
+      const known = this.#records.get(pull.number);
       if (known?.head !== pull.headCommit) pushed.push(pull);
       else if (
         (known.retry?.atMs ?? Infinity) <= nowMs ||
@@ -184,9 +188,9 @@ export class PreviewPublisher {
       this.#warn(`cannot preview pull request ${pull.number}`, error);
       return undefined;
     });
-    const failures = (this.#handled.get(pull.number)?.retry?.failures ?? 0) + 1;
+    const failures = (this.#records.get(pull.number)?.retry?.failures ?? 0) + 1;
     const nowMs = this.#stack.setup.ports.clock.now();
-    this.#handled.set(pull.number, {
+    this.#records.set(pull.number, {
       head: pull.headCommit,
       against: `${round.tip} ${round.state} ${pull.mergeBase}`,
       ...(fingerprint === undefined
@@ -212,9 +216,9 @@ export class PreviewPublisher {
     const fingerprint = ports
       .digest(JSON.stringify([head, inputs && [inputs, state, version, settings]]))
       .slice(0, 32);
-    if (this.#handled.get(number)?.fingerprint === fingerprint) return fingerprint;
+    if (this.#records.get(number)?.fingerprint === fingerprint) return fingerprint;
     // The comment carries the fingerprint across restarts and to the next leader.
-    const prefix = `<!-- ${this.#context} `;
+    const prefix = `<!-- ${this.#statusContext} `;
     const comment = await previews.findComment(number, prefix);
     if (comment?.body.startsWith(prefix + fingerprint) === true) return fingerprint;
     const { review, isTransient = false } =
@@ -239,10 +243,10 @@ export class PreviewPublisher {
     const { forge } = this.#ports;
     const state = review.failures.length > 0 ? "failure" : "success";
     const description = summarizeReview(review).slice(0, forge.limits.description);
-    const posted = await forge.findCommitStatus(headCommit, this.#context);
+    const posted = await forge.findCommitStatus(headCommit, this.#statusContext);
     if (posted?.state !== state || posted.description !== description) {
       await forge.setCommitStatus(headCommit, {
-        context: this.#context,
+        context: this.#statusContext,
         state,
         description,
         branch,

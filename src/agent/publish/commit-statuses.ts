@@ -5,7 +5,7 @@ import { describeCommits } from "../../core/messages/commit-status.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
-import type { PublishContext } from "./context.ts";
+import type { PublisherContext } from "./context.ts";
 
 /** A rollout's description changes with each pod, so updates are at least this far apart. */
 const UPDATE_MS = 10_000;
@@ -18,7 +18,7 @@ const UPDATES_MAX = 100;
 /** The number of commits whose last status is remembered. */
 const COMMITS_MAX = 20;
 
-type Context = Pick<PublishContext, "setup" | "currentStatus" | "elector" | "errors">;
+type Context = Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "errors">;
 
 interface TrackedCommit {
   readonly commit: string;

@@ -7,7 +7,7 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 
 /** The parts of a stack from which each publisher picks what it uses. Passes never wait for a publisher. */
-export interface PublishContext {
+export interface PublisherContext {
   readonly setup: StackSetup;
   readonly currentStatus: () => StackStatus;
   readonly source: Pick<SourceTracker, "tip" | "desired" | "inputs" | "privateValues">;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Adoption } from "../../core/adopt/adoption.ts";
-import { type LocatedDrift, sortDrifts } from "../../core/adopt/eligibility.ts";
+import { classifyDrifts, type LocatedDrift } from "../../core/adopt/eligibility.ts";
 import { joinAdoptions } from "../../core/adopt/plan.ts";
 import { takeFitting } from "../../core/base/encoding.ts";
 import { SourceError } from "../../core/base/errors.ts";
@@ -11,26 +11,30 @@ import type { TreeEntry } from "../../core/manifest/files/source-tree.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import {
   identityOf,
-  type KeptOffers,
-  type Offer,
-  type OfferBook,
-  type OfferedDrift,
+  type ProposalList,
+  type ProposedChange,
+  type ProposedDrift,
+  type StoredProposals,
 } from "../../core/offer/offer.ts";
 import { type NewestAdoption, planNewest } from "../../core/offer/pull-request.ts";
-import { findOfferRoom, offeredText, takeOfferRoom } from "../../core/offer/storage.ts";
-import { dropOffers } from "../../core/offer/tracking.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
-import { adoptBuilt } from "../adopt/built-adoption.ts";
+import {
+  findProposalBudget,
+  largestStoredText,
+  spendProposalBudget,
+} from "../../core/offer/storage.ts";
+import { dropProposals } from "../../core/offer/tracking.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
+import { adoptRenderedDrift } from "../adopt/built-adoption.ts";
 import { readEditable } from "../adopt/draft.ts";
-import type { PublishContext } from "./context.ts";
+import type { PublisherContext } from "./context.ts";
 import type { ReportPublisher } from "./reports.ts";
 
 /** The state of the drift pull request. `PullRequestPublisher` owns it, and lends it to one update at a time. */
-export interface Proposal {
-  book: KeptOffers["book"];
-  notes: KeptOffers["notes"];
+export interface PullRequestState {
+  book: StoredProposals["book"];
+  notes: StoredProposals["notes"];
   /** The inputs of the last update. `undefined` if the forge has to be read again. */
-  published: OfferBase | undefined;
+  published: PullRequestInputs | undefined;
   /** The open pull request. */
   pullRequest: PullRequestStatus | undefined;
   /** The pull request is not changed before this time. */
@@ -42,33 +46,33 @@ export interface Proposal {
   newest: string;
   /** The last edits of overlays and values files, so that polling the forge starts no render. */
   built?: {
-    readonly desired: Desired;
-    readonly drifts: readonly LocatedDrift<OfferedDrift>[];
-    readonly adoption: Adoption<OfferedDrift>;
+    readonly desired: DesiredState;
+    readonly drifts: readonly LocatedDrift<ProposedDrift>[];
+    readonly adoption: Adoption<ProposedDrift>;
   };
 }
 
-export interface ProposalContext
-  extends Pick<PublishContext, "setup" | "source" | "elector" | "state"> {
+export interface PullRequestContext
+  extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
   readonly reports: Pick<ReportPublisher, "files">;
-  readonly proposal: Proposal;
+  readonly proposal: PullRequestState;
 }
 
 /** The edits to propose for a commit. */
-export interface PlannedOffer extends NewestAdoption {
+export interface PlannedEdits extends NewestAdoption {
   /** The commit that the edits are based on. The stack's revision may change meanwhile. */
   readonly revision: string;
-  readonly published: Pick<OfferBase, "wanted" | "answered">;
+  readonly published: Pick<PullRequestInputs, "wanted" | "answered">;
 }
 
 /**
  * The most characters that are parsed for one pull request, including those parsed to verify edits.
  * This takes up to half a minute.
  */
-const READ_MAX = 32 * 1024 * 1024;
+const READ_CHARACTERS_MAX = 32 * 1024 * 1024;
 
 /** Reasons which show that a later commit has settled the drifted field. */
-const ANSWERED: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
+const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
 
 /**
  * Plans the edits for all proposals that were not declined, and drops those that Git has settled.
@@ -77,24 +81,24 @@ const ANSWERED: ReadonlySet<string> = new Set(["already", "git-moved", "no-manif
  * them.
  * @throws {SourceError}
  */
-export async function planOffer(context: ProposalContext): Promise<PlannedOffer | undefined> {
+export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
   const { proposal } = context;
   const { desired, tip } = context.source;
   if (desired === undefined || desired.revision !== tip) return undefined;
-  const wanted = wantedOf(proposal.book);
-  const { adoption, later } = await planFiles(
+  const wanted = withoutDeclined(proposal.book);
+  const { adoption, later: deferred } = await planFiles(
     context,
     desired,
     wanted.map(({ drift }) => drift),
   );
-  const answered = adoption.refused.filter(({ reason }) => ANSWERED.has(reason));
-  const gone = new Set(answered.map(({ drift }) => identityOf(drift)));
-  proposal.book = dropOffers(proposal.book, gone);
+  const resolved = adoption.refused.filter(({ reason }) => RESOLVED_REASONS.has(reason));
+  const resolvedIds = new Set(resolved.map(({ drift }) => identityOf(drift)));
+  proposal.book = dropProposals(proposal.book, resolvedIds);
   return {
     revision: desired.revision,
-    adoption: { ...adoption, refused: adoption.refused.filter((each) => !answered.includes(each)) },
-    later,
-    published: { wanted: wantedText(dropOffers(wanted, gone)), answered: gone },
+    adoption: { ...adoption, refused: adoption.refused.filter((each) => !resolved.includes(each)) },
+    later: deferred,
+    published: { wanted: proposalsKey(dropProposals(wanted, resolvedIds)), answered: resolvedIds },
   };
 }
 
@@ -105,29 +109,29 @@ export async function planOffer(context: ProposalContext): Promise<PlannedOffer 
  * @param drifts Oldest first.
  */
 async function planFiles(
-  context: ProposalContext,
-  desired: Desired,
-  drifts: readonly OfferedDrift[],
+  context: PullRequestContext,
+  desired: DesiredState,
+  drifts: readonly ProposedDrift[],
 ): Promise<NewestAdoption> {
   const { manifests, revision } = desired;
   const read = openManifestFiles(context, revision);
   const drifted = new Set(drifts.map(({ id }) => objectKey(id)));
   const named = manifests.filter(({ id }) => drifted.has(objectKey(id)));
-  const inFile = groupBy(named, ({ place }) => place.file);
+  const inFile = groupBy(named, ({ location: place }) => place.file);
   const hidden = context.source.privateValues;
-  const includesRights = context.setup.rules.offersRights;
-  const { plain, built, refused } = sortDrifts(drifts, named, {
+  const includesRights = context.setup.rules.proposesPermissions;
+  const { plain, built, refused } = classifyDrifts(drifts, named, {
     includesRights,
     findPrivate: (drift) => drift.withheld ?? hidden.find(drift),
   });
   const byFile = groupBy(plain.toReversed(), ({ file }) => file);
-  const parts: Partial<Adoption<OfferedDrift>>[] = [{ refused }];
-  const budget = { left: READ_MAX };
-  let room = findOfferRoom(context.proposal.book);
-  let later = 0;
+  const parts: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
+  const budget = { left: READ_CHARACTERS_MAX };
+  let capacity = findProposalBudget(context.proposal.book);
+  let deferred = 0;
   for (const [file, newest] of byFile) {
-    if (room.offers === 0 || budget.left < 0) {
-      later += newest.length;
+    if (capacity.offers === 0 || budget.left < 0) {
+      deferred += newest.length;
       continue;
     }
     const text = await read(file);
@@ -141,27 +145,32 @@ async function planFiles(
         includesRights,
         budget,
       },
-      room,
+      capacity,
     );
-    room = takeOfferRoom(
-      room,
+    capacity = spendProposalBudget(
+      capacity,
       part.adoption.edited.map(({ drift }) => drift),
     );
-    later += part.later;
+    deferred += part.later;
     parts.push(part.adoption);
   }
-  const fitting = takeFitting(built.toReversed().slice(0, room.offers), room.bytes, ({ drift }) =>
-    offeredText(drift),
+  const fitting = takeFitting(
+    built.toReversed().slice(0, capacity.offers),
+    capacity.bytes,
+    ({ drift }) => largestStoredText(drift),
   );
-  parts.push(await planBuilt(context, desired, fitting));
-  return { adoption: joinAdoptions(parts, drifts), later: later + built.length - fitting.length };
+  parts.push(await planRenderedEdits(context, desired, fitting));
+  return {
+    adoption: joinAdoptions(parts, drifts),
+    later: deferred + built.length - fitting.length,
+  };
 }
 
-async function planBuilt(
-  { proposal, setup, source, elector }: ProposalContext,
-  desired: Desired,
-  unsorted: readonly LocatedDrift<OfferedDrift>[],
-): Promise<Adoption<OfferedDrift>> {
+async function planRenderedEdits(
+  { proposal, setup, source, elector }: PullRequestContext,
+  desired: DesiredState,
+  unsorted: readonly LocatedDrift<ProposedDrift>[],
+): Promise<Adoption<ProposedDrift>> {
   const drifts = unsorted.toSorted((a, b) => compareText(identityOf(a.drift), identityOf(b.drift)));
   const known = proposal.built;
   if (known?.desired === desired && isDeepStrictEqual(known.drifts, drifts)) {
@@ -174,7 +183,7 @@ async function planBuilt(
       refused: refused.map((each) => ({ ...each, drift: current.get(each.drift) ?? each.drift })),
     };
   }
-  const adoption = await adoptBuilt({
+  const adoption = await adoptRenderedDrift({
     setup,
     drifts,
     inputs: source.inputs.applied,
@@ -182,8 +191,8 @@ async function planBuilt(
     revision: desired.revision,
     isCancelled: () => !elector.isLeader,
   });
-  if (drifts.length > 0) checkLeader(elector);
-  if (!adoption.hadOutage) proposal.built = { desired, drifts, adoption };
+  if (drifts.length > 0) assertLeader(elector);
+  if (!adoption.hadTransientError) proposal.built = { desired, drifts, adoption };
   return adoption;
 }
 
@@ -194,7 +203,7 @@ async function planBuilt(
  * @throws {SourceError}
  */
 function openManifestFiles(
-  context: ProposalContext,
+  context: PullRequestContext,
   revision: string,
 ): (path: string) => Promise<string | undefined> {
   const { source } = context.setup.ports;
@@ -207,7 +216,7 @@ function openManifestFiles(
 }
 
 /** The inputs from which a pull request is built. */
-export interface OfferBase {
+export interface PullRequestInputs {
   /** The active revision. Empty if it is not the tip, in which case nothing can be proposed. */
   readonly revision: string;
   /** The files on the report branch. */
@@ -224,10 +233,10 @@ export interface OfferBase {
  * Whether the pull request was built from the current inputs, so that an update would change
  * nothing.
  */
-export function isTold(context: ProposalContext): boolean {
+export function isUpToDate(context: PullRequestContext): boolean {
   const { published } = context.proposal;
   if (published === undefined) return false;
-  const now = offerBaseOf(context, published.answered);
+  const now = currentInputs(context, published.answered);
   return (
     published.revision === now.revision &&
     published.report === now.report &&
@@ -235,27 +244,27 @@ export function isTold(context: ProposalContext): boolean {
   );
 }
 
-export function offerBaseOf(
-  { source: { desired, tip }, reports, proposal }: ProposalContext,
-  answered: ReadonlySet<string> = new Set(),
-): OfferBase {
+export function currentInputs(
+  { source: { desired, tip }, reports, proposal }: PullRequestContext,
+  resolved: ReadonlySet<string> = new Set(),
+): PullRequestInputs {
   return {
     revision: desired?.revision === tip ? tip : "",
     report: reports.files,
-    wanted: wantedText(dropOffers(wantedOf(proposal.book), answered)),
-    answered,
+    wanted: proposalsKey(dropProposals(withoutDeclined(proposal.book), resolved)),
+    answered: resolved,
   };
 }
 
-function wantedOf(book: OfferBook): readonly Offer[] {
-  return book.filter(({ isDeclined }) => !isDeclined);
+function withoutDeclined(proposals: ProposalList): readonly ProposedChange[] {
+  return proposals.filter(({ isDeclined }) => !isDeclined);
 }
 
-function wantedText(offers: readonly Offer[]): string {
-  return offers.map(({ drift, state }) => `${state} ${identityOf(drift)}`).join("\n");
+function proposalsKey(proposals: readonly ProposedChange[]): string {
+  return proposals.map(({ drift, state }) => `${state} ${identityOf(drift)}`).join("\n");
 }
 
 /** @throws {SourceError} */
-export function checkLeader({ isLeader }: ProposalContext["elector"]): void {
+export function assertLeader({ isLeader }: PullRequestContext["elector"]): void {
   if (!isLeader) throw new SourceError("lost-race", "another process now holds the stack's Lease");
 }

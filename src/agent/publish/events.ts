@@ -10,11 +10,11 @@ import type {
 } from "../../core/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
 import { explainEdit, explainFight } from "../../core/messages/drift.ts";
-import { type Naming, nameObjects } from "../../core/messages/objects.ts";
+import { nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
 import { explainRestart, explainSkip } from "../../core/messages/outcomes.ts";
 import { uidOf } from "../../core/object/live-object.ts";
 import type { ObjectPlan } from "../../core/plan/model/plan.ts";
-import type { PassRecord, PassSummary } from "../../core/status/summary.ts";
+import type { PassResult, PassSummary } from "../../core/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
@@ -36,14 +36,14 @@ export async function recordEvents(
     previous,
     drift,
     positions,
-  }: Pick<PassSummary, "positions" | "drift"> & Pick<PassRecord, "plan" | "previous">,
+  }: Pick<PassSummary, "positions" | "drift"> & Pick<PassResult, "plan" | "previous">,
 ): Promise<void> {
   if (status === previous && drift.length === 0) return;
   const drifts = groupBy(drift, (each) => each.id);
-  const fights = groupBy(findFought(status, previous), (each) => each.id);
-  const restarts = findFreshRestarts(status, previous);
+  const fights = groupBy(findNewFightReverts(status, previous), (each) => each.id);
+  const restarts = findNewRestarts(status, previous);
   logRestarts(setup, restarts);
-  const concerned = new Set([
+  const affected = new Set([
     ...drifts.keys(),
     ...fights.keys(),
     ...restarts.flatMap(({ consumers }) => consumers),
@@ -51,14 +51,14 @@ export async function recordEvents(
   const changed = [
     ...new Set([
       ...findReplaced(previous.objects, status.objects),
-      ...[...concerned].flatMap((id) => positions.get(id) ?? []),
+      ...[...affected].flatMap((id) => positions.get(id) ?? []),
     ]),
   ].toSorted((a, b) => a - b);
   const before = new Map(
     changed.flatMap((at) => previous.objects[at] ?? []).map((each) => [each.id, each]),
   );
   const name = nameObjects(status);
-  const news = changed
+  const events = changed
     .flatMap((at) => status.objects[at] ?? [])
     .flatMap((object) => {
       const { id } = object;
@@ -67,10 +67,10 @@ export async function recordEvents(
         fights: fights.get(id) ?? [],
         restarts: restarts.filter(({ consumers }) => consumers.includes(id)),
       };
-      return newsOf({ object, before: before.get(id), ...found }, name);
+      return eventsOf({ object, before: before.get(id), ...found }, name);
     });
   await Promise.all(
-    news.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
+    events.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
       const planned = plan.objects[positions.get(id) ?? -1];
       if (planned !== undefined) {
         await recordEvent(setup, { regarding: regardingOf(planned), ...event });
@@ -80,9 +80,9 @@ export async function recordEvents(
 }
 
 /** An Event, with the id of its object. */
-type News = Omit<ClusterEvent, "regarding"> & { readonly id: string };
+type ObjectEvent = Omit<ClusterEvent, "regarding"> & { readonly id: string };
 
-interface Seen {
+interface ObjectChange {
   readonly object: ObjectStatus;
   readonly before: ObjectStatus | undefined;
   readonly drift: readonly DriftStatus[];
@@ -95,7 +95,7 @@ interface Seen {
  * The contested fields that this pass reverted. A pass that only waits for the backoff records no
  * Event.
  */
-function findFought(
+function findNewFightReverts(
   { fights }: StackStatus,
   previous: Pick<StackStatus, "fights">,
 ): readonly FightStatus[] {
@@ -105,32 +105,32 @@ function findFought(
   );
 }
 
-function findFreshRestarts(
+function findNewRestarts(
   { restarts = [] }: StackStatus,
   { restarts: earlier = [] }: StackStatus,
 ): readonly RestartStatus[] {
   return restarts.filter((each) => !earlier.includes(each));
 }
 
-function newsOf(seen: Seen, name: Naming): readonly News[] {
-  const { id } = seen.object;
+function eventsOf(change: ObjectChange, name: ObjectNamer): readonly ObjectEvent[] {
+  const { id } = change.object;
   return [
-    heldNews(seen, name),
-    stallNews(seen),
-    skipNews(seen),
-    driftNews(seen),
-    fightNews(seen),
-    restartNews(seen),
-    slowedNews(seen),
+    heldEvents(change, name),
+    stallEvents(change),
+    skipEvents(change),
+    driftEvents(change),
+    fightEvents(change),
+    restartEvents(change),
+    slowedRestartEvents(change),
   ]
     .flat()
     .map((each) => ({ id, ...each }));
 }
 
-type Note = Omit<News, "id">;
+type EventContent = Omit<ObjectEvent, "id">;
 
 /** Uses the wording of `status` without the age, because an Event has its own timestamp. */
-function heldNews({ object, before }: Seen, name: Naming): readonly Note[] {
+function heldEvents({ object, before }: ObjectChange, name: ObjectNamer): readonly EventContent[] {
   const known = new Set(before?.blockers.map(({ to, reason }) => `${to} ${reason}`));
   const fresh = object.blockers.filter(({ to, reason }) => !known.has(`${to} ${reason}`));
   if (fresh.length === 0) return [];
@@ -138,7 +138,7 @@ function heldNews({ object, before }: Seen, name: Naming): readonly Note[] {
   return [{ type: "Normal", reason: "Held", note: notes.join("; ") }];
 }
 
-function stallNews({ object, before }: Seen): readonly Note[] {
+function stallEvents({ object, before }: ObjectChange): readonly EventContent[] {
   const { cause } = object;
   if (cause === undefined || before?.cause?.message === cause.message) return [];
   const reason = object.phase === "Stalled" ? "Stalled" : "Refused";
@@ -146,16 +146,16 @@ function stallNews({ object, before }: Seen): readonly Note[] {
 }
 
 /** Records when an object starts or stops being skipped. */
-function skipNews({ object, before }: Seen): readonly Note[] {
-  const [words, known] = [object.skip, before?.skip].map((skip) => skip && explainSkip(skip));
-  if (words === known) return [];
-  if (words !== undefined) return [{ type: "Warning", reason: "Skipped", note: words }];
+function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
+  const [current, known] = [object.skip, before?.skip].map((skip) => skip && explainSkip(skip));
+  if (current === known) return [];
+  if (current !== undefined) return [{ type: "Warning", reason: "Skipped", note: current }];
   const note = "it is no longer skipped";
   return object.phase === "Skipped" ? [] : [{ type: "Normal", reason: "Resumed", note }];
 }
 
 /** Names only paths and field managers. Values belong in the drift report. */
-function driftNews({ drift }: Seen): readonly Note[] {
+function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
   const own = drift.filter((each) => each.action === "reverted");
   if (own.length === 0) return [];
   const parts = own.slice(0, PATHS_MAX).map(explainEdit);
@@ -165,7 +165,7 @@ function driftNews({ drift }: Seen): readonly Note[] {
 }
 
 /** Recorded as an Event series, whose count shows how often the field was reverted. */
-function fightNews({ fights }: Seen): readonly Note[] {
+function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
   if (fights.length === 0) return [];
   const parts = fights.slice(0, PATHS_MAX).map(explainFight);
   const more = fights.length > PATHS_MAX ? `; and ${fights.length - PATHS_MAX} more` : "";
@@ -174,7 +174,7 @@ function fightNews({ fights }: Seen): readonly Note[] {
 }
 
 /** Names the Secrets and ConfigMaps whose change restarts the pods. */
-function restartNews({ restarts }: Seen): readonly Note[] {
+function restartEvents({ restarts }: ObjectChange): readonly EventContent[] {
   if (restarts.length === 0) return [];
   const sources = restarts.slice(0, PATHS_MAX).map(({ source }) => source);
   const more = restarts.length > PATHS_MAX ? ` and ${restarts.length - PATHS_MAX} more` : "";
@@ -182,12 +182,12 @@ function restartNews({ restarts }: Seen): readonly Note[] {
 }
 
 /** Recorded once, when restarts are first slowed because a Secret or ConfigMap keeps changing. */
-function slowedNews({ object, before }: Seen): readonly Note[] {
-  const [told, known] = [object, before].map((each) =>
+function slowedRestartEvents({ object, before }: ObjectChange): readonly EventContent[] {
+  const [current, known] = [object, before].map((each) =>
     each?.conditions.find(({ type }) => type === "RestartsSlowed"),
   );
-  if (told === undefined || known !== undefined) return [];
-  return [{ type: "Warning", reason: "RestartsSlowed", note: told.message }];
+  if (current === undefined || known !== undefined) return [];
+  return [{ type: "Warning", reason: "RestartsSlowed", note: current.message }];
 }
 
 /** Also logs each restart, so that it can be found by the name of the Secret or ConfigMap. */
@@ -211,6 +211,6 @@ async function recordEvent(setup: StackSetup, event: ClusterEvent): Promise<void
   }
 }
 
-function regardingOf({ ref, step, learned }: ObjectPlan): ClusterEvent["regarding"] {
+function regardingOf({ ref, step, nextHistory: learned }: ObjectPlan): ClusterEvent["regarding"] {
   return { ...ref, uid: step?.live === undefined ? learned.uid : uidOf(step.live) };
 }

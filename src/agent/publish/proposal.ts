@@ -1,40 +1,45 @@
 import { SourceError } from "../../core/base/errors.ts";
 import type { PullRequestStatus } from "../../core/documents/status-document.ts";
-import { identityOf, type Offer, type OfferedDrift, OPENING } from "../../core/offer/offer.ts";
-import { type RenderedOffer, renderOffer } from "../../core/offer/pull-request.ts";
-import { renderOffers } from "../../core/offer/storage.ts";
 import {
-  answerOffers,
-  enterPullRequest,
+  identityOf,
+  OPENING,
+  type ProposedChange,
+  type ProposedDrift,
+} from "../../core/offer/offer.ts";
+import { type RenderedPullRequest, renderPullRequest } from "../../core/offer/pull-request.ts";
+import { serializeProposals } from "../../core/offer/storage.ts";
+import {
+  applyPullRequestState,
+  assignPullRequest,
   markReported,
-  nameOpened,
+  setOpenedNumber,
 } from "../../core/offer/tracking.ts";
 import { reportPaths } from "../../core/report/plan.ts";
 import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
-import type { OfferChange, RebuiltOffer } from "../../ports/offer-branch-port.ts";
-import type { OfferPorts } from "../../ports/offer-ports.ts";
+import type { ProposalChange, RebuildResult } from "../../ports/offer-branch-port.ts";
+import type { ProposalPorts } from "../../ports/offer-ports.ts";
 import { nextAttemptAtMs } from "../runtime/backoff.ts";
 import {
-  checkLeader,
-  offerBaseOf,
-  type PlannedOffer,
-  type Proposal,
-  type ProposalContext,
-  planOffer,
+  assertLeader,
+  currentInputs,
+  type PlannedEdits,
+  type PullRequestContext,
+  type PullRequestState,
+  planEdits,
 } from "./edits.ts";
 
 /** Posted when Lockstep closes its own pull request. */
-const NOTHING_LEFT =
+const CLOSING_COMMENT =
   "Closing because no changes are left to propose: the cluster matches Git again, or the proposed changes have expired. Lockstep opens a new pull request when it finds new drift.";
 
 /**
  * The result of an update. `lost`: the head or base branch moved meanwhile. `early`: the pull
  * request is unchanged on the forge, and no update is due yet.
  */
-export type OfferOutcome = "changed" | "same" | "lost" | "early";
+export type UpdateOutcome = "changed" | "same" | "lost" | "early";
 
 /** Two closes by Lockstep count as consecutive if they are less than this far apart. */
-const ROW_MS = 86_400_000;
+const CONSECUTIVE_CLOSE_MS = 86_400_000;
 
 /**
  * Opens, rebuilds or closes the stack's pull request so that it matches the current proposals. A
@@ -43,75 +48,79 @@ const ROW_MS = 86_400_000;
  * @throws {SourceError}
  * @throws {ForgeError}
  */
-export async function makeOffer(context: ProposalContext): Promise<OfferOutcome> {
+export async function updatePullRequest(context: PullRequestContext): Promise<UpdateOutcome> {
   const { proposal, setup } = context;
   const ports = setup.ports.proposals;
   const { pullRequest } = setup.config.reports;
   if (ports === undefined || pullRequest === undefined) return "same";
   const branches = { head: pullRequest.branch, base: setup.config.source.branch };
   const known = Math.max(0, ...proposal.book.map((each) => each.pullRequest));
-  const seen = await ports.forge.findPullRequest({ ...branches, known });
-  const isSame = !noteSeen(context, seen);
+  const latest = await ports.forge.findPullRequest({ ...branches, known });
+  const isSame = !recordLatest(context, latest);
   if (isSame && setup.ports.clock.now() < proposal.dueAtMs) return "early";
-  return await remakeOffer({ context, ports, seen, branches });
+  return await rebuildPullRequest({ context, ports, seen: latest, branches });
 }
 
-async function remakeOffer(making: OfferMaking): Promise<OfferOutcome> {
-  const { context, seen, branches } = making;
+async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
+  const { context, seen: latest, branches } = update;
   const { proposal } = context;
-  const isOpened = seen !== undefined && seen.number > proposal.notes.newest;
-  const book = isOpened ? nameOpened(proposal.book, seen.number) : proposal.book;
-  proposal.book = answerOffers(book, seen, branches.base);
-  if (seen?.state === "open" && seen.base !== branches.base) return leaveOffer(context, seen);
-  const base = offerBaseOf(context);
-  const planned = await planOffer(context);
-  const outcome = planned === undefined ? "same" : await tellForge(making, planned);
+  const isOpened = latest !== undefined && latest.number > proposal.notes.newest;
+  const byIdentity = isOpened ? setOpenedNumber(proposal.book, latest.number) : proposal.book;
+  proposal.book = applyPullRequestState(byIdentity, latest, branches.base);
+  if (latest?.state === "open" && latest.base !== branches.base)
+    return leaveRetargeted(context, latest);
+  const base = currentInputs(context);
+  const planned = await planEdits(context);
+  const outcome = planned === undefined ? "same" : await publishOrClose(update, planned);
   if (outcome !== "lost") proposal.published = { ...base, ...planned?.published };
   return outcome;
 }
 
 /** @returns whether the newest pull request, or its state, differs from the last read. */
-function noteSeen({ proposal }: ProposalContext, seen: PullRequest | undefined): boolean {
-  const newest = seen === undefined ? "" : `${seen.number} ${seen.state}`;
-  const isNews = newest !== proposal.newest;
+function recordLatest({ proposal }: PullRequestContext, latest: PullRequest | undefined): boolean {
+  const newest = latest === undefined ? "" : `${latest.number} ${latest.state}`;
+  const hasChanged = newest !== proposal.newest;
   proposal.newest = newest;
   // Cleared at once, so that the status names no closed pull request even if a later step fails.
-  if (seen?.state !== "open") proposal.pullRequest = undefined;
-  return isNews;
+  if (latest?.state !== "open") proposal.pullRequest = undefined;
+  return hasChanged;
 }
 
 /**
  * A user changed the pull request's base branch. It is left as it is, and no second one is opened.
  */
-function leaveOffer(context: ProposalContext, { number, url, base }: PullRequest): OfferOutcome {
+function leaveRetargeted(
+  context: PullRequestContext,
+  { number, url, base }: PullRequest,
+): UpdateOutcome {
   const { proposal } = context;
-  const offered = proposal.book.filter((each) => each.pullRequest === number).length;
-  showPullRequest(proposal, { number, url, offered, base });
-  proposal.published = offerBaseOf(context);
+  const proposed = proposal.book.filter((each) => each.pullRequest === number).length;
+  setPullRequestStatus(proposal, { number, url, offered: proposed, base });
+  proposal.published = currentInputs(context);
   return "same";
 }
 
 /** Keeps the existing object if it is equal, because the publisher detects changes by identity. */
-function showPullRequest(proposal: Proposal, shown: PullRequestStatus): void {
-  if (JSON.stringify(shown) !== JSON.stringify(proposal.pullRequest)) {
-    proposal.pullRequest = shown;
+function setPullRequestStatus(proposal: PullRequestState, status: PullRequestStatus): void {
+  if (JSON.stringify(status) !== JSON.stringify(proposal.pullRequest)) {
+    proposal.pullRequest = status;
   }
 }
 
-async function tellForge(making: OfferMaking, planned: PlannedOffer): Promise<OfferOutcome> {
-  const { context, ports, seen } = making;
-  const reported = reportedBy(planned);
-  const open = seen?.state === "open" ? seen.number : undefined;
+async function publishOrClose(update: Update, planned: PlannedEdits): Promise<UpdateOutcome> {
+  const { context, ports, seen: latest } = update;
+  const reported = findUneditedDrifts(planned);
+  const open = latest?.state === "open" ? latest.number : undefined;
   const hasReport = context.proposal.book.some(
     ({ drift, reportedIn }) =>
       (reportedIn === undefined || reportedIn === open) && reported.has(identityOf(drift)),
   );
-  if (planned.adoption.edited.length > 0 || hasReport) return await offerEdit(making, planned);
-  return await endOffer(context, ports.forge, seen);
+  if (planned.adoption.edited.length > 0 || hasReport) return await publishEdits(update, planned);
+  return await closePullRequest(context, ports.forge, latest);
 }
 
 /** The drifts without an edit. A removed field that Git does not set either is not worth a pull request. */
-function reportedBy({ adoption }: PlannedOffer): ReadonlySet<string> {
+function findUneditedDrifts({ adoption }: PlannedEdits): ReadonlySet<string> {
   return new Set(
     adoption.refused
       .filter(({ reason }) => reason !== "not-in-file")
@@ -119,67 +128,67 @@ function reportedBy({ adoption }: PlannedOffer): ReadonlySet<string> {
   );
 }
 
-async function endOffer(
-  context: ProposalContext,
+async function closePullRequest(
+  context: PullRequestContext,
   forge: ForgePort,
-  seen: PullRequest | undefined,
-): Promise<OfferOutcome> {
+  latest: PullRequest | undefined,
+): Promise<UpdateOutcome> {
   const { proposal } = context;
   proposal.pullRequest = undefined;
-  if (seen?.state !== "open") return "same";
-  proposal.book = enterPullRequest(proposal.book, seen.number, new Set());
-  noteClose(context, seen.number);
-  await keepOffers(context);
-  await forge.closePullRequest(seen.number);
-  proposal.newest = `${seen.number} closed`;
+  if (latest?.state !== "open") return "same";
+  proposal.book = assignPullRequest(proposal.book, latest.number, new Set());
+  recordClose(context, latest.number);
+  await storeProposals(context);
+  await forge.closePullRequest(latest.number);
+  proposal.newest = `${latest.number} closed`;
   // Scheduled before the comment, which may fail.
-  paceOffer(context, proposal.notes.closedAtMs);
-  await forge.comment(seen.number, NOTHING_LEFT);
+  scheduleNextUpdate(context, proposal.notes.closedAtMs);
+  await forge.comment(latest.number, CLOSING_COMMENT);
   return "changed";
 }
 
-function noteClose({ proposal, setup }: ProposalContext, number: number): void {
+function recordClose({ proposal, setup }: PullRequestContext, number: number): void {
   const { notes } = proposal;
   const nowMs = setup.ports.clock.now();
-  const isInRow = Math.abs(nowMs - notes.closedAtMs) < ROW_MS;
+  const isConsecutive = Math.abs(nowMs - notes.closedAtMs) < CONSECUTIVE_CLOSE_MS;
   // Retrying a failed close does not count as another close.
   const more = notes.closed === number ? 0 : 1;
-  const ownCloses = isInRow ? notes.ownCloses + more : 1;
+  const ownCloses = isConsecutive ? notes.ownCloses + more : 1;
   proposal.notes = { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
 }
 
 /** The inputs of one update. */
-interface OfferMaking {
-  readonly context: ProposalContext;
-  readonly ports: OfferPorts;
+interface Update {
+  readonly context: PullRequestContext;
+  readonly ports: ProposalPorts;
   readonly seen: PullRequest | undefined;
   readonly branches: { readonly head: string; readonly base: string };
 }
 
-async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<OfferOutcome> {
-  const { context, ports, seen } = making;
+async function publishEdits(update: Update, planned: PlannedEdits): Promise<UpdateOutcome> {
+  const { context, ports, seen: latest } = update;
   const { proposal } = context;
   const { adoption, revision } = planned;
   const rendered = await render(context, ports.forge, planned);
-  const pushed = await pushEdit(making, {
+  const pushed = await pushEdit(update, {
     base: revision,
     files: new Map([...context.reports.files, ...adoption.files]),
     message: rendered.message,
   });
   if (pushed === "lost") return "lost";
-  if (pushed === "empty") return await endOffer(context, ports.forge, seen);
-  const offered = new Set(adoption.edited.map(({ drift }) => identityOf(drift)));
-  if (seen?.state !== "open") {
-    proposal.notes = { ...proposal.notes, newest: seen?.number ?? 0, isUnlabelled: true };
-    proposal.book = enterPullRequest(proposal.book, OPENING, offered);
-    await keepOffers(context);
+  if (pushed === "empty") return await closePullRequest(context, ports.forge, latest);
+  const proposed = new Set(adoption.edited.map(({ drift }) => identityOf(drift)));
+  if (latest?.state !== "open") {
+    proposal.notes = { ...proposal.notes, newest: latest?.number ?? 0, isUnlabelled: true };
+    proposal.book = assignPullRequest(proposal.book, OPENING, proposed);
+    await storeProposals(context);
   }
-  const { made, isChanged } = await showEdit(making, rendered);
-  proposal.book = enterPullRequest(proposal.book, made.number, offered);
-  proposal.book = markReported(proposal.book, made.number, reportedBy(planned));
+  const { made, isChanged } = await createOrUpdate(update, rendered);
+  proposal.book = assignPullRequest(proposal.book, made.number, proposed);
+  proposal.book = markReported(proposal.book, made.number, findUneditedDrifts(planned));
   const { number, url } = made;
   proposal.newest = `${number} open`;
-  showPullRequest(proposal, { number, url, offered: offered.size });
+  setPullRequestStatus(proposal, { number, url, offered: proposed.size });
   return pushed === "pushed" || isChanged ? "changed" : "same";
 }
 
@@ -187,19 +196,19 @@ async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<Of
  * Stores the proposals before a pull request is opened or closed. After a crash or a lost response,
  * this distinguishes our own close from a user's.
  */
-async function keepOffers(context: ProposalContext): Promise<void> {
-  checkLeader(context.elector);
-  await context.state.write(() => ({ offers: renderOffers(context.proposal) }));
+async function storeProposals(context: PullRequestContext): Promise<void> {
+  assertLeader(context.elector);
+  await context.state.write(() => ({ offers: serializeProposals(context.proposal) }));
 }
 
 async function pushEdit(
-  { context, ports, seen, branches }: OfferMaking,
-  edit: Omit<OfferChange, "expected">,
-): Promise<RebuiltOffer["kind"]> {
+  { context, ports, seen: latest, branches }: Update,
+  edit: Omit<ProposalChange, "expected">,
+): Promise<RebuildResult["kind"]> {
   const { proposal } = context;
   const tip = await ports.branch.findTip();
-  const ends = [proposal.notes.pushed, seen?.state === "merged" ? seen.headCommit : ""];
-  if (tip !== undefined && !tip.isOurs && !ends.includes(tip.commit)) {
+  const ownCommits = [proposal.notes.pushed, latest?.state === "merged" ? latest.headCommit : ""];
+  if (tip !== undefined && !tip.isOurs && !ownCommits.includes(tip.commit)) {
     throw new SourceError(
       "push-refused",
       `branch ${branches.head} has commits that Lockstep did not push and will not overwrite; merge or close its pull request and delete the branch to get a new one`,
@@ -219,42 +228,42 @@ async function pushEdit(
  */
 const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 
-async function showEdit(
-  { ports, seen, branches }: OfferMaking,
-  { title, body }: RenderedOffer,
+async function createOrUpdate(
+  { ports, seen: latest, branches }: Update,
+  { title, body }: RenderedPullRequest,
 ): Promise<{ readonly made: PullRequest; readonly isChanged: boolean }> {
   const { forge } = ports;
-  if (seen?.state !== "open") {
+  if (latest?.state !== "open") {
     return { made: await forge.createPullRequest({ ...branches, title, body }), isChanged: true };
   }
   // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
-  const kept = (DRAFT.exec(seen.title)?.[0] ?? "") + title;
-  if (seen.title === kept && seen.body.trim() === body.trim()) {
-    return { made: seen, isChanged: false };
+  const kept = (DRAFT.exec(latest.title)?.[0] ?? "") + title;
+  if (latest.title === kept && latest.body.trim() === body.trim()) {
+    return { made: latest, isChanged: false };
   }
-  await forge.updatePullRequest(seen.number, { title: kept, body });
-  return { made: seen, isChanged: true };
+  await forge.updatePullRequest(latest.number, { title: kept, body });
+  return { made: latest, isChanged: true };
 }
 
 async function render(
-  { proposal, setup }: ProposalContext,
+  { proposal, setup }: PullRequestContext,
   forge: ForgePort,
-  { adoption, later }: PlannedOffer,
-): Promise<RenderedOffer> {
+  { adoption, later }: PlannedEdits,
+): Promise<RenderedPullRequest> {
   const { config, clusterName } = setup;
   const { path, branch } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   const page = await forge.findFilePage({ branch, path: markdown });
-  const book = new Map(
-    proposal.book.map((each): [string, Offer] => [identityOf(each.drift), each]),
+  const byIdentity = new Map(
+    proposal.book.map((each): [string, ProposedChange] => [identityOf(each.drift), each]),
   );
   // Passes replace the proposals while edits are rendered, so they are matched by id.
-  const offers = new Map<OfferedDrift, Offer>();
+  const offers = new Map<ProposedDrift, ProposedChange>();
   for (const { drift } of adoption.edited) {
-    const offer = book.get(identityOf(drift));
+    const offer = byIdentity.get(identityOf(drift));
     if (offer !== undefined) offers.set(drift, offer);
   }
-  return renderOffer({
+  return renderPullRequest({
     stack: config.name,
     cluster: clusterName,
     adoption,
@@ -269,7 +278,7 @@ async function render(
  * Labels a newly opened pull request once. Labels that a user removes later are not restored.
  * @throws {ForgeError}
  */
-export async function labelOffer({ proposal, setup }: ProposalContext): Promise<void> {
+export async function labelPullRequest({ proposal, setup }: PullRequestContext): Promise<void> {
   const { isUnlabelled, newest } = proposal.notes;
   const { number } = proposal.pullRequest ?? { number: 0 };
   if (!isUnlabelled || number <= newest) return;
@@ -290,7 +299,7 @@ const DOUBLINGS_MAX = 6;
  *
  * @param sinceMs When the pull request was last changed or closed, in epoch milliseconds.
  */
-export function paceOffer({ proposal, setup }: ProposalContext, sinceMs: number): void {
+export function scheduleNextUpdate({ proposal, setup }: PullRequestContext, sinceMs: number): void {
   const { ownCloses } = proposal.notes;
   const isOpen = proposal.pullRequest !== undefined;
   const { everyMs } = setup.config.reports;

@@ -2,17 +2,17 @@ import type { UnadoptedReason } from "../../core/adopt/adoption.ts";
 import { AgentError, SourceError } from "../../core/base/errors.ts";
 import {
   NO_NOTES,
-  type OfferedDrift,
+  type ProposedDrift,
   withholdValues,
   withoutValues,
 } from "../../core/offer/offer.ts";
-import { readOffers, renderOffers } from "../../core/offer/storage.ts";
-import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
+import { parseProposals, serializeProposals } from "../../core/offer/storage.ts";
+import { type DriftScan, updateProposals } from "../../core/offer/tracking.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
-import type { PublishContext } from "./context.ts";
-import { isTold, type Proposal, type ProposalContext } from "./edits.ts";
-import { labelOffer, makeOffer, paceOffer } from "./proposal.ts";
+import type { PublisherContext } from "./context.ts";
+import { isUpToDate, type PullRequestContext, type PullRequestState } from "./edits.ts";
+import { labelPullRequest, scheduleNextUpdate, updatePullRequest } from "./proposal.ts";
 import type { ReportPublisher } from "./reports.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
@@ -23,13 +23,13 @@ const RACE_RETRY_MS = 1_000;
 /** The number of consecutive lost races that are tolerated before an error is reported. */
 const LOST_RACES_MAX = 5;
 
-type Context = Omit<PublishContext, "currentStatus">;
+type Context = Omit<PublisherContext, "currentStatus">;
 
 /** Keeps the stack's drift pull request up to date, one update at a time. While the forge is down, the changes wait. */
 export class PullRequestPublisher {
   readonly #context: Context;
   readonly #timer: Timer;
-  readonly #proposal: Proposal = {
+  readonly #proposal: PullRequestState = {
     book: [],
     notes: NO_NOTES,
     published: undefined,
@@ -37,7 +37,7 @@ export class PullRequestPublisher {
     dueAtMs: 0,
     newest: "",
   };
-  readonly #update: ProposalContext;
+  readonly #updateContext: PullRequestContext;
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
   /** Whether to read the forge even though no change is due yet. */
@@ -51,43 +51,43 @@ export class PullRequestPublisher {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
-    this.#update = { elector, setup, source, state, reports, proposal: this.#proposal };
+    this.#updateContext = { elector, setup, source, state, reports, proposal: this.#proposal };
   }
 
-  get proposal(): Readonly<Proposal> {
+  get proposal(): Readonly<PullRequestState> {
     return this.#proposal;
   }
 
   /** The proposals as stored in the state ConfigMap. */
   get storedText(): string {
-    return renderOffers(this.#proposal);
+    return serializeProposals(this.#proposal);
   }
 
   /** Continues from the stored proposals, if there is a state ConfigMap. */
   restore(text: string | undefined): void {
     this.#proposal.published = undefined;
     if (text === undefined) return;
-    const { book, notes } = readOffers(text);
+    const { book, notes } = parseProposals(text);
     Object.assign(this.#proposal, { book, notes });
     this.#isRestored = book.length > 0;
     if (notes.ownCloses === 0) return;
     this.#proposal.newest = `${notes.closed} closed`;
     // A wrong clock may have stored a future time.
-    paceOffer(this.#update, Math.min(notes.closedAtMs, this.#now()));
+    scheduleNextUpdate(this.#updateContext, Math.min(notes.closedAtMs, this.#now()));
     this.#needsRead = true;
   }
 
-  publish({ found, judged }: Omit<OfferLook, "nowMs">): void {
-    const { offerRules, ports } = this.#context.setup;
+  publish({ found, judged }: Omit<DriftScan, "nowMs">): void {
+    const { proposalRules: offerRules, ports } = this.#context.setup;
     if (ports.proposals === undefined) return;
     if (this.#isRestored) this.#withholdRestored();
-    const shown = found.map((each) => withholdValues(each, this.#findPrivate(each.drift)));
-    this.#proposal.book = noteOffers(
+    const redacted = found.map((each) => withholdValues(each, this.#findPrivate(each.drift)));
+    this.#proposal.book = updateProposals(
       this.#proposal.book,
-      { found: shown, judged, nowMs: this.#now() },
+      { found: redacted, judged, nowMs: this.#now() },
       offerRules,
     );
-    if (isTold(this.#update)) return;
+    if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;
     this.#start();
   }
@@ -110,7 +110,7 @@ export class PullRequestPublisher {
     this.#timer.stop();
   }
 
-  #findPrivate(drift: OfferedDrift): UnadoptedReason | undefined {
+  #findPrivate(drift: ProposedDrift): UnadoptedReason | undefined {
     const { setup, source } = this.#context;
     const reason = source.privateValues.find(drift);
     return reason ?? (setup.config.reports.values ? undefined : "values-off");
@@ -119,9 +119,9 @@ export class PullRequestPublisher {
   /** An earlier release, or a run with other settings, may have stored values that are withheld now. */
   #withholdRestored(): void {
     this.#isRestored = false;
-    this.#proposal.book = this.#proposal.book.map((offer) => {
-      const reason = offer.drift.withheld ?? this.#findPrivate(offer.drift);
-      return reason === undefined ? offer : { ...offer, drift: withoutValues(offer.drift, reason) };
+    this.#proposal.book = this.#proposal.book.map((entry) => {
+      const reason = entry.drift.withheld ?? this.#findPrivate(entry.drift);
+      return reason === undefined ? entry : { ...entry, drift: withoutValues(entry.drift, reason) };
     });
   }
 
@@ -145,7 +145,7 @@ export class PullRequestPublisher {
   async #deliver(): Promise<void> {
     const { errors, queue, setup } = this.#context;
     const before = { ...this.#proposal };
-    const outcome = await makeOffer(this.#update);
+    const outcome = await updatePullRequest(this.#updateContext);
     this.#lostRaces = outcome === "lost" ? this.#lostRaces + 1 : 0;
     if (this.#lostRaces > LOST_RACES_MAX) {
       throw new SourceError(
@@ -154,8 +154,8 @@ export class PullRequestPublisher {
       );
     }
     if (outcome === "lost") return this.#retry(RACE_RETRY_MS);
-    if (outcome === "changed") paceOffer(this.#update, this.#now());
-    await labelOffer(this.#update);
+    if (outcome === "changed") scheduleNextUpdate(this.#updateContext, this.#now());
+    await labelPullRequest(this.#updateContext);
     const { book, notes, pullRequest, dueAtMs } = this.#proposal;
     // The next pass updates the status and the state ConfigMap.
     if (

@@ -10,10 +10,15 @@ import { hideBlockers, hideValues } from "../../core/offer/private-values.ts";
 import { parseReport, renderReportJson } from "../../core/report/json-report.ts";
 import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
-import { EMPTY_QUEUE, forgetCommitted, readQueue, renderQueue } from "../../core/report/queue.ts";
+import {
+  EMPTY_QUEUE,
+  forgetCommitted,
+  readQueue,
+  serializeQueue,
+} from "../../core/report/queue.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
-import type { PublishContext } from "./context.ts";
+import type { PublisherContext } from "./context.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
 
@@ -29,13 +34,13 @@ const EMPTY_GRAPH: Graph = {
   lints: [],
 };
 
-type Context = Omit<PublishContext, "state">;
+type Context = Omit<PublisherContext, "state">;
 
 /** Commits drift reports to the report branch, one at a time. While Git is down, entries wait in a queue. */
 export class ReportPublisher {
   readonly #context: Context;
   readonly #timer: Timer;
-  readonly #place: Parameters<typeof reportPaths>[0];
+  readonly #location: Parameters<typeof reportPaths>[0];
   readonly #hideBlockers = memoize(hideBlockers);
   #queue = EMPTY_QUEUE;
   /** The report at the tip of the branch. `undefined` until the branch is read. */
@@ -55,7 +60,7 @@ export class ReportPublisher {
     const { clusterName, config, ports } = context.setup;
     this.#context = context;
     this.#timer = new Timer(ports.clock);
-    this.#place = { path: config.reports.path, cluster: clusterName, stack: config.name };
+    this.#location = { path: config.reports.path, cluster: clusterName, stack: config.name };
   }
 
   /** The report's files at the tip of the branch, by path. */
@@ -69,7 +74,7 @@ export class ReportPublisher {
 
   /** The queue as stored in the state ConfigMap. */
   get storedText(): string {
-    return this.#hasUnsent ? renderQueue(this.#queue) : "";
+    return this.#hasUnsent ? serializeQueue(this.#queue) : "";
   }
 
   /** Continues with the queue of the previous leader. */
@@ -87,7 +92,7 @@ export class ReportPublisher {
       this.#isRestored = false;
     }
     const decision = this.#decide(drifts);
-    this.#keep(decision);
+    this.#updateQueue(decision);
     const isBranchKnown =
       !this.isDelivering && !this.#context.errors.has("reports") && this.#branch !== undefined;
     if (isBranchKnown && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
@@ -106,7 +111,7 @@ export class ReportPublisher {
     this.stop();
     if (!this.#context.elector.isLeader) return;
     const decision = this.#decide();
-    if (decision.kind !== "wait" || !decision.hasNews) return;
+    if (decision.kind !== "wait" || !decision.hasChanges) return;
     this.#isFlushing = true;
     this.#start();
     await this.settle();
@@ -131,7 +136,7 @@ export class ReportPublisher {
     try {
       await this.#readBranch();
       const decision = this.#decide();
-      this.#keep(decision);
+      this.#updateQueue(decision);
       this.#scheduleIfWaiting(decision);
       if (decision.kind === "commit") await this.#commit(decision);
       if (errors.clear("reports")) queue.requestPass();
@@ -153,7 +158,7 @@ export class ReportPublisher {
 
   async #readBranch(): Promise<void> {
     if (this.#branch !== undefined) return;
-    const { json, markdown } = reportPaths(this.#place);
+    const { json, markdown } = reportPaths(this.#location);
     this.#files = await this.#context.setup.ports.ledger.readFiles([json, markdown]);
     const written = parseJson(this.#files.get(json) ?? "");
     const stored = parseReport(written);
@@ -192,19 +197,19 @@ export class ReportPublisher {
     this.#lastCommitAtMs = ports.clock.now();
     // Entries that arrived during the commit stay in the queue.
     this.#queue = forgetCommitted(this.#queue, queue);
-    this.#keep(this.#decide());
+    this.#updateQueue(this.#decide());
     if (commit !== undefined) {
       ports.log.info("drift report committed", { stack: config.name, commit });
     }
   }
 
-  #keep(decision: ReportDecision): void {
+  #updateQueue(decision: ReportDecision): void {
     const hadUnsent = this.#hasUnsent;
     this.#queue = decision.queue;
-    const isNew = decision.kind === "commit" || (decision.kind === "wait" && decision.hasNews);
+    const isNew = decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
     // Until the branch is read, keep what was stored and what no later pass could find again.
     const isKnown = this.#branch !== undefined || this.#context.errors.has("reports");
-    this.#hasUnsent = isKnown ? isNew : hadUnsent || holdsPast(decision.queue);
+    this.#hasUnsent = isKnown ? isNew : hadUnsent || hasPastDrift(decision.queue);
     // The next pass removes the queue from the state ConfigMap.
     if (hadUnsent && !this.#hasUnsent) this.#context.queue.requestPass();
   }
@@ -213,7 +218,7 @@ export class ReportPublisher {
     const { elector, setup, source } = this.#context;
     const status = this.#context.currentStatus();
     return planReport({
-      place: this.#place,
+      location: this.#location,
       previous: this.#branch?.report,
       drifts: drifts?.map((drift) => this.#hide(drift)),
       queue: this.#queue,
@@ -246,6 +251,6 @@ export class ReportPublisher {
 }
 
 /** Whether the queue has drift that was reverted or went away. */
-function holdsPast({ passed, present = [] }: ReportDecision["queue"]): boolean {
+function hasPastDrift({ passed, present = [] }: ReportDecision["queue"]): boolean {
   return passed.length > 0 || present.some(({ action }) => action === "reverted");
 }

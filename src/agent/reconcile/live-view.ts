@@ -22,19 +22,22 @@ export interface LiveView {
 }
 
 /** The live view, and the method that updates it. */
-export interface LiveRecord {
+export interface LiveViewStore {
   readonly view: LiveView;
   /** Records the stack's current status, and the outcome of a pass if there is one. */
   take(stack: Reconciler, outcome: PassOutcome | undefined): void;
 }
 
-export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig[]): LiveRecord {
-  const shown = new Map(stacks.map((each) => [each.name, firstView(each)] as const));
+export function openLiveViewStore(
+  config: AgentConfig,
+  stacks: readonly StackConfig[],
+): LiveViewStore {
+  const views = new Map(stacks.map((each) => [each.name, initialView(each)] as const));
   const listeners = new Set<() => void>();
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
   return {
     view: {
-      read: () => ({ cluster: config.cluster.name, stacks: [...shown.values()] }),
+      read: () => ({ cluster: config.cluster.name, stacks: [...views.values()] }),
       watch(onChange) {
         listeners.add(onChange);
         return () => {
@@ -44,13 +47,13 @@ export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig
     },
     take(stack, outcome) {
       const { name } = stack.setup.config;
-      const before = shown.get(name) ?? firstView(stack.setup.config);
-      shown.set(name, {
+      const before = views.get(name) ?? initialView(stack.setup.config);
+      views.set(name, {
         ...before,
         status: stack.status,
         edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
         ...(outcome && {
-          lookedAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
+          lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
           passes: recordHistory(before.passes, outcome),
         }),
       });
@@ -59,7 +62,7 @@ export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig
   };
 }
 
-function firstView({ name, mode, source }: StackConfig): PageStack {
+function initialView({ name, mode, source }: StackConfig): PageStack {
   return {
     status: emptyStatus(name),
     mode,
@@ -71,7 +74,7 @@ function firstView({ name, mode, source }: StackConfig): PageStack {
       commit: source.commit,
       path: source.path,
     },
-    lookedAt: "",
+    lastPassAt: "",
     edges: [],
     passes: [],
   };
@@ -101,7 +104,7 @@ export function recordHistory(
 function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): PassRecord {
   const written = steps.filter(({ kind }) => kind === "written");
   const reverted = written.filter(({ why }) => why === "revert").length;
-  const answered = written.filter(({ why }) => why === "answer").length;
+  const acknowledged = written.filter(({ why }) => why === "answer").length;
   return {
     at: new Date(startedAtMs).toISOString(),
     durationMs,
@@ -109,7 +112,7 @@ function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): Pass
     inSync: status.inSync,
     steps: steps.slice(0, STEPS_MAX).map(recordStep),
     counts: {
-      applied: written.length - reverted - answered,
+      applied: written.length - reverted - acknowledged,
       reverted,
       refused: steps.filter(({ kind }) => kind === "refused").length,
       held: withoutReady(status.objects).filter(({ blockers }) => blockers.length > 0).length,

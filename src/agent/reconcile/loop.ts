@@ -1,10 +1,10 @@
 import { stackObjectName } from "../../core/base/stack-object-name.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
-import { explainWatching } from "../../core/messages/stack-state.ts";
+import { explainStandby } from "../../core/messages/stack-state.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { StackBalancer } from "../leader/balancer.ts";
-import { orWarning } from "../runtime/errors.ts";
+import { warnOnApiError } from "../runtime/errors.ts";
 import { pause, Timer } from "../runtime/timers.ts";
 import type { PassOutcome, Reconciler } from "./reconciler.ts";
 
@@ -96,7 +96,7 @@ async function renew(
   const stack = setup.config.name;
   if (holder === undefined) {
     setup.ports.log.info("acquired the stack's Lease; this agent is now the leader", { stack });
-  } else setup.ports.log.info(explainWatching(), { stack, holder });
+  } else setup.ports.log.info(explainStandby(), { stack, holder });
 }
 
 /**
@@ -110,7 +110,7 @@ async function rebalance(
 ): Promise<void> {
   const { elector, setup, status } = stack;
   if (!elector.isLeader || !balancer.hasSurplus || !stack.isIdle) return;
-  await orWarning(setup.ports.log, setup.config.name, async () => {
+  await warnOnApiError(setup.ports.log, setup.config.name, async () => {
     // The next leader continues from the stored state, which includes the reports that are still to be written.
     await stack.recorder.flush();
     if (
@@ -142,7 +142,7 @@ async function awaitFirstFetch(
   let reported: Promise<void> | undefined;
   timer.set(FIRST_FETCH_MS, () => {
     if (!stack.elector.isLeader) return;
-    reported = orWarning(ports.log, config.name, async () => {
+    reported = warnOnApiError(ports.log, config.name, async () => {
       if (!(await stack.withdrawStoredStatus())) return;
       onStatus(stack.status);
       await stack.recorder.flush();
@@ -177,7 +177,7 @@ async function passLoop(
     await queue.wait();
     timer.stop();
     if (signal.aborted) break;
-    const outcome = await watchPass(stack, options);
+    const outcome = await runPass(stack, options);
     options.onStatus(outcome.status, outcome);
     if (options.isDone?.(outcome) === true) break;
     limit.note(outcome, clock.now());
@@ -189,7 +189,7 @@ async function passLoop(
 }
 
 /** Runs a pass, and withdraws "in sync" during it as soon as a change is known. */
-async function watchPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
+async function runPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
   const timer = new Timer(stack.setup.ports.clock);
   let flushed: Promise<void> | undefined;
   function check(): void {
@@ -207,7 +207,7 @@ async function watchPass(stack: Reconciler, { onStatus }: RunOptions): Promise<P
 }
 
 async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {
-  await orWarning(setup.ports.log, setup.config.name, async () => recorder.flush());
+  await warnOnApiError(setup.ports.log, setup.config.name, async () => recorder.flush());
 }
 
 /** The pause between passes, which merges a burst of events. */

@@ -1,12 +1,12 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { objectKey } from "../../core/object/object-id.ts";
-import type { Look } from "../../core/plan/model/look.ts";
+import type { Snapshot } from "../../core/plan/model/look.ts";
 import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { StatusSummarizer } from "../../core/status/summary.ts";
-import { findAwaited } from "../../core/status/waits.ts";
+import { findAwaitedStacks } from "../../core/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { type Execution, Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
@@ -24,7 +24,7 @@ import { SlowRequests } from "../runtime/slow-requests.ts";
 import { Watchdog } from "../runtime/watchdog.ts";
 import { WorkQueue } from "../runtime/work-queue.ts";
 import { OtherStacks } from "../siblings/other-stacks.ts";
-import { StackRegistry, type Waits } from "../siblings/registry.ts";
+import { StackRegistry, type StackWaits } from "../siblings/registry.ts";
 import { checkOut, readManifests } from "../source/checkout.ts";
 import { SourceTracker } from "../source/tracker.ts";
 import { StateStore } from "../state/store.ts";
@@ -57,7 +57,7 @@ export interface PassOptions {
   /** Observe and plan, but write nothing. */
   readonly isPreview?: boolean;
   /** No pass follows, so nothing is delayed to be combined with later changes. */
-  readonly isOnly?: boolean;
+  readonly isSinglePass?: boolean;
 }
 
 /** The simulation replaces these, to skip parsing and to check each plan. */
@@ -69,7 +69,7 @@ interface Overrides {
 }
 
 type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
-  readonly waits?: Waits;
+  readonly waits?: StackWaits;
 };
 
 /** Reconciles one stack. It connects the parts, each of which owns its state, and runs passes over them. */
@@ -223,7 +223,7 @@ export class Reconciler {
     };
   }
 
-  get isWaitingForSibling(): boolean {
+  get isWaitingForOtherStack(): boolean {
     return this.#registry.isWaitingForProgress(this.setup.config.name);
   }
 
@@ -330,7 +330,10 @@ export class Reconciler {
     await Promise.all(open.map(async (each) => each?.close()));
   }
 
-  async #pass({ isPreview = false, isOnly = false }: PassOptions): Promise<PassResult> {
+  async #pass({
+    isPreview = false,
+    isSinglePass: isOnly = false,
+  }: PassOptions): Promise<PassResult> {
     const { elector, errors, executor, planning, source, state } = this;
     const { term } = elector;
     function isLeader(): boolean {
@@ -345,26 +348,27 @@ export class Reconciler {
 
     const planned = await planning.plan(active, {
       mayWrite: isLeader() && state.allowsWrites,
-      isOnlyLook: isOnly || isPreview,
+      isSinglePass: isOnly || isPreview,
       writing: executor.slowKeys,
     });
-    if (planned.plan.questions.length > 0) {
+    if (planned.plan.queries.length > 0) {
       errors.clear("cluster");
       this.#status.markUnknown({ reconciling: true });
       return {
         ...this.#idle(),
         requeues: true,
-        waits: { stacks: findAwaited(planned.plan, planned.look), orphans: new Map() },
+        waits: { stacks: findAwaitedStacks(planned.plan, planned.snapshot), orphans: new Map() },
       };
     }
 
     const recorded = (await state.read()).content.revision;
-    const acts = isLeader();
-    if (acts && !(await source.checkHistory(recorded))) return this.#passWithoutRevision(isLeader);
+    const mayWrite = isLeader();
+    if (mayWrite && !(await source.checkHistory(recorded)))
+      return this.#passWithoutRevision(isLeader);
     const executed = await executor.execute(
       planned.plan,
       planned.index.scope,
-      () => acts && isLeader(),
+      () => mayWrite && isLeader(),
     );
     const execution = isPreview ? { ...executed, results: new Map() } : executed;
     const { plan } = execution;
@@ -373,17 +377,18 @@ export class Reconciler {
     planning.learn({ ...planned, plan }, execution.results);
     await this.#readSecrets(execution, planned);
     const previous = this.status;
-    const found = this.#status.summarize(planned.look, execution, isPreview);
-    if (acts) {
+    const found = this.#status.summarize(planned.snapshot, execution, isPreview);
+    if (mayWrite) {
       await this.recorder.record({ ...found, plan, index: planned.index, previous }, isLeader);
     }
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
       drifts: plan.active.flatMap(({ drifts }) => drifts),
-      requeues: execution.isMoving || plan.active.some(({ isUnsettled }) => isUnsettled),
-      requeueAtMs: this.#nextTime(plan.lookAgainAtMs, planned.look.nowMs),
-      waits: findWaits(plan, planned.look, this.#dependencies.awaited),
+      requeues:
+        execution.isMoving || plan.active.some(({ isDriftUnknown: isUnsettled }) => isUnsettled),
+      requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
+      waits: findWaits(plan, planned.snapshot, this.#dependencies.awaited),
     };
   }
 
@@ -391,13 +396,13 @@ export class Reconciler {
    * Collects secret values for masking. This is needed only if the pass reports live values or
    * messages from the cluster.
    */
-  async #readSecrets({ plan, steps }: Execution, { look, index }: PlannedPass): Promise<void> {
+  async #readSecrets({ plan, steps }: Execution, { snapshot, index }: PlannedPass): Promise<void> {
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
       await this.otherStacks.readSecrets();
-      for (const secret of await this.#unwatchedSecrets.read(plan, look, index)) {
-        this.#registry.secrets.known.addSecret(look.rules.name, secret);
+      for (const secret of await this.#unwatchedSecrets.read(plan, snapshot, index)) {
+        this.#registry.secrets.known.addSecret(snapshot.rules.name, secret);
       }
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
@@ -423,11 +428,16 @@ export class Reconciler {
   }
 
   #idle(): PassResult {
-    return { steps: [], drifts: [], requeues: false, requeueAtMs: this.#nextTime(undefined) };
+    return {
+      steps: [],
+      drifts: [],
+      requeues: false,
+      requeueAtMs: this.#nextRequeueAtMs(undefined),
+    };
   }
 
   /** The earliest of the plan's timer, the retries and the end of a suspension. */
-  #nextTime(plannedMs: number | undefined, passStartMs?: number): number | undefined {
+  #nextRequeueAtMs(plannedMs: number | undefined, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : this.source.retryAtMs;
     const future = [
@@ -458,12 +468,12 @@ function outcomeOf({ inSync, problems }: StackStatus): "in-sync" | "problem" | "
   return problems.length > 0 ? "problem" : "out-of-sync";
 }
 
-function findWaits(plan: Plan, look: Look, dependencies: readonly string[]): Waits {
+function findWaits(plan: Plan, snapshot: Snapshot, dependencies: readonly string[]): StackWaits {
   const orphans = plan.orphans.flatMap(({ ref, waits }) =>
     waits === undefined ? [] : [[objectKey(ref.id), waits] as const],
   );
   return {
-    stacks: new Set([...findAwaited(plan, look), ...dependencies]),
+    stacks: new Set([...findAwaitedStacks(plan, snapshot), ...dependencies]),
     orphans: new Map(orphans),
   };
 }

@@ -1,7 +1,11 @@
 import type { DriftStatus, StackStatus } from "../../core/documents/status-document.ts";
 import { withoutReady } from "../../core/documents/status-predicates.ts";
-import { type ApplySetScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
-import { isSameParent, type StackParent, withRevision } from "../../core/inventory/stack-parent.ts";
+import { type ApplySetScope, scopeOf, unionScopes } from "../../core/inventory/apply-set.ts";
+import {
+  isSameStoredState,
+  type StoredState,
+  withRevision,
+} from "../../core/inventory/stack-parent.ts";
 import { renderStatusText } from "../../core/inventory/status-text.ts";
 import { StateChanges } from "../../core/status/state-changes.ts";
 import type { PassSummary } from "../../core/status/summary.ts";
@@ -9,7 +13,7 @@ import type { Executor } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { PlannedPass, PlannerState } from "../planning/planner-state.ts";
 import type { CommitStatusPublisher } from "../publish/commit-statuses.ts";
-import type { PublishContext } from "../publish/context.ts";
+import type { PublisherContext } from "../publish/context.ts";
 import { recordEvents } from "../publish/events.ts";
 import type { PullRequestPublisher } from "../publish/pull-requests.ts";
 import type { ReportPublisher } from "../publish/reports.ts";
@@ -29,7 +33,7 @@ const SLOW_KIND_RETRY_MS = 600_000;
 /** The most contested paths that get their own gauge. */
 const CONTESTED_MAX = 20;
 
-interface Parts extends Pick<PublishContext, "setup" | "currentStatus" | "elector" | "queue"> {
+interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
   readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasEarlierMembers">;
   readonly planning: Pick<PlannerState, "memory" | "receipts">;
@@ -84,8 +88,8 @@ export class Recorder {
   async flush(): Promise<void> {
     const { elector, planning, state } = this.#parts;
     if (state.current === undefined) return;
-    const texts = planning.memory.fightTexts;
-    await state.write(() => (elector.isLeader ? { ...texts, ...this.#texts() } : {}));
+    const texts = planning.memory.storedFights;
+    await state.write(() => (elector.isLeader ? { ...texts, ...this.#storedFields() } : {}));
     planning.memory.noteStored(texts);
   }
 
@@ -112,29 +116,34 @@ export class Recorder {
       scope: await this.#exactScope(pass, content.scope),
       endedJobs: memory.endedJobs,
     };
-    const fights = pass && memory.fightTexts;
+    const fights = pass && memory.storedFights;
     const dueInMs = this.#writtenAtMs + STATUS_EVERY_MS - clock.now();
     if (
       dueInMs > 0 &&
       live !== undefined &&
-      isSameParent({ ...content, ...urgent, revision }, content)
+      isSameStoredState({ ...content, ...urgent, revision }, content)
     ) {
       const isStored =
         this.#rendered?.status === status &&
-        isSameParent({ ...content, ...fights, ...this.#texts() }, content);
+        isSameStoredState({ ...content, ...fights, ...this.#storedFields() }, content);
       if (!isStored) this.#timer.set(dueInMs, () => queue.requestPass());
       return;
     }
     const isWritten = await state.write((newest) =>
       isLeader()
-        ? { ...urgent, ...fights, ...this.#texts(), ...(pass && withRevision(newest, revision)) }
+        ? {
+            ...urgent,
+            ...fights,
+            ...this.#storedFields(),
+            ...(pass && withRevision(newest, revision)),
+          }
         : {},
     );
     if (fights !== undefined) memory.noteStored(fights);
     if (isWritten) this.#writtenAtMs = clock.now();
   }
 
-  #texts(): Pick<StackParent, "status" | "receipts" | "offers" | "queue"> {
+  #storedFields(): Pick<StoredState, "status" | "receipts" | "offers" | "queue"> {
     const { pullRequests, reports } = this.#parts;
     const status = this.#parts.currentStatus();
     if (this.#rendered?.status !== status) {
@@ -151,19 +160,19 @@ export class Recorder {
   /** The kinds and namespaces of Git and the orphans. A recorded kind stays while it may have members. */
   async #exactScope({ plan, index }: RecordedPass, before: ApplySetScope): Promise<ApplySetScope> {
     const { executor, setup } = this.#parts;
-    const seen = uniteScopes(
+    const seen = unionScopes(
       index.scope,
       scopeOf(
         plan.orphans.map(({ ref }) => ref.id),
         setup.stateId.namespace,
       ),
     );
-    if (executor.slowKeys.length > 0) return uniteScopes(seen, before);
+    if (executor.slowKeys.length > 0) return unionScopes(seen, before);
     const kinds: string[] = [];
     for (const kind of before.kinds) {
       if (!seen.kinds.includes(kind) && (await this.#mayHaveMembers(kind))) kinds.push(kind);
     }
-    return kinds.length === 0 ? seen : uniteScopes(seen, { kinds, namespaces: before.namespaces });
+    return kinds.length === 0 ? seen : unionScopes(seen, { kinds, namespaces: before.namespaces });
   }
 
   async #mayHaveMembers(kind: string): Promise<boolean> {

@@ -1,15 +1,15 @@
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { lastWriteOf } from "../../core/inventory/agent-liveness.ts";
-import { explainUnlistable } from "../../core/messages/errors.ts";
+import { explainListForbidden } from "../../core/messages/errors.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import { describeDeclined } from "../../core/offer/tracking.ts";
-import type { Look } from "../../core/plan/model/look.ts";
+import type { Snapshot } from "../../core/plan/model/look.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { assessRollout } from "../../core/stacks/rollout.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/status/summary.ts";
 import { withSuspension } from "../../core/status/suspension.ts";
-import { findLeftFights } from "../../core/status/waits.ts";
+import { findUnenforcedFights } from "../../core/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { Promoter } from "../order/promoter.ts";
@@ -26,7 +26,7 @@ interface Parts {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "current" | "suspension">;
   readonly errors: Pick<StackErrors, "list">;
-  readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findLints">;
+  readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
   readonly planning: Pick<PlannerState, "memory" | "hasSlowObjects">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
@@ -89,7 +89,11 @@ export class StatusTracker {
     this.markUnknown(this.#current.revision === "" ? details : { ...details, notEnforcing });
   }
 
-  summarize(look: Look, execution: Execution, isPreview: boolean): Omit<PassSummary, "status"> {
+  summarize(
+    snapshot: Snapshot,
+    execution: Execution,
+    isPreview: boolean,
+  ): Omit<PassSummary, "status"> {
     const {
       cache,
       errors,
@@ -114,22 +118,25 @@ export class StatusTracker {
       problems: source.problems,
       lints: [
         ...(source.active?.lints ?? []),
-        ...explainUnlistable(look.unlistable.keys()),
+        ...explainListForbidden(snapshot.listForbidden.keys()),
         ...stale,
-        ...cache.findLints(),
+        ...cache.findWarnings(),
       ],
       leftOut: source.active?.leftOut ?? [],
       suspension: state.suspension,
       refusals: [...errors.list(), ...cacheErrors],
       pullRequest: proposal.pullRequest,
-      declined: describeDeclined(proposal.book, { offerMs: setup.offerRules.offerMs, timeText }),
+      declined: describeDeclined(proposal.book, {
+        proposalMs: setup.proposalRules.proposalMs,
+        timeText,
+      }),
       fights: describeFights(planning.memory.fights, {
-        left: findLeftFights(plan),
+        left: findUnenforcedFights(plan),
         rules: setup.rules.fights,
         nowMs,
         timeText,
       }),
-      cycles: look.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
+      cycles: snapshot.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
       writes: this.#current.writes + execution.writes,
       now: this.#lastSeenAt,
     });
@@ -139,7 +146,7 @@ export class StatusTracker {
     const isKnown =
       stale.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&
-      !plan.active.some(({ isUnsettled }) => isUnsettled);
+      !plan.active.some(({ isDriftUnknown: isUnsettled }) => isUnsettled);
     this.#current = reuse(this.#current, {
       ...status,
       ...source.inputs.secrets.maskMessages({ refusals, lints }),

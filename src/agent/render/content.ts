@@ -8,7 +8,12 @@ import {
 } from "../../core/manifest/files/conventions.ts";
 import { describeFluxRule } from "../../core/manifest/files/flux-exclusions.ts";
 import { findNamedFileProblems } from "../../core/manifest/files/unread-input.ts";
-import type { LeftOut, Lint, ParsedFile, WrittenManifest } from "../../core/manifest/manifest.ts";
+import type {
+  ParsedFile,
+  ParsedManifest,
+  SkippedInput,
+  Warning,
+} from "../../core/manifest/manifest.ts";
 import { OBJECTS_MAX } from "../../core/manifest/parsing/assembly.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
@@ -26,10 +31,10 @@ export interface ContentOptions extends RenderOptions {
 /** The manifests of a commit, with their validation errors and warnings. */
 export interface Content {
   /** By file. An unchanged file gives the same array as before. */
-  readonly objects: readonly (readonly WrittenManifest[])[];
+  readonly objects: readonly (readonly ParsedManifest[])[];
   readonly problems: readonly Problem[];
-  readonly lints: readonly Lint[];
-  readonly leftOut: readonly LeftOut[];
+  readonly lints: readonly Warning[];
+  readonly leftOut: readonly SkippedInput[];
   readonly decryptedValues: readonly string[];
   readonly retryAtMs: number | undefined;
 }
@@ -71,14 +76,14 @@ async function parseSelection(
 ): Promise<{
   readonly parsed: readonly ParsedFile[];
   readonly rendered: Outputs;
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
 }> {
   const { cache, conventions } = options;
   const slots = selection.plain.map((file) => ({
     file,
     read: cache.blobs.find(file.path, file.entry.oid),
   }));
-  const missing = slots.filter(({ read }) => read === undefined);
+  const missing = slots.filter(({ read: cached }) => cached === undefined);
   const rendered = await renderFiles(
     commit,
     [...missing.map(({ file }) => file), ...selection.builds],
@@ -96,30 +101,32 @@ async function parseSelection(
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
     if (hasSkipMarker && conventions === "argocd") continue;
     const parsed = await parseRendered(output, cache, variables);
-    const read = { parsed, textLength: text.length, hasSkipMarker };
+    const cached = { parsed, textLength: text.length, hasSkipMarker };
     count += objectsOf(parsed).length;
     if (slot === undefined) built.push(parsed);
-    else slot.read = read;
+    else slot.read = cached;
     if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
-      cache.blobs.set(path, slot.file.entry.oid, read);
+      cache.blobs.set(path, slot.file.entry.oid, cached);
       cache.renders.delete(path);
     }
   }
-  const kept = slots.filter(({ read }) => conventions !== "argocd" || read?.hasSkipMarker !== true);
+  const kept = slots.filter(
+    ({ read: cached }) => conventions !== "argocd" || cached?.hasSkipMarker !== true,
+  );
   const applied = kept.filter(
-    ({ read }) => read !== undefined && objectsOf(read.parsed).length > 0,
+    ({ read: cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
   );
   const lints = [
-    ...applied.flatMap(({ file, read }) =>
-      warnIfExcluded(file.path, read?.hasSkipMarker === true, selection, conventions),
+    ...applied.flatMap(({ file, read: cached }) =>
+      warnIfExcluded(file.path, cached?.hasSkipMarker === true, selection, conventions),
     ),
     ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
   ];
-  const parsed = kept.flatMap(({ read }) => read?.parsed ?? []);
+  const parsed = kept.flatMap(({ read: cached }) => cached?.parsed ?? []);
   return { parsed: [...parsed, ...built], rendered, lints };
 }
 
-function objectsOf(parsed: ParsedFile): readonly WrittenManifest[] {
+function objectsOf(parsed: ParsedFile): readonly ParsedManifest[] {
   return parsed.ok ? parsed.value.manifests : parsed.rest;
 }
 
@@ -128,7 +135,7 @@ function warnIfExcluded(
   hasSkipMarker: boolean,
   { fluxRules }: SourceSelection,
   conventions: Conventions | undefined,
-): readonly Lint[] {
+): readonly Warning[] {
   const rule = fluxRules.get(path);
   const exclusions: Exclusion[] = [];
   if (rule !== undefined) exclusions.push({ tool: "flux", rule: describeFluxRule(rule) });

@@ -6,7 +6,7 @@ import type { GraphInput } from "../../core/graph/input.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
 import { isGraphReusable } from "../../core/graph/reuse.ts";
 import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
-import type { Manifest, ScopeOf, WrittenManifest } from "../../core/manifest/manifest.ts";
+import type { Manifest, ParsedManifest, ScopeOf } from "../../core/manifest/manifest.ts";
 import {
   type AssembledManifests,
   type Assembly,
@@ -20,19 +20,19 @@ export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" |
   readonly ownObjects: ReadonlySet<ObjectKey>;
   /** Looks up whether the kinds of these objects are namespaced. */
   readonly findScopes: (
-    written: readonly WrittenManifest[],
+    written: readonly ParsedManifest[],
     targetKinds: readonly string[],
   ) => Promise<ScopeOf>;
 }
 
 /** The objects of one file. An unchanged file gives the same array. */
-type FileObjects = readonly WrittenManifest[];
+type FileObjects = readonly ParsedManifest[];
 
 interface Assembled {
   readonly assembly: Assembly;
   readonly files: ReadonlySet<FileObjects>;
   /** One object of each kind, sorted by kind. */
-  readonly samples: readonly WrittenManifest[];
+  readonly samples: readonly ParsedManifest[];
   readonly targetKinds: readonly string[];
   readonly scopeOf: ScopeOf;
   /** All that the result depends on besides the files. */

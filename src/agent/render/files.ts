@@ -25,12 +25,12 @@ import {
   folderOf,
   foldersAbove,
   isWithin,
-  plainFolder,
+  normalizeFolder,
   type TreeEntry,
 } from "../../core/manifest/files/source-tree.ts";
 import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 import { explainUnreadFile } from "../../core/manifest/files/unread-input.ts";
-import type { LeftOut, Lint } from "../../core/manifest/manifest.ts";
+import type { SkippedInput, Warning } from "../../core/manifest/manifest.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
 
@@ -49,7 +49,7 @@ interface SourceOptions {
 export interface SourceSelection extends Selection {
   /** The files that Flux would exclude. In a stack that follows Flux, they are not selected. */
   readonly fluxRules: ReadonlyMap<string, FluxRule>;
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
 }
 
 /**
@@ -94,7 +94,7 @@ async function listOwnEntries(
   options: SourceOptions,
 ): Promise<readonly TreeEntry[]> {
   const { source } = options;
-  const named = plainFolder(options.path);
+  const named = normalizeFolder(options.path);
   const own = (await source.readTree(commit)).filter(({ path }) => isWithin(path, named));
   if (!isBuildFile(named, options)) return own;
   const beside = (await source.readRepositoryTree(commit)).filter(
@@ -111,8 +111,8 @@ async function readFluxRules(
   { source, path: stackPath }: SourceOptions,
 ): Promise<ReadonlyMap<string, FluxRule>> {
   const above = await Promise.all(
-    foldersAbove(plainFolder(stackPath)).map(async (folder) =>
-      source.findFile(commit, plainFolder(`${folder}/${SOURCE_IGNORE}`)),
+    foldersAbove(normalizeFolder(stackPath)).map(async (folder) =>
+      source.findFile(commit, normalizeFolder(`${folder}/${SOURCE_IGNORE}`)),
     ),
   );
   const inside = own.filter(
@@ -134,8 +134,8 @@ async function warnOfDefaultRules(
   own: readonly TreeEntry[],
   rules: ReadonlyMap<string, FluxRule>,
   options: SourceOptions,
-): Promise<readonly Lint[]> {
-  const lints: Lint[] = [];
+): Promise<readonly Warning[]> {
+  const lints: Warning[] = [];
   for (const entry of own) {
     const { path } = entry;
     const rule = rules.get(path);
@@ -152,7 +152,7 @@ async function isSkippedBuild(
   { path, entry }: SelectedFile,
   options: SourceOptions,
 ): Promise<boolean> {
-  if (options.conventions !== "argocd" || isWithin(plainFolder(options.path), folderOf(path))) {
+  if (options.conventions !== "argocd" || isWithin(normalizeFolder(options.path), folderOf(path))) {
     return false;
   }
   return (await readText(entry, options.source)).includes(SKIP_MARKER);
@@ -177,18 +177,18 @@ async function readText({ oid }: TreeEntry, source: SourcePort): Promise<string>
 async function inspect(
   file: SelectedFile,
   { source, cache }: SourceOptions,
-): Promise<readonly LeftOut[]> {
+): Promise<readonly SkippedInput[]> {
   const key = `${file.path}\n${file.entry.oid}`;
   const known = cache.unread.get(key);
   if (known !== undefined) return known;
-  let fault: string | undefined;
+  let reason: string | undefined;
   try {
-    fault = explainUnreadFile(file.path, await source.readBytes(file.entry.oid));
+    reason = explainUnreadFile(file.path, await source.readBytes(file.entry.oid));
   } catch (error) {
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
-    fault = error.message;
+    reason = error.message;
   }
-  const unread = fault === undefined ? [] : [{ where: file.path, fault }];
+  const unread = reason === undefined ? [] : [{ where: file.path, fault: reason }];
   cache.unread.set(key, unread);
   return unread;
 }

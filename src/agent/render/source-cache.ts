@@ -1,7 +1,7 @@
 import { LRUCache } from "lru-cache";
 import { SourceError } from "../../core/base/errors.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
-import type { LeftOut, ParsedFile } from "../../core/manifest/manifest.ts";
+import type { ParsedFile, SkippedInput } from "../../core/manifest/manifest.ts";
 import { RenderError } from "../../core/render/error.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
@@ -25,7 +25,7 @@ export interface SourceCache {
   readonly builder: DesiredStateBuilder;
   readonly backoff: FailureCache;
   /** The results of inspecting files that no renderer reads, by path and blob id. */
-  readonly unread: LRUCache<string, readonly LeftOut[]>;
+  readonly unread: LRUCache<string, readonly SkippedInput[]>;
 }
 
 export function openSourceCache(): SourceCache {

@@ -1,8 +1,8 @@
 import { withMissingRule } from "../../core/access/denial.ts";
 import { ClusterError } from "../../core/base/errors.ts";
-import type { RefusalStatus } from "../../core/documents/status-document.ts";
+import type { ErrorStatus } from "../../core/documents/status-document.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import type { Sighting } from "../../core/object/sighting.ts";
+import type { Observation } from "../../core/object/sighting.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 
@@ -19,17 +19,14 @@ type Service = keyof typeof SERVICES;
 /** The current error of each service that a stack uses. Errors of single objects are part of the plan. */
 export class StackErrors {
   readonly #setup: StackSetup;
-  readonly #errors = new Map<Service, RefusalStatus>();
+  readonly #errors = new Map<Service, ErrorStatus>();
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
   }
 
   /** Logs the error unless it is the current one. @returns whether it is new. */
-  set(
-    service: Service,
-    { code, message: cause }: Pick<RefusalStatus, "code" | "message">,
-  ): boolean {
+  set(service: Service, { code, message: cause }: Pick<ErrorStatus, "code" | "message">): boolean {
     const message = withMissingRule(cause);
     const isNew = this.#errors.get(service)?.message !== message;
     if (isNew) this.#setup.ports.log.warn(message, { stack: this.#setup.config.name, code });
@@ -42,7 +39,7 @@ export class StackErrors {
     return this.#errors.delete(service);
   }
 
-  get(service: Service): RefusalStatus | undefined {
+  get(service: Service): ErrorStatus | undefined {
     return this.#errors.get(service);
   }
 
@@ -50,13 +47,13 @@ export class StackErrors {
     return this.#errors.has(service);
   }
 
-  list(): readonly RefusalStatus[] {
+  list(): readonly ErrorStatus[] {
     return [...this.#errors.values()];
   }
 }
 
 /** Logs an API error instead of throwing it. */
-export async function orWarning<Result>(
+export async function warnOnApiError<Result>(
   log: LogPort,
   stack: string,
   request: () => Promise<Result>,
@@ -89,7 +86,7 @@ export async function retryConflicts<Result>(attempt: () => Promise<Result>): Pr
  * Returns the object that a read found. An unreadable object is an error, never an absent one.
  * @throws {ClusterError}
  */
-export function liveOrThrow(seen: Sighting, prefix = ""): JsonObject | undefined {
-  if (seen.kind === "unreadable") throw new ClusterError("forbidden", prefix + seen.reason);
-  return seen.kind === "present" ? seen.object : undefined;
+export function liveOrThrow(observed: Observation, prefix = ""): JsonObject | undefined {
+  if (observed.kind === "unreadable") throw new ClusterError("forbidden", prefix + observed.reason);
+  return observed.kind === "present" ? observed.object : undefined;
 }

@@ -3,7 +3,7 @@ import { compareText } from "../../core/base/text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import { groupOf, kindKey, type ObjectKey, type ObjectRef } from "../../core/object/object-id.ts";
-import type { FollowingState, Selection } from "../../ports/cluster-port.ts";
+import type { Selection, WatchState } from "../../ports/cluster-port.ts";
 
 export type KindAtVersion = Pick<Selection, "apiVersion" | "kind">;
 
@@ -54,7 +54,7 @@ export function scopeOfKey(key: ObjectKey): { readonly kind: string; readonly na
 }
 
 /** Whether a watch has reached this version of the object. If it has and does not show the object, the object is gone. */
-export function hasCaughtUp(state: FollowingState, object: JsonObject): boolean {
+export function hasCaughtUp(state: WatchState, object: JsonObject): boolean {
   return (
     state.kind === "synced" &&
     compareVersions(

@@ -4,15 +4,15 @@ import type { Memos } from "../../core/base/memoize.ts";
 import {
   type AgentConfig,
   compileAllowRule,
+  type IgnoreRuleConfig,
   type StackConfig,
-  type WrittenIgnoreRule,
 } from "../../core/config/agent-config.ts";
 import { applySetId } from "../../core/inventory/apply-set.ts";
-import { parentId } from "../../core/inventory/stack-parent.ts";
+import { stateConfigMapId } from "../../core/inventory/stack-parent.ts";
 import type { ObjectId } from "../../core/object/object-id.ts";
-import type { OfferRules } from "../../core/offer/tracking.ts";
+import type { ProposalRules } from "../../core/offer/tracking.ts";
 import { compilePattern } from "../../core/ownership/rules/field-managers.ts";
-import type { Sibling, StackRules } from "../../core/plan/model/look.ts";
+import type { OtherStack, StackRules } from "../../core/plan/model/look.ts";
 import type { IgnoreRule } from "../../core/released/released-path.ts";
 import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
@@ -20,11 +20,11 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 import type { ExternalPort } from "../../ports/external-port.ts";
-import type { LedgerPort } from "../../ports/ledger-port.ts";
+import type { ReportBranchPort } from "../../ports/ledger-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { MetricsPort } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
-import type { OfferPorts } from "../../ports/offer-ports.ts";
+import type { ProposalPorts } from "../../ports/offer-ports.ts";
 import type { PromotionPort } from "../../ports/promotion-port.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -39,7 +39,7 @@ export interface StackPorts {
   /** Uses the agent's identity, and only for the agent's own state. */
   readonly ownCluster: ClusterPort;
   readonly source: SourcePort;
-  readonly ledger: LedgerPort;
+  readonly ledger: ReportBranchPort;
   readonly external: ExternalPort;
   readonly clock: ClockPort;
   readonly log: LogPort;
@@ -47,19 +47,19 @@ export interface StackPorts {
   readonly digest: Digest;
   readonly contentKeys: ContentKeysPort;
   /** Absent if the stack opens no pull requests. */
-  readonly proposals?: OfferPorts | undefined;
+  readonly proposals?: ProposalPorts | undefined;
   readonly promotion?: PromotionPort | undefined;
   readonly receivers?: readonly NotificationPort[];
 }
 
 /** Another stack of the configuration. */
-export interface SiblingSetup extends Pick<Sibling, "name" | "applySetId" | "earlierSets"> {
+export interface OtherStackSetup extends Pick<OtherStack, "name" | "applySetId" | "earlierSets"> {
   readonly config: StackConfig;
   readonly stateId: ObjectId;
 }
 
 /** The ports and settings of a stack, which do not change while it runs. */
-export interface StackSetup extends Omit<SetupOutside, "sha256" | "memos" | "ports" | "clusterAs"> {
+export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "ports" | "clusterAs"> {
   readonly ports: StackPorts;
   readonly policy: AccessPolicy;
   /** The cluster with the identity and limits of any stack. */
@@ -72,17 +72,17 @@ export interface StackSetup extends Omit<SetupOutside, "sha256" | "memos" | "por
   /** The state ConfigMap. */
   readonly stateId: ObjectId;
   /** The state ConfigMaps of the stack's earlier names. */
-  readonly earlierParents: readonly ObjectId[];
+  readonly earlierStateIds: readonly ObjectId[];
   /** The ApplySet id for any stack name. */
-  readonly setOf: (stack: string) => string;
-  readonly otherStacks: readonly SiblingSetup[];
+  readonly applySetIdOf: (stack: string) => string;
+  readonly otherStacks: readonly OtherStackSetup[];
   /** The other stacks that follow the same branch, including those of other tenants. */
   readonly stacksOnBranch: readonly StackConfig[];
   /** All stacks of the configuration. */
   readonly stacks: readonly StackConfig[];
   /** The setup for planning another stack without publishing anything. */
   readonly readOnlySetupOf: (stack: StackConfig) => StackSetup;
-  readonly offerRules: OfferRules;
+  readonly proposalRules: ProposalRules;
   readonly renderers: readonly Renderer[];
   /**
    * Whether the sources show an unmerged pull request, which gets placeholders for variables from
@@ -91,7 +91,7 @@ export interface StackSetup extends Omit<SetupOutside, "sha256" | "memos" | "por
   readonly isUnmerged?: boolean;
 }
 
-interface SetupOutside {
+interface SetupOptions {
   readonly ports: Omit<StackPorts, "cluster" | "ownCluster"> & { readonly cluster: ClusterPort };
   readonly clusterAs: (account: NonNullable<StackConfig["serviceAccount"]>) => ClusterPort;
   readonly version: string;
@@ -100,11 +100,11 @@ interface SetupOutside {
   /** Shared by the stacks of a process, each of which needs the ids of all the others. */
   readonly memos: Memos;
   /** Opens the repository of another stack of the configuration. @throws {SourceError} */
-  readonly openSibling: (sibling: StackConfig) => SourcePort;
+  readonly openOtherSource: (sibling: StackConfig) => SourcePort;
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
 
-function compileIgnoreRule({ manager, until, ...rule }: WrittenIgnoreRule): IgnoreRule {
+function compileIgnoreRule({ manager, until, ...rule }: IgnoreRuleConfig): IgnoreRule {
   return {
     ...rule,
     manager: manager === undefined ? undefined : compilePattern(manager),
@@ -120,15 +120,17 @@ function compileRestarts({ templates, ...rest }: StackConfig["secrets"]): Restar
 export function makeSetup(
   config: AgentConfig,
   stack: StackConfig,
-  outside: SetupOutside,
+  options: SetupOptions,
 ): StackSetup {
-  const stateId = parentId(stack.name, config.agent.namespace);
-  const earlierParents = stack.renamedFrom.map((name) => parentId(name, config.agent.namespace));
+  const stateId = stateConfigMapId(stack.name, config.agent.namespace);
+  const earlierStateIds = stack.renamedFrom.map((name) =>
+    stateConfigMapId(name, config.agent.namespace),
+  );
   function clusterFor(each: StackConfig): ScopedCluster {
     const cluster =
       each.serviceAccount === undefined
-        ? outside.ports.cluster
-        : outside.clusterAs(each.serviceAccount);
+        ? options.ports.cluster
+        : options.clusterAs(each.serviceAccount);
     // The agent's namespace is added, because an ApplySet's inventory leaves out the namespace of
     // its parent object.
     return new ScopedCluster(cluster, new AccessPolicy(config, each), [
@@ -142,8 +144,8 @@ export function makeSetup(
     clusterFor,
     rules: {
       name: stack.name,
-      applySetId: applySetId(stateId, outside.sha256),
-      earlierSets: new Set(earlierParents.map((each) => applySetId(each, outside.sha256))),
+      applySetId: applySetId(stateId, options.sha256),
+      earlierSets: new Set(earlierStateIds.map((each) => applySetId(each, options.sha256))),
       manager: config.agent.name,
       renamedFrom: config.agent.renamedFrom,
       mode: stack.mode,
@@ -151,7 +153,7 @@ export function makeSetup(
       allowSkip: stack.allowSkip,
       skipLabels: stack.skipLabels,
       isPreflighted: stack.apply.preflight,
-      offersRights: stack.reports.pullRequest?.includeRights === true,
+      proposesPermissions: stack.reports.pullRequest?.includeRights === true,
       progressDeadlineMs: stack.gates.progressDeadlineMs,
       unknownVersion: stack.gates.unknownVersion,
       allow: stack.ownership.allow.map(compileAllowRule),
@@ -167,42 +169,43 @@ export function makeSetup(
       restarts: compileRestarts(stack.secrets),
       prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
     },
-    otherStacks: outside.memos
-      .call(describeStacks, config, outside.sha256)
+    otherStacks: options.memos
+      .call(describeStacks, config, options.sha256)
       .filter((other) => other.name !== stack.name && mayOverlap(stack, other.config)),
     stacks: config.stacks,
-    readOnlySetupOf: (other) => makeReadOnlySetup(config, other, outside),
-    openSibling: outside.openSibling,
-    openRenderers: outside.openRenderers,
+    readOnlySetupOf: (other) => makeReadOnlySetup(config, other, options),
+    openOtherSource: options.openOtherSource,
+    openRenderers: options.openRenderers,
     stacksOnBranch: config.stacks.filter(
       ({ name, source }) =>
         name !== stack.name &&
         source.url === stack.source.url &&
         source.branch === stack.source.branch,
     ),
-    offerRules: {
+    proposalRules: {
       people: stack.reports.people.map(compilePattern),
-      offerMs: stack.reports.offerMs,
+      proposalMs: stack.reports.proposalMs,
     },
     clusterName: config.cluster.name,
     agentNamespace: config.agent.namespace,
     concurrency: config.agent.concurrency,
-    version: outside.version,
+    version: options.version,
     stateId,
-    earlierParents,
-    setOf: (name) => applySetId(parentId(name, config.agent.namespace), outside.sha256),
-    ports: { ...outside.ports, cluster: clusterFor(stack), ownCluster: outside.ports.cluster },
-    renderers: outside.openRenderers(stack),
+    earlierStateIds,
+    applySetIdOf: (name) =>
+      applySetId(stateConfigMapId(name, config.agent.namespace), options.sha256),
+    ports: { ...options.ports, cluster: clusterFor(stack), ownCluster: options.ports.cluster },
+    renderers: options.openRenderers(stack),
   };
 }
 
 function makeReadOnlySetup(
   config: AgentConfig,
   stack: StackConfig,
-  outside: SetupOutside,
+  options: SetupOptions,
 ): StackSetup {
-  const ports = readOnlyPorts(outside.ports, outside.openSibling(stack));
-  return makeSetup(config, { ...stack, dependsOn: undefined }, { ...outside, ports });
+  const ports = readOnlyPorts(options.ports, options.openOtherSource(stack));
+  return makeSetup(config, { ...stack, dependsOn: undefined }, { ...options, ports });
 }
 
 function ignore(): undefined {
@@ -211,9 +214,9 @@ function ignore(): undefined {
 
 /** Ports that publish nothing. */
 function readOnlyPorts(
-  { cluster, external, clock, digest, contentKeys }: SetupOutside["ports"],
+  { cluster, external, clock, digest, contentKeys }: SetupOptions["ports"],
   source: SourcePort,
-): SetupOutside["ports"] {
+): SetupOptions["ports"] {
   return {
     cluster,
     external,
@@ -240,17 +243,17 @@ function readOnlyPorts(
 
 function describeStacks(
   config: AgentConfig,
-  sha256: SetupOutside["sha256"],
-): readonly SiblingSetup[] {
+  sha256: SetupOptions["sha256"],
+): readonly OtherStackSetup[] {
   const { namespace } = config.agent;
   function setOf(name: string): string {
-    return applySetId(parentId(name, namespace), sha256);
+    return applySetId(stateConfigMapId(name, namespace), sha256);
   }
   return config.stacks.map((stack) => ({
     name: stack.name,
     applySetId: setOf(stack.name),
     earlierSets: new Set(stack.renamedFrom.map(setOf)),
     config: stack,
-    stateId: parentId(stack.name, namespace),
+    stateId: stateConfigMapId(stack.name, namespace),
   }));
 }

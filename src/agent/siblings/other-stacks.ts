@@ -3,23 +3,23 @@ import { ClusterError } from "../../core/base/errors.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
-import { keysOf, type Sibling } from "../../core/plan/model/look.ts";
+import { keysOf, type OtherStack } from "../../core/plan/model/look.ts";
 import type { Dependency } from "../../core/stacks/rollout.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
-import type { SiblingSetup, StackSetup } from "../runtime/setup.ts";
+import type { OtherStackSetup, StackSetup } from "../runtime/setup.ts";
 import type { CheckedOut } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import { StackCheckout } from "./stack-checkout.ts";
 
-const NO_MANIFESTS: Sibling["manifests"] = [];
+const NO_MANIFESTS: OtherStack["manifests"] = [];
 const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
 
-type Live = Pick<Sibling, "readings" | "referring" | "waiting">;
+type LiveState = Pick<OtherStack, "readings" | "referring" | "waiting">;
 
-const NOT_OBSERVED: Live = { readings: NONE, referring: undefined, waiting: NONE };
+const NOT_OBSERVED: LiveState = { readings: NONE, referring: undefined, waiting: NONE };
 
 /** How long another stack's tip is reused while neither stack moves to another commit. */
 const TIP_MS = 60_000;
@@ -53,8 +53,8 @@ export class OtherStacks {
   }
 
   /** What is known without a request. */
-  describe(orphans: ReadonlySet<ObjectKey>): readonly Sibling[] {
-    return this.#setup.otherStacks.map((sibling) => this.#describe(sibling, orphans));
+  describe(orphans: ReadonlySet<ObjectKey>): readonly OtherStack[] {
+    return this.#setup.otherStacks.map((other) => this.#describe(other, orphans));
   }
 
   /** Fetches their repositories: one commit may move an object to a stack that has not seen that commit yet. */
@@ -84,18 +84,18 @@ export class OtherStacks {
   }
 
   /** The status of the stack's leader. Without one the stored status may be stale, so the stack is planned. @throws {AgentError} */
-  async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "isAttended">> {
+  async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
     const local = this.#registry.get(stack.name);
     if (local !== undefined && local.elector.otherHolder === undefined) {
-      return { status: local.status, isAttended: !local.requests.hasEnded };
+      return { status: local.status, hasAgent: !local.requests.hasEnded };
     }
     const { status: stored, isInherited } = await readStoredStatus(this.#setup, stack.name);
     if (stored.watch?.state === "watched") {
-      return { status: isInherited ? await this.plan(stack) : stored, isAttended: true };
+      return { status: isInherited ? await this.plan(stack) : stored, hasAgent: true };
     }
     const status = await this.plan(stack);
     const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
-    return { status, isAttended: local !== undefined || !(needsWrites || isAtRest(status)) };
+    return { status, hasAgent: local !== undefined || !(needsWrites || isAtRest(status)) };
   }
 
   /** Compares the stack's tip with the cluster, and writes nothing. */
@@ -134,15 +134,15 @@ export class OtherStacks {
   }
 
   #sourceOf(stack: StackConfig): SourcePort {
-    const source = this.#sources.get(stack.name) ?? this.#setup.openSibling(stack);
+    const source = this.#sources.get(stack.name) ?? this.#setup.openOtherSource(stack);
     this.#sources.set(stack.name, source);
     return source;
   }
 
   #describe(
-    { name, applySetId, earlierSets, config }: SiblingSetup,
+    { name, applySetId, earlierSets, config }: OtherStackSetup,
     orphans: ReadonlySet<ObjectKey>,
-  ): Sibling {
+  ): OtherStack {
     const local = this.#registry.get(name);
     const checkout =
       local === undefined ? this.#checkouts.get(name)?.checkout : local.source.active;
@@ -167,7 +167,7 @@ export class OtherStacks {
     };
   }
 
-  #describeLive(name: string, { cache, elector, state }: RegisteredStack): Live {
+  #describeLive(name: string, { cache, elector, state }: RegisteredStack): LiveState {
     return {
       // A stack that another process leads is not waited for.
       readings: cache.readings ?? (elector.isLeader ? undefined : NONE),
@@ -177,15 +177,14 @@ export class OtherStacks {
     };
   }
 
-  async #refresh(sibling: SiblingSetup): Promise<void> {
-    const { name } = sibling;
+  async #refresh(other: OtherStackSetup): Promise<void> {
+    const { name } = other;
     const local = this.#registry.get(name);
     if (local === undefined) {
       const checkout =
-        this.#checkouts.get(name) ??
-        new StackCheckout(this.#setup, sibling, this.#registry.secrets);
+        this.#checkouts.get(name) ?? new StackCheckout(this.#setup, other, this.#registry.secrets);
       this.#checkouts.set(name, checkout);
-      await checkout.refresh(() => this.#sourceOf(sibling.config));
+      await checkout.refresh(() => this.#sourceOf(other.config));
       return;
     }
     await local.source.fetch();

@@ -1,7 +1,7 @@
 import { put } from "../../core/base/collections.ts";
 import { Memos } from "../../core/base/memoize.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
-import type { Sibling } from "../../core/plan/model/look.ts";
+import type { OtherStack } from "../../core/plan/model/look.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -32,10 +32,10 @@ export interface RegisteredStack {
 }
 
 /** What a stack's last pass waited for. */
-export interface Waits {
+export interface StackWaits {
   readonly stacks: ReadonlySet<string>;
   /** For each orphan, the objects that alone blocked its deletion. */
-  readonly orphans: Sibling["waiting"];
+  readonly orphans: OtherStack["waiting"];
 }
 
 /** How long to wait for the first observation of a stack that started at the same time. */
@@ -49,7 +49,7 @@ export class StackRegistry {
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
   readonly #stacks = new Map<string, RegisteredStack>();
-  readonly #waits = new Map<string, Waits>();
+  readonly #waits = new Map<string, StackWaits>();
   /** By stack: the progress of each awaited stack at the last requeue. */
   readonly #notified = new Map<string, Map<string, string>>();
   readonly #plans = new Map<string, Promise<StackStatus>>();
@@ -87,12 +87,12 @@ export class StackRegistry {
   }
 
   /** `undefined` until the stack's first pass has ended. */
-  waitsOf(name: string): Waits | undefined {
+  waitsOf(name: string): StackWaits | undefined {
     return this.#waits.get(name);
   }
 
   /** Only progress requeues the waiting stacks. Otherwise two that wait for each other would never stop. */
-  notePass(name: string, waits: Waits | undefined): void {
+  notePass(name: string, waits: StackWaits | undefined): void {
     const own = waits ?? this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
     this.#waits.set(name, own);
     const stack = this.#stacks.get(name);

@@ -2,7 +2,7 @@ import { memoizeScan } from "../../core/base/memoize.ts";
 import { KnownSecrets } from "../../core/inputs/known-secrets.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { kindKey } from "../../core/object/object-id.ts";
-import type { Following } from "../../ports/cluster-port.ts";
+import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { kindKeyOf } from "../runtime/selections.ts";
 
 /** The places in which a stack has secret values. */
@@ -10,7 +10,7 @@ export interface SecretSources {
   /** Decrypted values, and variables from Secrets. */
   readonly values: ReadonlySet<string>;
   readonly manifests: readonly Manifest[] | undefined;
-  readonly watches: readonly Following[];
+  readonly watches: readonly ResourceWatch[];
 }
 
 /** Collects the secret values of the stacks in one process, from what they hold in memory. */

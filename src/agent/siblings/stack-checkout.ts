@@ -5,7 +5,7 @@ import { withPlaceholders } from "../../core/inputs/placeholders.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { openSourceCache } from "../render/source-cache.ts";
-import type { SiblingSetup, StackSetup } from "../runtime/setup.ts";
+import type { OtherStackSetup, StackSetup } from "../runtime/setup.ts";
 import { type CheckedOut, checkOut, describeCheckOut } from "../source/checkout.ts";
 import { VariableSources } from "../source/variable-sources.ts";
 import type { SecretCollector } from "./secrets.ts";
@@ -13,14 +13,14 @@ import type { SecretCollector } from "./secrets.ts";
 /** The checkout of a stack that is in the configuration but does not run in this process. */
 export class StackCheckout {
   readonly #setup: StackSetup;
-  readonly #stack: SiblingSetup;
+  readonly #stack: OtherStackSetup;
   readonly #renderers: readonly Renderer[];
   readonly #secrets: SecretCollector;
   readonly #cache = openSourceCache();
   #checkout: CheckedOut | undefined;
   #lastWarning = "";
 
-  constructor(setup: StackSetup, stack: SiblingSetup, secrets: SecretCollector) {
+  constructor(setup: StackSetup, stack: OtherStackSetup, secrets: SecretCollector) {
     this.#setup = setup;
     this.#secrets = secrets;
     this.#stack = stack;

@@ -6,15 +6,15 @@ import { describeGenerated, withoutIdentities } from "../../core/inputs/renderin
 import { SecretValues } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type {
-  LeftOut,
-  Lint,
   Manifest,
+  ParsedManifest,
   ScopeOf,
-  WrittenManifest,
+  SkippedInput,
+  Warning,
 } from "../../core/manifest/manifest.ts";
 import { countRepeats } from "../../core/manifest/repeated-warnings.ts";
 import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
@@ -23,7 +23,7 @@ import type { BuildOptions } from "../render/desired-state.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 
 /** The most validation errors that are reported for one revision. */
-const PROBLEMS_MAX = 200;
+const ERRORS_MAX = 200;
 
 export interface CheckOutOptions extends ContentOptions, BuildOptions {
   /** Absent for earlier commits, which may predate the policy. */
@@ -37,10 +37,10 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
 }
 
 export interface CheckedOut {
-  readonly desired: Desired;
-  readonly lints: readonly Lint[];
+  readonly desired: DesiredState;
+  readonly lints: readonly Warning[];
   /** Files that contain no Kubernetes object, sorted by path. */
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly SkippedInput[];
   /** Kinds whose scope is unknown. They were assumed to be namespaced. */
   readonly unknownKinds: readonly GroupKind[];
 }
@@ -50,7 +50,7 @@ export type CheckOut =
   | {
       readonly ok: false;
       readonly problems: readonly Problem[];
-      readonly leftOut: readonly LeftOut[];
+      readonly leftOut: readonly SkippedInput[];
       /** When to try again, if a problem may go away without a new commit. */
       readonly retryAtMs?: number | undefined;
     };
@@ -86,12 +86,12 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
       ...content.problems,
       ...(assembly.ok ? denied : assembly.problems),
       ...[...graph.refused.values()].flat(),
-    ].slice(0, PROBLEMS_MAX);
+    ].slice(0, ERRORS_MAX);
     return mask.maskMessages({ ok: false, problems, leftOut, retryAtMs });
   }
   const { skipped } = assembly.value;
   const manifests = await withDigests(assembly.value.manifests, options);
-  const lints = countRepeats([
+  const warnings = countRepeats([
     ...builder.findRendered(manifests).flatMap(describeGenerated),
     ...content.lints,
     ...assembly.value.lints,
@@ -99,7 +99,10 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   ]);
   const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
   const desired = { revision: commit, manifests, graph: maskGraph(graph, mask), skipped };
-  return { ok: true, value: { ...mask.maskMessages({ lints, leftOut }), unknownKinds, desired } };
+  return {
+    ok: true,
+    value: { ...mask.maskMessages({ lints: warnings, leftOut }), unknownKinds, desired },
+  };
 }
 
 /**
@@ -147,7 +150,7 @@ async function withDigests(
 }
 
 /** The distinct kinds of the manifests, so that each is looked up once. */
-function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
+function kindsOf(written: readonly ParsedManifest[]): readonly GroupKind[] {
   return [...new Set(written.map(({ id }) => kindKey(id)))].map(parseKind);
 }
 

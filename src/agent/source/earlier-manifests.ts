@@ -56,10 +56,10 @@ export async function readEarlier(
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     // A registry that only the earlier commit uses may be gone for good, and must not block the move away from it.
-    const answer = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
+    const result = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
     const cause = isInGit
       ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`
-      : explainLostCommit(commit, answer);
+      : explainLostCommit(commit, result);
     const message =
       error.code === "unverified-commit"
         ? `ignoring the revision annotation of live objects: ${error.message}`
@@ -68,6 +68,6 @@ export async function readEarlier(
       stack: setup.config.name,
       code: error.code,
     });
-    return answer;
+    return result;
   }
 }

@@ -6,7 +6,7 @@ import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { labelOf } from "../../core/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
-import { guardBody } from "../../core/plan/desired/request-body.ts";
+import { withPreconditions } from "../../core/plan/desired/request-body.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { HelmSettings } from "../../core/render/settings.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -52,7 +52,7 @@ export function isInputsSecret(secret: JsonObject): boolean {
   return labelOf(secret, LABEL) !== undefined;
 }
 
-export type InputsSetup = Pick<StackSetup, "config" | "stateId" | "earlierParents" | "ports">;
+export type InputsSetup = Pick<StackSetup, "config" | "stateId" | "earlierStateIds" | "ports">;
 
 /** The inputs that a stack was applied with, newest first, and the key of its digests. Methods throw `ClusterError`. */
 export class InputHistory {
@@ -69,7 +69,7 @@ export class InputHistory {
 
   /** Reads the history. Without access to the Secret, it returns only what this process applied. */
   async read(): Promise<readonly Inputs[]> {
-    const { stateId, earlierParents, ports } = this.#setup;
+    const { stateId, earlierStateIds: earlierParents, ports } = this.#setup;
     const id = inputsSecretId(stateId);
     const own = await ports.ownCluster.read({ id, apiVersion: "v1" });
     this.#secret = own.kind === "present" ? own.object : undefined;
@@ -100,7 +100,7 @@ export class InputHistory {
   async keyedDigest(): Promise<Digest> {
     await this.read();
     if (this.#unusable !== undefined) throw this.#unusable;
-    const keys = this.#setup.ports.contentKeys.open({ data: { k1: this.#takeKey() } });
+    const keys = this.#setup.ports.contentKeys.open({ data: { k1: this.#getOrCreateKey() } });
     if (keys === undefined) {
       const name = objectKey(inputsSecretId(this.#setup.stateId));
       throw new ClusterError(
@@ -120,7 +120,7 @@ export class InputHistory {
     const history = Buffer.from(JSON.stringify(takeFitting(this.#entries, BYTES_MAX))).toString(
       "base64",
     );
-    const data = { k1: this.#takeKey(), [HISTORY_KEY]: history };
+    const data = { k1: this.#getOrCreateKey(), [HISTORY_KEY]: history };
     if (Object.entries(data).some(([key, value]) => textAt(this.#secret, "data", key) !== value)) {
       await this.#write(data);
     }
@@ -138,7 +138,8 @@ export class InputHistory {
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     try {
       if (this.#secret === undefined) await cluster.create({ ref, body });
-      else await cluster.apply({ ref, body: guardBody(body, this.#secret), isDryRun: false });
+      else
+        await cluster.apply({ ref, body: withPreconditions(body, this.#secret), isDryRun: false });
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
       await createAgentNamespace(cluster, ref.id.namespace);
@@ -146,7 +147,7 @@ export class InputHistory {
     }
   }
 
-  #takeKey(): string {
+  #getOrCreateKey(): string {
     this.#key ??= textAt(this.#setup.ports.contentKeys.make(), "k1") ?? "";
     return this.#key;
   }

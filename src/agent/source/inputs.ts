@@ -5,7 +5,7 @@ import { isSensitive } from "../../core/inputs/render-digest.ts";
 import { SecretValues, type StackSecrets } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { CheckOutOptions } from "./checkout.ts";
 import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
@@ -112,7 +112,7 @@ export class StackInputs {
     return (hasInputs ? (await this.earlier())[0] : undefined) ?? this.#current;
   }
 
-  activate({ manifests }: Desired, options: InputOptions): void {
+  activate({ manifests }: DesiredState, options: InputOptions): void {
     const digests = this.#digestsOf(manifests);
     const keyCheck = digests.some((digest) => isSensitive(digest)) ? this.#keyCheck : undefined;
     this.#active = { options, isUsed: digests.length > 0, keyCheck, recorded: "nothing" };
@@ -198,8 +198,11 @@ export class StackInputs {
 
   /** An API group whose server is down keeps its kinds: without them a chart would drop objects, and they would be pruned. */
   async #readCapabilities(isFresh: boolean): Promise<Capabilities> {
-    const { kubeVersion, apiVersions, silentGroups } =
-      await this.#setup.ports.cluster.readCapabilities(isFresh);
+    const {
+      kubeVersion,
+      apiVersions,
+      unavailableGroups: silentGroups,
+    } = await this.#setup.ports.cluster.readCapabilities(isFresh);
     const before =
       silentGroups.length === 0
         ? undefined

@@ -7,7 +7,7 @@ import type { SecretValues, StackSecrets } from "../../core/inputs/secret-values
 import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import { PrivateValues } from "../../core/offer/private-values.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { DesiredState } from "../../core/plan/model/look.ts";
 import { followsBranch } from "../../core/source/ref.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { openSourceCache } from "../render/source-cache.ts";
@@ -56,7 +56,7 @@ export class SourceTracker {
   readonly #parts: Parts;
   readonly #cache = openSourceCache();
   readonly #collectPrivateValues = memoize(
-    (manifests: Desired["manifests"], secrets: SecretValues, { variables }: InputOptions) => {
+    (manifests: DesiredState["manifests"], secrets: SecretValues, { variables }: InputOptions) => {
       const values = variables?.ok === true ? variables.value?.values : undefined;
       return new PrivateValues(manifests, secrets, Object.values(values ?? {}));
     },
@@ -94,7 +94,7 @@ export class SourceTracker {
     return this.#active;
   }
 
-  get desired(): Desired | undefined {
+  get desired(): DesiredState | undefined {
     return this.#active?.desired;
   }
 
@@ -268,14 +268,14 @@ export class SourceTracker {
     }
     if (await this.#isUnknownKindServed()) {
       const lastGood = await inputs.lastGood();
-      if (this.desired !== undefined) await this.#try(this.desired.revision, lastGood);
+      if (this.desired !== undefined) await this.#tryActivate(this.desired.revision, lastGood);
     }
     if (this.#tip === this.desired?.revision && inputs.areActive) {
       // The branch may have been reset from a rejected commit.
       this.#rejected = undefined;
       return;
     }
-    if (this.#tip !== "") await this.#try(this.#tip, inputs.current);
+    if (this.#tip !== "") await this.#tryActivate(this.#tip, inputs.current);
     if (this.#active === undefined) await this.#tryRecorded();
   }
 
@@ -285,11 +285,11 @@ export class SourceTracker {
     if (revision === "") return;
     const lastGood = await this.inputs.lastGood();
     const isTried = revision === this.#tip && lastGood === this.inputs.current;
-    if (!isTried && epoch === this.#epoch) await this.#try(revision, lastGood);
+    if (!isTried && epoch === this.#epoch) await this.#tryActivate(revision, lastGood);
   }
 
   /** Validation errors are reported for the tip only. */
-  async #try(commit: string, inputs: InputOptions): Promise<void> {
+  async #tryActivate(commit: string, inputs: InputOptions): Promise<void> {
     const { config, ports } = this.#setup;
     const isTip = commit === this.#tip && inputs === this.inputs.current;
     if (isTip && this.isTipRejected && ports.clock.now() < (this.retryAtMs ?? Infinity)) return;

@@ -4,7 +4,7 @@ import { VARIABLE_NAME } from "../../core/inputs/variables/expansion.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/object/object-id.ts";
-import type { ClusterPort, Following } from "../../ports/cluster-port.ts";
+import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 
 type Settings = Pick<StackConfig, "namespace" | "substitute">;
@@ -25,7 +25,7 @@ export class VariableSources {
   readonly #cluster: ClusterPort;
   readonly #onChange: (() => void) | undefined;
   readonly #sources: readonly (ObjectRef & { readonly isOptional: boolean })[];
-  #watches: readonly Following[] | undefined;
+  #watches: readonly ResourceWatch[] | undefined;
   #known: { readonly versions: string; readonly variables: Parsed<Variables> } | undefined;
 
   /** Without `onChange` nothing is watched, and every call reads. */
@@ -46,7 +46,7 @@ export class VariableSources {
     const onChange = this.#onChange;
     if (onChange === undefined) return this.#readNow();
     this.#watches ??= this.#sources.map((ref) =>
-      this.#cluster.follow(namedSelection(ref), onChange),
+      this.#cluster.watch(namedSelection(ref), onChange),
     );
     const states = this.#watches.map((watch) => watch.state());
     const versions = states.map(({ version }) => version).join();
@@ -65,15 +65,15 @@ export class VariableSources {
     const found = new Map<string, { readonly value: string; readonly isSecret: boolean }>();
     const problems: Problem[] = [];
     for (const source of this.#sources) {
-      const sighting = await this.#cluster.read(source);
+      const observation = await this.#cluster.read(source);
       const where = objectKey(source.id);
-      if (sighting.kind === "present") {
+      if (observation.kind === "present") {
         const isSecret = source.id.kind === "Secret";
-        for (const [name, value] of dataOf(sighting.object, isSecret)) {
+        for (const [name, value] of dataOf(observation.object, isSecret)) {
           found.set(name, { value, isSecret });
         }
-      } else if (sighting.kind === "unreadable") {
-        const what = `this source of variables cannot be read: ${sighting.reason}`;
+      } else if (observation.kind === "unreadable") {
+        const what = `this source of variables cannot be read: ${observation.reason}`;
         problems.push({ where, what, expected: "permission to get, list and watch it" });
       } else if (!source.isOptional) {
         const expected = "the object in the cluster, or optional: true in substitute.from";

@@ -4,18 +4,18 @@ import {
   ANY_KIND,
   type ApplySetScope,
   isWithinScope,
-  uniteScopes,
+  unionScopes,
 } from "../../core/inventory/apply-set.ts";
 import {
   activeSuspension,
-  EMPTY_PARENT,
-  isForeignParent,
-  isParentOf,
-  isSameParent,
-  readParent,
-  renderParent,
-  type SeenParent,
-  type StackParent,
+  EMPTY_STORED_STATE,
+  isForeignApplySet,
+  isSameStoredState,
+  isStateConfigMapOf,
+  readStoredState,
+  renderStateConfigMap,
+  type StateConfigMap,
+  type StoredState,
   type Suspension,
   withRevision,
 } from "../../core/inventory/stack-parent.ts";
@@ -28,8 +28,8 @@ import {
   objectKey,
   parseKind,
 } from "../../core/object/object-id.ts";
-import { guardBody } from "../../core/plan/desired/request-body.ts";
-import type { ClusterPort, FollowingState } from "../../ports/cluster-port.ts";
+import { withPreconditions } from "../../core/plan/desired/request-body.ts";
+import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 import { hasCaughtUp, isNewer, memberLabel } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -44,7 +44,7 @@ interface WriteAhead {
 export class StateStore {
   readonly ref: ObjectRef;
   readonly #setup: StackSetup;
-  #current: SeenParent | undefined;
+  #current: StateConfigMap | undefined;
   /** Counts invalidations, so that a response from before one is not cached. */
   #epoch = 0;
   /** The stack was renamed, and state or members may remain under an earlier name. */
@@ -58,11 +58,11 @@ export class StateStore {
     this.#setup = setup;
     this.#onVanished = onVanished;
     this.ref = { id: setup.stateId, apiVersion: "v1" };
-    this.#hasEarlierNames = setup.earlierParents.length > 0;
+    this.#hasEarlierNames = setup.earlierStateIds.length > 0;
   }
 
   /** `undefined` until it is read. */
-  get current(): SeenParent | undefined {
+  get current(): StateConfigMap | undefined {
     return this.#current;
   }
 
@@ -87,7 +87,7 @@ export class StateStore {
     this.#epoch += 1;
   }
 
-  async read(): Promise<SeenParent> {
+  async read(): Promise<StateConfigMap> {
     while (this.#current === undefined) {
       const epoch = this.#epoch;
       const fetched = await this.#fetch();
@@ -102,16 +102,16 @@ export class StateStore {
   }
 
   /** Applies a change to the newest content. @returns false if nothing had to be written. */
-  async write(change: (newest: StackParent) => Partial<StackParent>): Promise<boolean> {
+  async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
     for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
-      const seen = await this.read();
-      const changes = change(seen.content);
-      const content = { ...seen.content, ...changes };
-      if (seen.live !== undefined && isSameParent(content, seen.content)) return false;
+      const current = await this.read();
+      const changes = change(current.content);
+      const content = { ...current.content, ...changes };
+      if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;
-      const live = await this.#apply({ live: seen.live, content });
+      const live = await this.#apply({ live: current.live, content });
       if (live !== undefined) {
         this.#exists = true;
         if (epoch === this.#epoch) this.#current = { live, content };
@@ -146,7 +146,7 @@ export class StateStore {
       return {
         ...withRevision(newest, revision),
         hooks: hooks ?? newest.hooks,
-        scope: uniteScopes(newest.scope, scope ?? newest.scope),
+        scope: unionScopes(newest.scope, scope ?? newest.scope),
       };
     });
     return isAllowed;
@@ -156,7 +156,7 @@ export class StateStore {
   addKinds(kinds: readonly string[]): void {
     if (this.#current === undefined) return;
     const { live, content } = this.#current;
-    const scope = uniteScopes(content.scope, { kinds, namespaces: [] });
+    const scope = unionScopes(content.scope, { kinds, namespaces: [] });
     this.#current = { live, content: { ...content, scope } };
   }
 
@@ -164,15 +164,15 @@ export class StateStore {
    * Applies an update from the watch, such as a suspension. A watch may lag, so it never replaces
    * the first read.
    */
-  noticeUpdate(live: JsonObject): void {
+  onWatchUpdate(live: JsonObject): void {
     const known = this.#current;
     if (known === undefined || (known.live !== undefined && !isNewer(live, known.live))) return;
-    if (isForeignParent(live, this.#setup.rules.applySetId)) this.invalidate();
-    else this.#current = { live, content: readParent(live) };
+    if (isForeignApplySet(live, this.#setup.rules.applySetId)) this.invalidate();
+    else this.#current = { live, content: readStoredState(live) };
   }
 
   /** The watch does not show the ConfigMap. If it was deleted, the next write recreates it with the known content. */
-  noticeAbsence(watch: FollowingState): void {
+  onWatchAbsence(watch: WatchState): void {
     const known = this.#current;
     if (known?.live !== undefined && hasCaughtUp(watch, known.live)) {
       this.#current = { ...known, live: undefined };
@@ -194,16 +194,16 @@ export class StateStore {
   }
 
   /** Returns `undefined` if the caller must read the ConfigMap again and retry. */
-  async #apply({ live, content }: SeenParent): Promise<JsonObject | undefined> {
+  async #apply({ live, content }: StateConfigMap): Promise<JsonObject | undefined> {
     const { config, stateId, ports, rules, version } = this.#setup;
-    const body = renderParent(content, {
+    const body = renderStateConfigMap(content, {
       id: stateId,
       stack: config.name,
       applySetId: rules.applySetId,
       version,
     });
     try {
-      const guarded = live === undefined ? body : guardBody(body, live);
+      const guarded = live === undefined ? body : withPreconditions(body, live);
       return (await ports.ownCluster.apply({ ref: this.ref, body: guarded, isDryRun: false }))
         .object;
     } catch (error) {
@@ -214,29 +214,31 @@ export class StateStore {
     }
   }
 
-  async #fetch(): Promise<SeenParent> {
+  async #fetch(): Promise<StateConfigMap> {
     const live = await readStateObject(this.#setup.ports.ownCluster, this.ref.id);
     const hasVanished = this.#exists && live === undefined;
     this.#exists = live !== undefined;
     if (hasVanished) this.#onVanished();
     if (live === undefined) return { live, content: await this.#rebuild() };
-    if (isForeignParent(live, this.#setup.rules.applySetId)) {
+    if (isForeignApplySet(live, this.#setup.rules.applySetId)) {
       throw new ClusterError(
         "not-ours",
         `${objectKey(this.ref.id)}: this ConfigMap is the ApplySet parent of another tool; rename the stack`,
       );
     }
-    const content = readParent(live);
+    const content = readStoredState(live);
     // The stack may have run under its new name before `renamedFrom` was set.
     const earlier = this.#hasEarlierNames ? await this.#readEarlier() : [];
-    const scope = earlier.map((each) => readParent(each).scope).reduce(uniteScopes, content.scope);
+    const scope = earlier
+      .map((each) => readStoredState(each).scope)
+      .reduce(unionScopes, content.scope);
     return { live, content: { ...content, scope } };
   }
 
   /** Without a ConfigMap, the cluster is searched for kinds that have members. */
-  async #rebuild(): Promise<StackParent> {
+  async #rebuild(): Promise<StoredState> {
     const found = await this.#setup.ports.cluster.findKindsOf(memberLabel(...this.memberSets));
-    const earlier = (await this.#readEarlier()).map(readParent);
+    const earlier = (await this.#readEarlier()).map(readStoredState);
     const unanswered = found.unanswered.filter((kind) => parseKind(kind).kind !== ANY_KIND);
     // A stack that never wrote anything has no members among the kinds that cannot be listed.
     const isNew = found.kinds.length + unanswered.length + earlier.length === 0;
@@ -244,16 +246,18 @@ export class StateStore {
     const forbidden = earlier.length === 0 ? found.unknown : [];
     const kinds = isNew ? [] : [...found.kinds, ...forbidden, ...found.unanswered];
     const scopes = [{ kinds, namespaces: [] }, ...earlier.map(({ scope }) => scope)];
-    return { ...(earlier[0] ?? EMPTY_PARENT), scope: scopes.reduce(uniteScopes) };
+    return { ...(earlier[0] ?? EMPTY_STORED_STATE), scope: scopes.reduce(unionScopes) };
   }
 
   async #readEarlier(): Promise<readonly JsonObject[]> {
-    const { earlierParents, ports, rules } = this.#setup;
-    const seen = await ports.ownCluster.readMany(
+    const { earlierStateIds: earlierParents, ports, rules } = this.#setup;
+    const current = await ports.ownCluster.readMany(
       earlierParents.map((id) => ({ id, apiVersion: "v1" })),
     );
-    return [...seen.values()].flatMap((each) =>
-      each.kind === "present" && isParentOf(each.object, rules.earlierSets) ? [each.object] : [],
+    return [...current.values()].flatMap((each) =>
+      each.kind === "present" && isStateConfigMapOf(each.object, rules.earlierSets)
+        ? [each.object]
+        : [],
     );
   }
 }

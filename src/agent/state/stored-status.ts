@@ -3,8 +3,8 @@ import { assessWatch, isStatusInherited } from "../../core/inventory/agent-liven
 import {
   activeSuspension,
   leaseRef,
-  parentId,
-  readParent,
+  readStoredState,
+  stateConfigMapId,
 } from "../../core/inventory/stack-parent.ts";
 import { readStatus } from "../../core/inventory/status-text.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
@@ -17,19 +17,27 @@ export async function readStoredStatus(
   { agentNamespace, ports, rules }: StackSetup,
   name: string,
 ): Promise<{ readonly status: StackStatus; readonly isInherited: boolean }> {
-  const id = parentId(name, agentNamespace);
-  const [parent, lease] = await Promise.all([
+  const id = stateConfigMapId(name, agentNamespace);
+  const [stateConfigMap, lease] = await Promise.all([
     readStateObject(ports.ownCluster, id),
     ports.ownCluster.read(leaseRef(id)),
   ]);
-  const content = parent && readParent(parent);
-  const signs = { lease, parent, manager: rules.manager, nowMs: ports.clock.now() };
+  const content = stateConfigMap && readStoredState(stateConfigMap);
+  const liveness = {
+    lease,
+    parent: stateConfigMap,
+    manager: rules.manager,
+    nowMs: ports.clock.now(),
+  };
   const status = withSuspension(
     readStatus(content?.status ?? "") ?? emptyStatus(name),
-    activeSuspension(content, signs.nowMs),
+    activeSuspension(content, liveness.nowMs),
   );
   // A leader records a revision before it applies it, and the status afterwards.
   const { rollout: _, ...outdated } = status;
   const known = content?.revision === status.revision ? status : { ...outdated, inSync: false };
-  return { status: { ...known, watch: assessWatch(signs) }, isInherited: isStatusInherited(signs) };
+  return {
+    status: { ...known, watch: assessWatch(liveness) },
+    isInherited: isStatusInherited(liveness),
+  };
 }

@@ -1,4 +1,4 @@
-import type { TypedSource } from "../../ports/source-locator.ts";
+import type { SourceArgument } from "../../ports/source-locator.ts";
 
 export const DEFAULT_CONFIG = "agent.config.yaml";
 
@@ -22,7 +22,7 @@ export interface CommandOptions {
 /** The argument of `plan` and `sync`. */
 export interface SourceOptions {
   /** Used instead of a configuration file. */
-  readonly source?: TypedSource;
+  readonly source?: SourceArgument;
   /**
    * Whether the argument is a plain name, which means a stack if there is a configuration file, and
    * otherwise a folder.
@@ -31,7 +31,7 @@ export interface SourceOptions {
 }
 
 /** What to plan instead of the branch's tip. */
-export interface PreviewOf {
+export interface PreviewSource {
   /** A branch of the source's repository, or a commit (40 hex digits). */
   readonly ref?: string;
   /** A local folder that replaces the stack's path. */
@@ -46,12 +46,12 @@ export interface PreviewOf {
  */
 export type Command =
   | { readonly name: "help" | "version" | "completion"; readonly text: string }
-  | (CommandOptions & OwnOptions);
+  | (CommandOptions & SpecificOptions);
 
 export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonly name: Name }>;
 
 /** The options that are specific to each command. */
-type OwnOptions =
+type SpecificOptions =
   | { readonly name: "run" | "status" | "drift" }
   | {
       readonly name: "blame";
@@ -134,7 +134,7 @@ type OwnOptions =
       readonly isDryRun: boolean;
       readonly timeoutMs: number;
     }
-  | (PreviewOf &
+  | (PreviewSource &
       SourceOptions & {
         readonly name: "plan";
         readonly isMarkdown?: true;

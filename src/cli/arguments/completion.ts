@@ -1,5 +1,5 @@
 import type { Option, Command as Program } from "commander";
-import { shellText } from "../terminal/shell-quote.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
 
 export const SHELLS: readonly string[] = ["bash", "zsh", "fish"];
 
@@ -66,7 +66,7 @@ function fishScript(program: Program): string {
   const rules = [
     ...program.options.map(fishOption),
     ...program.commands.flatMap((command) => [
-      `-f -n __fish_use_subcommand -a ${command.name()} -d ${shellText(command.description())}`,
+      `-f -n __fish_use_subcommand -a ${command.name()} -d ${shellQuote(command.description())}`,
       ...command.options.map(
         (each) => `-n '__fish_seen_subcommand_from ${command.name()}' ${fishOption(each)}`,
       ),
@@ -78,5 +78,5 @@ function fishScript(program: Program): string {
 function fishOption(option: Option): string {
   const short = option.short === undefined ? "" : ` -s ${option.short.slice(1)}`;
   const value = VALUES.has(option.long) ? ` -x -a '${VALUES.get(option.long)}'` : " -r";
-  return `-l ${option.name()}${short}${option.required ? value : ""} -d ${shellText(option.description)}`;
+  return `-l ${option.name()}${short}${option.required ? value : ""} -d ${shellQuote(option.description)}`;
 }

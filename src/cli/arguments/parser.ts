@@ -6,15 +6,15 @@ import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
 import { invalid } from "./problems.ts";
-import { buildProgram, type Heard } from "./program.ts";
+import { buildProgram, type Captured } from "./program.ts";
 import {
   commandOf,
   isConfigNamed,
+  type OptionValues,
   sourceOf,
   stackArgumentOf,
   textOf,
   timeoutOf,
-  type Values,
 } from "./values.ts";
 
 /**
@@ -24,8 +24,8 @@ import {
  * @param version Printed for `--version`.
  */
 export function parseArguments(argv: readonly string[], version: string): Parsed<Command> {
-  const heard: Heard = { command: undefined, text: "" };
-  const program = buildProgram(version, heard);
+  const captured: Captured = { command: undefined, text: "" };
+  const program = buildProgram(version, captured);
   try {
     // kubectl accepts -o=json, where Commander would read the value "=json".
     program.parse(
@@ -34,9 +34,9 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
     );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    return answerEnd(error, { heard, program, argv });
+    return handleCommanderExit(error, { heard: captured, program, argv });
   }
-  const { command } = heard;
+  const { command } = captured;
   if (command === undefined) return noCommand(program, argv);
   if (command.name() === "completion") return completionOf(command.args[0] ?? "", program);
   if (command.name() !== "version") return readCommand(command);
@@ -46,20 +46,20 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
 
 function completionOf(shell: string, program: Program): Parsed<Command> {
   if (!SHELLS.includes(shell)) {
-    return argumentProblem(`unknown shell "${shell}"`, `one of ${SHELLS.join(", ")}`);
+    return argumentError(`unknown shell "${shell}"`, `one of ${SHELLS.join(", ")}`);
   }
   return { ok: true, value: { name: "completion", text: completionScript(shell, program) } };
 }
 
-interface Asked {
-  readonly heard: Heard;
+interface ParseState {
+  readonly heard: Captured;
   readonly program: Program;
   readonly argv: readonly string[];
 }
 
 /** Commander ends a parse by throwing, also after it printed the help or the version. */
-function answerEnd(error: CommanderError, asked: Asked): Parsed<Command> {
-  const { text } = asked.heard;
+function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<Command> {
+  const { text } = state.heard;
   switch (error.code) {
     case "commander.version":
       return { ok: true, value: { name: "version", text } };
@@ -68,17 +68,17 @@ function answerEnd(error: CommanderError, asked: Asked): Parsed<Command> {
     case "commander.help":
       return error.exitCode === 0
         ? { ok: true, value: { name: "help", text } }
-        : noCommand(asked.program, asked.argv);
+        : noCommand(state.program, state.argv);
     case "commander.unknownCommand":
-      return unknownCommand(quotedIn(error), asked.program);
+      return unknownCommand(quotedIn(error), state.program);
     case "commander.unknownOption":
-      return unknownOption(quotedIn(error), asked);
+      return unknownOption(quotedIn(error), state);
     case "commander.optionMissingArgument":
-      return argumentProblem(`${quotedIn(error)} has no value`, "a value after it");
+      return argumentError(`${quotedIn(error)} has no value`, "a value after it");
     case "commander.missingArgument":
-      return missingArgument(quotedIn(error), asked);
+      return missingArgument(quotedIn(error), state);
     case "commander.excessArguments":
-      return excessArguments(asked);
+      return excessArguments(state);
     default:
       throw error;
   }
@@ -94,70 +94,70 @@ function noCommand(program: Program, argv: readonly string[]): Parsed<Command> {
   const [first, second] = argv;
   return first === "help" && second !== undefined
     ? unknownCommand(second, program)
-    : argumentProblem("no command given", listOf(program));
+    : argumentError("no command given", commandList(program));
 }
 
-function missingArgument(name: string, asked: Asked): Parsed<never> {
-  const command = asked.heard.command?.name() ?? asked.program.name();
-  return argumentProblem(`${command} is missing the argument <${name}>`, `${command} <${name}>`);
+function missingArgument(name: string, state: ParseState): Parsed<never> {
+  const command = state.heard.command?.name() ?? state.program.name();
+  return argumentError(`${command} is missing the argument <${name}>`, `${command} <${name}>`);
 }
 
-function excessArguments(asked: Asked): Parsed<never> {
-  const chosen = asked.heard.command ?? asked.program;
+function excessArguments(state: ParseState): Parsed<never> {
+  const chosen = state.heard.command ?? state.program;
   const count = chosen.registeredArguments.length === 0 ? "no arguments" : "one argument";
   const what = `${chosen.name()} takes ${count}`;
-  return argumentProblem(what, `the arguments listed by "${helpCommand(asked)}"`);
+  return argumentError(what, `the arguments listed by "${helpCommand(state)}"`);
 }
 
 function unknownCommand(name: string, program: Program): Parsed<never> {
   const names = program.commands.map((command) => command.name());
-  return argumentProblem(`unknown command "${name}"`, suggest(name, names) ?? listOf(program));
+  return argumentError(`unknown command "${name}"`, suggest(name, names) ?? commandList(program));
 }
 
-function unknownOption(written: string, asked: Asked): Parsed<never> {
-  const [flag = ""] = written.split("=");
-  const commands = [asked.program, asked.heard.command].filter((each) => each !== undefined);
+function unknownOption(typed: string, state: ParseState): Parsed<never> {
+  const [flag = ""] = typed.split("=");
+  const commands = [state.program, state.heard.command].filter((each) => each !== undefined);
   const known = commands
     .flatMap(({ options }) => options.filter(({ hidden }) => !hidden))
     .flatMap(({ long }) => long ?? [])
     .concat("--help");
-  const expected = suggest(flag, known) ?? `an option listed by "${helpCommand(asked)}"`;
-  return argumentProblem(`unknown option "${flag}"`, expected);
+  const expected = suggest(flag, known) ?? `an option listed by "${helpCommand(state)}"`;
+  return argumentError(`unknown option "${flag}"`, expected);
 }
 
-function suggest(written: string, known: readonly string[]): string | undefined {
-  const suggestion = suggestKey(written, known);
+function suggest(typed: string, known: readonly string[]): string | undefined {
+  const suggestion = suggestKey(typed, known);
   return suggestion === undefined ? undefined : `${DID_YOU_MEAN} "${suggestion}"?`;
 }
 
-function listOf(program: Program): string {
+function commandList(program: Program): string {
   return `one of ${program.commands.map((command) => command.name()).join(", ")}`;
 }
 
-function helpCommand(asked: Asked): string {
-  const chosen = asked.heard.command;
+function helpCommand(state: ParseState): string {
+  const chosen = state.heard.command;
   return ["lockstep", ...(chosen === undefined ? [] : [chosen.name()]), "--help"].join(" ");
 }
 
 /** Validates the options and builds the command. */
 function readCommand(command: Program): Parsed<Command> {
-  const values: Values = command.optsWithGlobals();
+  const values: OptionValues = command.optsWithGlobals();
   const name = command.name();
   const problems = [
-    ...findEmpty(values),
-    ...findWrongOutput(name, values),
-    ...findWrongLogFormat(values),
-    ...findWrongTimeout(values),
-    ...findWrongRevision(values),
-    ...(name === "wait" ? findWrongCommit(values) : []),
+    ...findEmptyOptions(values),
+    ...validateOutput(name, values),
+    ...validateLogFormat(values),
+    ...validateTimeout(values),
+    ...validateConfirmations(values),
+    ...(name === "wait" ? validateCommit(values) : []),
     ...findConflicts(command, values),
-    ...findWrongEnd(values),
+    ...validateUntil(values),
   ];
   if (problems.length > 0) return { ok: false, problems };
   return { ok: true, value: commandOf(command, values) };
 }
 
-function findEmpty(values: Values): readonly Problem[] {
+function findEmptyOptions(values: OptionValues): readonly Problem[] {
   return ["config", "stack", "namespace", "context", "kubeconfig", "image", "as"].flatMap((key) =>
     textOf(values, key) === ""
       ? [{ where: `--${key}`, what: "is empty", expected: "a value after it" }]
@@ -171,7 +171,7 @@ const FORMATS: ReadonlyMap<string, readonly string[]> = new Map([
   ["install", ["text", "yaml", "json", "helm-values"]],
 ]);
 
-function findWrongOutput(name: string, values: Values): readonly Problem[] {
+function validateOutput(name: string, values: OptionValues): readonly Problem[] {
   const known = FORMATS.get(name) ?? ["text", "json"];
   const output = textOf(values, "output") ?? "";
   if (known.includes(output)) return [];
@@ -179,62 +179,61 @@ function findWrongOutput(name: string, values: Values): readonly Problem[] {
   return [{ where: "--output", what, expected: `one of ${known.join(", ")}` }];
 }
 
-function findWrongLogFormat(values: Values): readonly Problem[] {
-  const written = textOf(values, "logFormat") ?? "text";
-  if (written === "text" || written === "json") return [];
-  const what = `invalid log format ${JSON.stringify(written)}`;
+function validateLogFormat(values: OptionValues): readonly Problem[] {
+  const typed = textOf(values, "logFormat") ?? "text";
+  if (typed === "text" || typed === "json") return [];
+  const what = `invalid log format ${JSON.stringify(typed)}`;
   return [{ where: "--log-format", what, expected: "text or json" }];
 }
 
-function findWrongTimeout(values: Values): readonly Problem[] {
-  const written = textOf(values, "timeout");
-  if (written === undefined || timeoutOf(values) > 0) return [];
+function validateTimeout(values: OptionValues): readonly Problem[] {
+  const typed = textOf(values, "timeout");
+  if (typed === undefined || timeoutOf(values) > 0) return [];
   const expected = "a positive duration of up to 24 days, such as 30s, 10m or 1h30m";
-  return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(written)}`, expected }];
+  return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(typed)}`, expected }];
 }
 
-function findWrongRevision(values: Values): readonly Problem[] {
+function validateConfirmations(values: OptionValues): readonly Problem[] {
   const flags = [
     { where: "--confirm-prune", key: "confirmPrune", purpose: "whose deletions to confirm" },
     { where: "--confirm-reset", key: "confirmReset", purpose: "to apply" },
   ];
   return flags.flatMap(({ where, key, purpose }) => {
-    const written = textOf(values, key);
-    if (written === undefined || /^[0-9a-f]{7,40}$/.test(written)) return [];
+    const typed = textOf(values, key);
+    if (typed === undefined || /^[0-9a-f]{7,40}$/.test(typed)) return [];
     const expected = `the SHA of the commit ${purpose} (7 to 40 hex digits), as shown by lockstep status`;
-    return [{ where, what: `invalid commit SHA ${JSON.stringify(written)}`, expected }];
+    return [{ where, what: `invalid commit SHA ${JSON.stringify(typed)}`, expected }];
   });
 }
 
 /** A Git server cannot be asked for an abbreviated SHA. */
-function findWrongCommit(values: Values): readonly Problem[] {
-  const written = textOf(values, "commit");
-  if (/^[0-9a-f]{40}$/i.test(written ?? "")) return [];
-  const what =
-    written === undefined ? "is missing" : `invalid commit SHA ${JSON.stringify(written)}`;
+function validateCommit(values: OptionValues): readonly Problem[] {
+  const typed = textOf(values, "commit");
+  if (/^[0-9a-f]{40}$/i.test(typed ?? "")) return [];
+  const what = typed === undefined ? "is missing" : `invalid commit SHA ${JSON.stringify(typed)}`;
   return [{ where: "--commit", what, expected: "40 hex digits, as printed by git rev-parse HEAD" }];
 }
 
-function findWrongEnd(values: Values): readonly Problem[] {
-  const written = textOf(values, "until");
-  const isTime = written === undefined || parseDuration(written) !== undefined || isMoment(written);
+function validateUntil(values: OptionValues): readonly Problem[] {
+  const typed = textOf(values, "until");
+  const isTime = typed === undefined || parseDuration(typed) !== undefined || isTimestamp(typed);
   if (isTime) return [];
   const expected = "a duration such as 2h, or a time such as 2030-01-31T12:00:00Z";
   return [
-    { where: "--until", what: `invalid duration or time ${JSON.stringify(written)}`, expected },
+    { where: "--until", what: `invalid duration or time ${JSON.stringify(typed)}`, expected },
   ];
 }
 
-function isMoment(text: string): boolean {
+function isTimestamp(text: string): boolean {
   return /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
 }
 
-function argumentProblem(what: string, expected: string): Parsed<never> {
+function argumentError(what: string, expected: string): Parsed<never> {
   return invalid("arguments", what, expected);
 }
 
 /** Options and arguments that contradict each other, or that the command would otherwise ignore. */
-function findConflicts(command: Program, values: Values): readonly Problem[] {
+function findConflicts(command: Program, values: OptionValues): readonly Problem[] {
   const argument = stackArgumentOf(command, values);
   if (argument !== undefined && argument !== (values["stack"] ?? argument)) {
     return excluded(values, ["stack"], `the stack ${argument}`);
@@ -261,7 +260,7 @@ function findConflicts(command: Program, values: Values): readonly Problem[] {
   }
 }
 
-function findSourceConflicts(command: Program, values: Values): readonly Problem[] {
+function findSourceConflicts(command: Program, values: OptionValues): readonly Problem[] {
   const { source, mayBeStack } = sourceOf(command, values);
   if (source !== undefined && mayBeStack !== true) {
     return excluded(
@@ -284,7 +283,7 @@ function findSourceConflicts(command: Program, values: Values): readonly Problem
   ];
 }
 
-function findInitConflicts(command: Program, values: Values): readonly Problem[] {
+function findInitConflicts(command: Program, values: OptionValues): readonly Problem[] {
   if (command.args.length > 0) return excluded(values, ["from", "filename"], "a URL");
   const from = textOf(values, "from");
   if (from === "flux" || from === "argocd") {
@@ -296,7 +295,11 @@ function findInitConflicts(command: Program, values: Values): readonly Problem[]
   ];
 }
 
-function excluded(values: Values, keys: readonly string[], other: string): readonly Problem[] {
+function excluded(
+  values: OptionValues,
+  keys: readonly string[],
+  other: string,
+): readonly Problem[] {
   return keys
     .filter((key) => values[key] !== undefined)
     .map((key) => ({

@@ -4,7 +4,7 @@ import { DEFAULT_CONFIG } from "./command.ts";
 /**
  * What Commander produced: the selected command, and the help or version text that it would print.
  */
-export interface Heard {
+export interface Captured {
   command: Program | undefined;
   text: string;
 }
@@ -41,7 +41,7 @@ const PATH = ["--path <folder>", "the folder in the repository at the URL"] as c
  * Declares the commands and options. Commander neither exits nor prints; its results go to
  * `captured`.
  */
-export function buildProgram(version: string, heard: Heard): Program {
+export function buildProgram(version: string, captured: Captured): Program {
   const program = new Program("lockstep")
     .description("Syncs a Kubernetes cluster with a Git repository, in dependency order.")
     .version(version, "--version", "print the version")
@@ -63,7 +63,7 @@ export function buildProgram(version: string, heard: Heard): Program {
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => {
-        heard.text += text;
+        captured.text += text;
       },
       writeErr: () => {},
       getOutHelpWidth: () => HELP_COLUMNS,
@@ -72,10 +72,10 @@ export function buildProgram(version: string, heard: Heard): Program {
     .showSuggestionAfterError(false)
     .exitOverride()
     .hook("preSubcommand", (_program, command) => {
-      heard.command = command;
+      captured.command = command;
     });
   addCommands(program);
-  addSetup(program);
+  addSetupCommands(program);
   for (const command of program.commands) {
     if (STACK_COMMANDS.has(command.name())) command.argument("[stack]", "limit to this stack");
   }
@@ -84,7 +84,7 @@ export function buildProgram(version: string, heard: Heard): Program {
   return program;
 }
 
-function addSetup(program: Program): void {
+function addSetupCommands(program: Program): void {
   program
     .command("init")
     .description("write a configuration file for a repository, or from Flux or Argo CD")
@@ -111,7 +111,7 @@ function addSetup(program: Program): void {
     .argument("<shell>", "bash, zsh or fish");
 }
 
-function addQuestions(program: Program): void {
+function addInspectionCommands(program: Program): void {
   program
     .command("drift")
     .description("explain each difference between the cluster and Git, without writing anything");
@@ -175,7 +175,7 @@ function addCommands(program: Program): void {
     .description("wait until a commit or a descendant of it is rolled out")
     .option("--commit <id>", "the full SHA of the commit (required)")
     .option("--timeout <duration>", "maximum time to wait", "10m");
-  addQuestions(program);
+  addInspectionCommands(program);
   program
     .command("adopt")
     .description("copy drift from the cluster into the manifests of a Git working tree")
@@ -189,7 +189,7 @@ function addCommands(program: Program): void {
     )
     .option("--include-rights", "also adopt changes to RBAC and admission webhooks")
     .option("--dry-run", "show the diff without editing files");
-  addOrders(program);
+  addControlCommands(program);
   program
     .command("cluster")
     .description("run only the embedded cluster, for kubectl, until it is stopped");
@@ -200,7 +200,7 @@ function addCommands(program: Program): void {
 }
 
 /** Adds `validate`, and the commands that suspend, resume or release. */
-function addOrders(program: Program): void {
+function addControlCommands(program: Program): void {
   program
     .command("validate")
     .description("check the configuration and the manifests; needs no cluster")

@@ -1,13 +1,19 @@
 import type { Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import type { Command, CommandOf, CommandOptions, PreviewOf, SourceOptions } from "./command.ts";
+import type {
+  Command,
+  CommandOf,
+  CommandOptions,
+  PreviewSource,
+  SourceOptions,
+} from "./command.ts";
 import { STACK_COMMANDS } from "./program.ts";
 
 /** The option values from Commander, by their long names. */
-export type Values = Readonly<Record<string, unknown>>;
+export type OptionValues = Readonly<Record<string, unknown>>;
 
 /** Builds the command from options that are already validated. */
-export function commandOf(command: Program, values: Values): Command {
+export function commandOf(command: Program, values: OptionValues): Command {
   const options = optionsOf(values);
   const [argument = ""] = command.args;
   const isDryRun = values["dryRun"] === true;
@@ -65,14 +71,14 @@ export function isConfigNamed(command: Program): boolean {
 }
 
 /** The argument, if it can only be the name of a stack. */
-export function stackArgumentOf(command: Program, values: Values): string | undefined {
+export function stackArgumentOf(command: Program, values: OptionValues): string | undefined {
   const name = command.name();
   const isTarget =
     ["plan", "sync"].includes(name) && sourceOf(command, values).source === undefined;
   return isTarget || STACK_COMMANDS.has(name) ? command.args[0] : undefined;
 }
 
-export function sourceOf(command: Program, values: Values): SourceOptions {
+export function sourceOf(command: Program, values: OptionValues): SourceOptions {
   const [location] = command.args;
   if (location === undefined) return {};
   const mayBeStack = command.name() !== "init" && STACK_NAME.test(location);
@@ -81,7 +87,7 @@ export function sourceOf(command: Program, values: Values): SourceOptions {
   return { source: { location, ref, path, tokenEnv }, mayBeStack };
 }
 
-function otherCommandOf(command: Program, values: Values): Command {
+function otherCommandOf(command: Program, values: OptionValues): Command {
   const options = optionsOf(values);
   const name = command.name();
   switch (name) {
@@ -116,7 +122,7 @@ function otherCommandOf(command: Program, values: Values): Command {
       return {
         ...options,
         name,
-        ...previewOf(values),
+        ...previewSourceOf(values),
         ...sourceOf(command, values),
         ...(values["output"] === "markdown" ? { isMarkdown: true } : {}),
         ...(values["showContent"] === true ? { showsContent: true } : {}),
@@ -142,7 +148,7 @@ function pathOf(
   return { path, isConfigOptional: path !== undefined && !isNamed && stack === undefined };
 }
 
-function optionsOf(values: Values): CommandOptions {
+function optionsOf(values: OptionValues): CommandOptions {
   const logFormat = textOf(values, "logFormat");
   return {
     ...((logFormat === "text" || logFormat === "json") && { logFormat }),
@@ -156,16 +162,16 @@ function optionsOf(values: Values): CommandOptions {
 }
 
 /** Returns 0 for a missing or invalid duration, which `validateTimeout` reports. */
-export function timeoutOf(values: Values): number {
+export function timeoutOf(values: OptionValues): number {
   return parseDuration(textOf(values, "timeout") ?? "") ?? 0;
 }
 
-export function textOf(values: Values, key: string): string | undefined {
+export function textOf(values: OptionValues, key: string): string | undefined {
   const value = values[key];
   return typeof value === "string" ? value : undefined;
 }
 
-function previewOf(values: Values): PreviewOf {
+function previewSourceOf(values: OptionValues): PreviewSource {
   const [ref, folder] = [textOf(values, "ref"), textOf(values, "path")];
   return { ...(ref === undefined ? {} : { ref }), ...(folder === undefined ? {} : { folder }) };
 }

@@ -1,8 +1,8 @@
-import { adoptBuilt } from "../../agent/adopt/built-adoption.ts";
-import { type Adoptable, findAdoptable } from "../../agent/operations/preview.ts";
+import { adoptRenderedDrift } from "../../agent/adopt/built-adoption.ts";
+import { type AdoptableDrifts, findAdoptableDrifts } from "../../agent/operations/preview.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Adoption } from "../../core/adopt/adoption.ts";
-import { type LocatedDrift, sortDrifts } from "../../core/adopt/eligibility.ts";
+import { classifyDrifts, type LocatedDrift } from "../../core/adopt/eligibility.ts";
 import { joinAdoptions, planAdoption } from "../../core/adopt/plan.ts";
 import { SourceError } from "../../core/base/errors.ts";
 import type { Problem } from "../../core/base/problem.ts";
@@ -15,16 +15,16 @@ import { describeAdoption } from "../../core/report/entries/adoption.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
-import { showProblems } from "../output/errors.ts";
-import { EXIT_CODES, isRefused } from "../output/exit-code.ts";
+import { showValidationErrors } from "../output/errors.ts";
+import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { findingLine, listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { View } from "../terminal/palette.ts";
 
-type Adopting = CommandOf<"adopt">;
+type AdoptCommand = CommandOf<"adopt">;
 
 /**
  * `adopt`: copies drift from the cluster into the files of a working tree. It writes nothing to the
@@ -33,17 +33,17 @@ type Adopting = CommandOf<"adopt">;
  * @returns the exit code.
  */
 export async function adoptDrift(
-  command: Adopting,
+  command: AdoptCommand,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const problems = findIdProblems(command.ids);
-  if (problems.length > 0) return showProblems(command, problems, outside);
-  const tree = await outside.openWorkTree(loaded.stacks, command.folder);
-  if (!tree.ok) return showProblems(command, tree.problems, outside);
-  const stacks = await withAllStacks(loaded, outside, async (opened) => {
+  if (problems.length > 0) return showValidationErrors(command, problems, context);
+  const tree = await context.openWorkTree(loaded.stacks, command.folder);
+  if (!tree.ok) return showValidationErrors(command, tree.problems, context);
+  const stacks = await withAllStacks(loaded, context, async (opened) => {
     const found = await Promise.all(
-      opened.map(async ({ stack }) => ({ stack, ...(await findAdoptable(stack)) })),
+      opened.map(async ({ stack }) => ({ stack, ...(await findAdoptableDrifts(stack)) })),
     );
     const adopted: StackAdoption[] = [];
     for (const each of found) adopted.push(await adopt(each, command, tree.value));
@@ -54,8 +54,8 @@ export async function adoptDrift(
     folder: tree.value.folder,
     stacks,
   };
-  showDocument(command, document, outside, renderAdoption);
-  return chooseCode(document);
+  showDocument(command, document, context, renderAdoption);
+  return exitCodeOf(document);
 }
 
 function findIdProblems(ids: readonly string[]): readonly Problem[] {
@@ -66,13 +66,13 @@ function findIdProblems(ids: readonly string[]): readonly Problem[] {
 }
 
 async function adopt(
-  { stack, status, manifests, drifts }: Adoptable & { readonly stack: Reconciler },
-  { ids, isDryRun, includesRights }: Adopting,
+  { stack, status, manifests, drifts }: AdoptableDrifts & { readonly stack: Reconciler },
+  { ids, isDryRun, includesRights }: AdoptCommand,
   tree: WorkTreePort,
 ): Promise<StackAdoption> {
-  const chosen = drifts.filter(({ id }) => isMeant(id, ids));
+  const chosen = drifts.filter(({ id }) => matchesIds(id, ids));
   const hidden = stack.source.privateValues;
-  const { plain, built, refused } = sortDrifts(chosen, manifests, {
+  const { plain, built, refused } = classifyDrifts(chosen, manifests, {
     includesRights,
     findPrivate: (drift) => hidden.find(drift),
   });
@@ -105,7 +105,7 @@ async function adoptInBuilds(
 ): Promise<Partial<Adoption<Drift>>> {
   const source = tree.openSource(setup.config.source.path);
   try {
-    return await adoptBuilt({
+    return await adoptRenderedDrift({
       setup,
       inputs: inputs.applied,
       source,
@@ -119,13 +119,13 @@ async function adoptInBuilds(
 }
 
 /** An id without a namespace matches every object of that kind and name. */
-function isMeant(id: Drift["id"], ids: readonly string[]): boolean {
+function matchesIds(id: Drift["id"], ids: readonly string[]): boolean {
   if (ids.length === 0) return true;
   return ids.some((text) => {
-    const asked = parseObjectId(text);
-    if (asked === undefined) return false;
-    const namespace = asked.namespace === "" ? id.namespace : asked.namespace;
-    return objectKey({ ...asked, namespace }) === objectKey(id);
+    const requested = parseObjectId(text);
+    if (requested === undefined) return false;
+    const namespace = requested.namespace === "" ? id.namespace : requested.namespace;
+    return objectKey({ ...requested, namespace }) === objectKey(id);
   });
 }
 
@@ -141,11 +141,13 @@ async function readFiles(
   );
 }
 
-function chooseCode({ stacks }: AdoptionDocument): number {
-  if (stacks.some(isRefused)) return EXIT_CODES.refused;
+function exitCodeOf({ stacks }: AdoptionDocument): number {
+  if (stacks.some(hasStackError)) return EXIT_CODES.refused;
   if (stacks.some(({ revision }) => revision === "")) return EXIT_CODES.problem;
-  const isLeft = stacks.some(({ refused, refusals }) => refused.length > 0 || refusals.length > 0);
-  return isLeft ? EXIT_CODES.open : EXIT_CODES.inSync;
+  const hasUnadopted = stacks.some(
+    ({ refused, refusals }) => refused.length > 0 || refusals.length > 0,
+  );
+  return hasUnadopted ? EXIT_CODES.open : EXIT_CODES.inSync;
 }
 
 /**
@@ -183,7 +185,7 @@ function headlineOf(
   { edited, refused, files, refusals, revision }: StackAdoption,
   { dryRun, folder }: AdoptionDocument,
 ): string {
-  if (isRefused({ refusals })) {
+  if (hasStackError({ refusals })) {
     return `drift is unknown because ${explainFailedRequests(refusals)}`;
   }
   if (revision === "") return "no active revision yet";
@@ -191,8 +193,8 @@ function headlineOf(
     return `nothing to adopt, there is no drift from ${shortCommit(revision)}`;
   }
   const verb = dryRun ? "would be written" : "written";
-  const left = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
-  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder}${left}`;
+  const unadopted = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
+  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder}${unadopted}`;
 }
 
 function diffLine(line: string): Line {

@@ -1,4 +1,4 @@
-import { type BlameAnswer, blameObject } from "../../agent/operations/blame.ts";
+import { type BlameResult, blameObject } from "../../agent/operations/blame.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
 import type {
   Blame,
@@ -12,39 +12,39 @@ import { valueText } from "../../core/messages/drift.ts";
 import { parseObjectId } from "../../core/object/object-id.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
-import { showProblems, showRefusal } from "../output/errors.ts";
+import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { ageText } from "../status/descriptions.ts";
 import { padText, widest } from "../terminal/fit.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 
-const ID = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/web";
+const ID_FORMAT = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/web";
 
 /** `blame <id>`: who owns which field of a live object. Writes nothing. @returns the exit code. */
 export async function showBlame(
   command: CommandOf<"blame">,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   function reject(what: string, expected: string): number {
-    return showProblems(command, [{ where: command.id, what, expected }], outside);
+    return showValidationErrors(command, [{ where: command.id, what, expected }], context);
   }
   const id = parseObjectId(command.id);
-  if (id === undefined) return reject("invalid object ID", ID);
-  const answers = await withStacks(loaded, outside, async ({ stack }) => blameObject(stack, id));
-  const [answer] = answers.toSorted((a, b) => rankOf(a) - rankOf(b));
+  if (id === undefined) return reject("invalid object ID", ID_FORMAT);
+  const results = await withStacks(loaded, context, async ({ stack }) => blameObject(stack, id));
+  const [result] = results.toSorted((a, b) => rankOf(a) - rankOf(b));
   const managed = `an object managed by ${loaded.stacks.map(({ name }) => name).join(", ")}`;
-  switch (answer?.kind) {
+  switch (result?.kind) {
     case "found":
-      showDocument(command, answer.blame, outside, renderBlame);
+      showDocument(command, result.blame, context, renderBlame);
       return EXIT_CODES.inSync;
     case "missing":
       reject(
-        `is in Git (stack ${answer.stack}) but not in the cluster`,
+        `is in Git (stack ${result.stack}) but not in the cluster`,
         "a live object; run lockstep sync to create it",
       );
       return EXIT_CODES.open;
@@ -54,13 +54,14 @@ export async function showBlame(
         managed,
       );
     case "unreadable": {
-      const refusal = { id: answer.id, code: "unreadable", message: answer.reason };
-      return showRefusal(command, refusal, outside);
+      const refusal = { id: result.id, code: "unreadable", message: result.reason };
+      return showApiError(command, refusal, context);
     }
     case "unknown":
       // If Git cannot be read, report that rather than "not found".
-      if (answer.refusal !== undefined) return showRefusal(command, answer.refusal, outside);
-      if (answer.problems.length > 0) return showProblems(command, answer.problems, outside);
+      if (result.refusal !== undefined) return showApiError(command, result.refusal, context);
+      if (result.problems.length > 0)
+        return showValidationErrors(command, result.problems, context);
       return reject("not found in the cluster or in Git", `${managed}, as shown by lockstep graph`);
     case undefined:
       return EXIT_CODES.problem;
@@ -68,7 +69,7 @@ export async function showBlame(
 }
 
 /** The results of the stacks, from the most to the least informative. */
-const ORDER: readonly BlameAnswer["kind"][] = [
+const ORDER: readonly BlameResult["kind"][] = [
   "found",
   "missing",
   "unreadable",
@@ -77,13 +78,13 @@ const ORDER: readonly BlameAnswer["kind"][] = [
 ];
 
 /** A stack that has the object in Git ranks before one that has it as an orphan. */
-function rankOf(answer: BlameAnswer): number {
-  const isLeft = answer.kind === "found" && !answer.blame.inGit;
-  return ORDER.indexOf(answer.kind) + (isLeft ? 0.5 : 0);
+function rankOf(result: BlameResult): number {
+  const isOrphan = result.kind === "found" && !result.blame.inGit;
+  return ORDER.indexOf(result.kind) + (isOrphan ? 0.5 : 0);
 }
 
 /** The widest that the manager column is padded to. */
-const WHO_MAX = 40;
+const MANAGER_COLUMNS_MAX = 40;
 
 /**
  * Prints one line for each field and owner, like `git blame`: the manager, the operation, the age
@@ -95,7 +96,7 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
     ...(blame.unowned ?? []).map(rowOfUnowned),
     ...blame.subresources.map((each) => rowOfSubresource(each, nowMs)),
   ];
-  const who = Math.min(WHO_MAX, widest(rows.map((row) => row.who)));
+  const who = Math.min(MANAGER_COLUMNS_MAX, widest(rows.map((row) => row.who)));
   const age = widest(rows.map((row) => row.age));
   const stripped = "  managedFields is empty (reset or stripped), so the field owners are unknown";
   const table = rows.map(
@@ -117,12 +118,12 @@ function headOf(blame: Blame): Line {
   const special = mode === "enforce" ? "" : `, mode ${mode}`;
   return [
     { text: id, tone: "strong" },
-    ` in stack ${stack}, ${applied}${git}${special}${judgeText(blame)}`,
+    ` in stack ${stack}, ${applied}${git}${special}${comparedWithText(blame)}`,
   ];
 }
 
 /** Names the commit that was compared, if the applied one could not be used. */
-function judgeText({ appliedRevision, judgedBy = "" }: Blame): string {
+function comparedWithText({ appliedRevision, judgedBy = "" }: Blame): string {
   if (appliedRevision === "" || judgedBy === "" || judgedBy === appliedRevision) return "";
   return `, compared with Git at ${shortCommit(judgedBy)}`;
 }

@@ -1,18 +1,18 @@
 import { once } from "node:events";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
-import { shellText } from "../terminal/shell-quote.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
 
 /**
  * Runs only the embedded cluster until it is stopped. If another process already runs it, prints
  * how to connect.
  */
-export async function runCluster(config: AgentConfig, outside: Outside): Promise<number> {
-  const { isOwn, kubeconfig } = await outside.openEmbedded(config);
-  outside.stdout(paintLines(linesOf(kubeconfig, isOwn), outside.palette));
-  if (isOwn && !outside.signal.aborted) await once(outside.signal, "abort");
+export async function runCluster(config: AgentConfig, context: CommandContext): Promise<number> {
+  const { isOwn, kubeconfig } = await context.openEmbedded(config);
+  context.stdout(paintLines(linesOf(kubeconfig, isOwn), context.palette));
+  if (isOwn && !context.signal.aborted) await once(context.signal, "abort");
   return EXIT_CODES.inSync;
 }
 
@@ -22,8 +22,8 @@ function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
     : "The embedded cluster for this workDir is already running in another process.";
   // The exported path must be absolute, so that it works in any folder.
   const path = kubeconfig.startsWith("/")
-    ? shellText(kubeconfig)
-    : `"$PWD"/${shellText(kubeconfig)}`;
+    ? shellQuote(kubeconfig)
+    : `"$PWD"/${shellQuote(kubeconfig)}`;
   return [[state], [], command(`export KUBECONFIG=${path}`), ...TO_TRY, []];
 }
 

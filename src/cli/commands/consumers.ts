@@ -8,10 +8,10 @@ import type {
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSourceId } from "../context/object-ids.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
-import { showProblems, showRefusal } from "../output/errors.ts";
+import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
@@ -20,17 +20,17 @@ import type { Tone, View } from "../terminal/palette.ts";
 export async function showConsumers(
   command: CommandOf<"consumers">,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const parsed = parseSourceId(command.id);
-  if (!parsed.ok) return showProblems(command, parsed.problems, outside);
+  if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
-  const answers = await withStacks(loaded, outside, async ({ stack }) => findConsumers(stack, id));
-  const unknown = answers.find((each) => each.kind === "unknown");
-  if (unknown?.refusal !== undefined) return showRefusal(command, unknown.refusal, outside);
-  if (unknown !== undefined) return showProblems(command, unknown.problems, outside);
-  const stacks = answers.flatMap((each) => (each.kind === "known" ? [each.answer] : []));
-  showDocument(command, { stacks }, outside, renderConsumers);
+  const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
+  const unknown = results.find((each) => each.kind === "unknown");
+  if (unknown?.refusal !== undefined) return showApiError(command, unknown.refusal, context);
+  if (unknown !== undefined) return showValidationErrors(command, unknown.problems, context);
+  const stacks = results.flatMap((each) => (each.kind === "known" ? [each.answer] : []));
+  showDocument(command, { stacks }, context, renderConsumers);
   return EXIT_CODES.inSync;
 }
 

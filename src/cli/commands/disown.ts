@@ -1,15 +1,15 @@
-import { disownSource } from "../../agent/operations/disown.ts";
-import { requireStack, tracesOf } from "../../agent/operations/presence.ts";
+import { removeWaveOwners } from "../../agent/operations/disown.ts";
+import { identityOfStack, requireStackInCluster } from "../../agent/operations/presence.ts";
 import type { DisownDocument, StackDisown } from "../../core/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/restart/disown.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSourceId } from "../context/object-ids.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";
-import { showProblems } from "../output/errors.ts";
+import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
@@ -23,18 +23,18 @@ import type { Tone, View } from "../terminal/palette.ts";
 export async function showDisowned(
   command: CommandOf<"disown">,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const parsed = parseSourceId(command.id);
-  if (!parsed.ok) return showProblems(command, parsed.problems, outside);
+  if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
   const { isDryRun } = command;
-  await printContext(loaded.config, outside);
-  const stacks = await withAllStacks(loaded, outside, async (opened) => {
-    await requireStack(opened.map(({ stack }) => tracesOf(stack.setup)));
-    return Promise.all(opened.map(async ({ stack }) => disownSource(stack, id, { isDryRun })));
+  await printContext(loaded.config, context);
+  const stacks = await withAllStacks(loaded, context, async (opened) => {
+    await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
+    return Promise.all(opened.map(async ({ stack }) => removeWaveOwners(stack, id, { isDryRun })));
   });
-  showDocument(command, { stacks }, outside, renderDisown);
+  showDocument(command, { stacks }, context, renderDisown);
   return EXIT_CODES.inSync;
 }
 

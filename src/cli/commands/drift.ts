@@ -5,14 +5,14 @@ import type {
   DifferencesDocument,
   StackDifferences,
 } from "../../core/documents/difference.ts";
-import { isTipRefused } from "../../core/documents/status-predicates.ts";
+import { isTipRejected } from "../../core/documents/status-predicates.ts";
 import { explainFailedRequests } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
-import { EXIT_CODES, isRefused } from "../output/exit-code.ts";
+import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { whenText } from "../status/descriptions.ts";
 import { moreText } from "../status/remarks.ts";
 import { listErrors } from "../status/summary.ts";
@@ -23,17 +23,17 @@ import type { View } from "../terminal/palette.ts";
 export async function showDrift(
   command: CommandOptions,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
-  const stacks = await withStacks(loaded, outside, async ({ stack }) => findDifferences(stack));
-  showDocument(command, { stacks }, outside, renderDifferences);
-  return chooseCode(stacks);
+  const stacks = await withStacks(loaded, context, async ({ stack }) => findDifferences(stack));
+  showDocument(command, { stacks }, context, renderDifferences);
+  return exitCodeOf(stacks);
 }
 
 /** An object with an API error may have drifted too, so it does not count as clean. */
-function chooseCode(stacks: readonly StackDifferences[]): number {
-  if (stacks.some(isRefused)) return EXIT_CODES.refused;
-  if (stacks.some(isTipRefused)) return EXIT_CODES.problem;
+function exitCodeOf(stacks: readonly StackDifferences[]): number {
+  if (stacks.some(hasStackError)) return EXIT_CODES.refused;
+  if (stacks.some(isTipRejected)) return EXIT_CODES.problem;
   const isClean = stacks.every(({ refusals, open }) => refusals.length === 0 && open === 0);
   return isClean ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
@@ -65,18 +65,18 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
 
 function headlineOf(stack: StackDifferences, count: number): string {
   const { revision, open, suspended, unapplied } = stack;
-  if (isRefused(stack)) {
+  if (hasStackError(stack)) {
     return `drift is unknown because ${explainFailedRequests(stack.refusals)}`;
   }
   if (revision === "") return "no active revision yet";
   const commit = shortCommit(revision);
-  const left = isTipRefused(stack) ? "; the latest commit is not applied" : "";
+  const rejected = isTipRejected(stack) ? "; the latest commit is not applied" : "";
   const hold = suspended === undefined ? "" : "; suspended, nothing is written";
   if (count === 0 && unapplied !== undefined) {
-    return `no drift, but ${commit} is not applied to ${countText(unapplied, "object")} (see lockstep plan)${left}${hold}`;
+    return `no drift, but ${commit} is not applied to ${countText(unapplied, "object")} (see lockstep plan)${rejected}${hold}`;
   }
-  if (count === 0) return `the cluster matches Git at ${commit}${left}${hold}`;
-  return `${countText(count, "difference")} from ${commit}, ${open} unresolved${left}${hold}`;
+  if (count === 0) return `the cluster matches Git at ${commit}${rejected}${hold}`;
+  return `${countText(count, "difference")} from ${commit}, ${open} unresolved${rejected}${hold}`;
 }
 
 function listDifference(each: Difference, nowMs: number): readonly Line[] {

@@ -7,9 +7,9 @@ import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll, modeInStack } from "../context/checkouts.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { renderJson } from "../output/document.ts";
-import { renderProblems, showProblems } from "../output/errors.ts";
+import { renderValidationErrors, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 
 /** The modes of the objects that are not enforced. */
@@ -28,11 +28,11 @@ function graphModes(
 export async function showGraph(
   command: CommandOf<"graph">,
   { config, stacks }: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
-  const checked = await checkOutAll(stacks, config, outside);
+  const checked = await checkOutAll(stacks, config, context);
   const problems = checked.flatMap((each) => (each.ok ? [] : each.problems));
-  if (problems.length > 0) return showProblems(command, problems, outside);
+  if (problems.length > 0) return showValidationErrors(command, problems, context);
   const values = checked.flatMap((each, index) => {
     const stack = stacks[index];
     if (!each.ok || stack === undefined) return [];
@@ -46,13 +46,13 @@ export async function showGraph(
       revision: desired.revision,
       ...describeGraph(desired.graph, modes),
     }));
-    outside.stdout(renderJson({ stacks: documents }));
+    context.stdout(renderJson({ stacks: documents }));
   } else {
     const text = values.map(({ desired, modes }) => renderGraph(desired.graph, format, modes));
-    outside.stdout(text.join("\n"));
+    context.stdout(text.join("\n"));
   }
   const refused = values.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
   if (refused.length === 0) return EXIT_CODES.inSync;
-  outside.stderr.write(renderProblems(refused, outside.stderr.palette));
+  context.stderr.write(renderValidationErrors(refused, context.stderr.palette));
   return EXIT_CODES.open;
 }

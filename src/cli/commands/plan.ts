@@ -4,28 +4,28 @@ import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/diff/markdown.ts";
 import { reviewPlan } from "../../core/diff/review.ts";
 import type { StatusDocument } from "../../core/documents/status-document.ts";
 import { markdownCode } from "../../core/messages/markdown.ts";
-import type { CommandOf, PreviewOf } from "../arguments/command.ts";
+import type { CommandOf, PreviewSource } from "../arguments/command.ts";
 import { needsOneStack } from "../arguments/problems.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
-import { showProblems } from "../output/errors.ts";
+import { showValidationErrors } from "../output/errors.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
 import { renderPlan } from "../status/plan.ts";
 
 export async function showPlan(
   command: CommandOf<"plan">,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const preview = loaded.preview ?? command;
-  const problems = await findPlanProblems(preview, loaded, outside);
-  if (problems.length > 0) return showProblems(command, problems, outside);
-  const stacks = await withStacks({ ...loaded, preview }, outside, async ({ stack }) =>
+  const problems = await findPlanProblems(preview, loaded, context);
+  if (problems.length > 0) return showValidationErrors(command, problems, context);
+  const stacks = await withStacks({ ...loaded, preview }, context, async ({ stack }) =>
     previewStack(stack, { isOfRef: command.ref !== undefined, hasDiffs: true }),
   );
-  showDocument(command, { stacks }, outside, (document, view) =>
+  showDocument(command, { stacks }, context, (document, view) =>
     command.isMarkdown === true
       ? renderMarkdown(document)
       : renderPlan(document, view, command.showsContent),
@@ -44,9 +44,9 @@ function renderMarkdown({ stacks }: StatusDocument): string {
 
 /** `--path` must name a folder, and can replace the source of only one stack. */
 async function findPlanProblems(
-  { folder }: PreviewOf,
+  { folder }: PreviewSource,
   { stacks }: LoadedConfig,
-  { findFolder }: Outside,
+  { findFolder }: CommandContext,
 ): Promise<readonly Problem[]> {
   if (folder === undefined) return [];
   if (stacks.length > 1) {

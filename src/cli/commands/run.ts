@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { openLiveRecord } from "../../agent/reconcile/live-view.ts";
+import { openLiveViewStore } from "../../agent/reconcile/live-view.ts";
 import { runStack } from "../../agent/reconcile/loop.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { runAsReplica } from "../../agent/reconcile/replica.ts";
@@ -8,81 +8,81 @@ import { maskCredentials } from "../../core/base/masking.ts";
 import type { AgentConfig, Listen } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isOff } from "../../core/documents/status-predicates.ts";
-import { describeProblem } from "../../core/messages/errors.ts";
+import { describeValidationError } from "../../core/messages/errors.ts";
 import { reportPaths } from "../../core/report/plan.ts";
 import { describeRef } from "../../core/source/ref.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import { type LoadedConfig, loadConfig } from "../context/config.ts";
-import type { Outside, RunningEmbedded } from "../context/outside.ts";
+import type { CommandContext, RunningEmbedded } from "../context/outside.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Progress, startProgress } from "../progress/display.ts";
 import { logRejection } from "../progress/log-entries.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
-import { shellText } from "../terminal/shell-quote.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
 
 /**
  * Runs the agent until it is stopped, and restarts it when the configuration file changes. An
  * invalid file is rejected, and the old configuration stays active. A running pass ends before the
  * new configuration takes effect.
  */
-export async function keepRunning(
+export async function runUntilStopped(
   options: CommandOptions,
   first: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   let loaded: LoadedConfig | undefined = first;
-  while (loaded !== undefined && !outside.signal.aborted) {
-    loaded = await runOnce(options, loaded, outside);
+  while (loaded !== undefined && !context.signal.aborted) {
+    loaded = await runUntilReload(options, loaded, context);
   }
-  outside.log.info("stopped; the next start resumes from the saved state");
+  context.log.info("stopped; the next start resumes from the saved state");
   return EXIT_CODES.inSync;
 }
 
 /** @returns the next configuration, or `undefined` if the agent was stopped. */
-async function runOnce(
+async function runUntilReload(
   options: CommandOptions,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<LoadedConfig | undefined> {
   const { config, stacks } = loaded;
   const ended = new AbortController();
   let next: LoadedConfig | undefined;
-  let refused = "";
-  async function take(): Promise<boolean> {
-    const taken = await readAgain(options, outside);
-    if (typeof taken === "string") {
-      if (taken !== refused) outside.log.error(REFUSED, { problems: taken });
-      refused = taken;
+  let lastRejection = "";
+  async function reload(): Promise<boolean> {
+    const reloaded = await rereadConfig(options, context);
+    if (typeof reloaded === "string") {
+      if (reloaded !== lastRejection) context.log.error(CONFIG_REJECTED, { problems: reloaded });
+      lastRejection = reloaded;
       return false;
     }
-    refused = "";
-    if (isDeepStrictEqual(taken.loaded, next ?? loaded)) return true;
-    for (const lint of taken.lints) outside.log.warn(lint);
-    outside.log.info("the configuration changed; reloading");
-    next = taken.loaded;
+    lastRejection = "";
+    if (isDeepStrictEqual(reloaded.loaded, next ?? loaded)) return true;
+    for (const warning of reloaded.lints) context.log.warn(warning);
+    context.log.info("the configuration changed; reloading");
+    next = reloaded.loaded;
     ended.abort();
     return true;
   }
-  const stopWatching = outside.watchConfig(options.config, take);
+  const stopWatching = context.watchConfig(options.config, reload);
   try {
     // Only `run` creates the example repository. If a read-only command recreated it, a running
     // agent would see a rewritten history.
     const examples = await Promise.all(
-      stacks.map(async (stack) => outside.seedExample(config, stack)),
+      stacks.map(async (stack) => context.seedExample(config, stack)),
     );
-    const signal = AbortSignal.any([outside.signal, ended.signal]);
-    await runAgent(loaded, examples, { ...outside, signal });
+    const signal = AbortSignal.any([context.signal, ended.signal]);
+    await runAgent(loaded, examples, { ...context, signal });
   } finally {
     stopWatching();
   }
-  if (next !== undefined) await outside.disconnect();
+  if (next !== undefined) await context.disconnect();
   return next;
 }
 
-const REFUSED = "the changed configuration was rejected, the previous one stays active";
+const CONFIG_REJECTED = "the changed configuration was rejected, the previous one stays active";
 
-interface Taken {
+interface ReloadedConfig {
   readonly loaded: LoadedConfig;
   readonly lints: readonly string[];
 }
@@ -91,16 +91,19 @@ interface Taken {
  * Reads the configuration again, or returns the error text. It never throws, because an unreadable
  * file must not stop the agent.
  */
-async function readAgain(options: CommandOptions, outside: Outside): Promise<Taken | string> {
-  const { log, readConfig } = outside;
-  const lints: string[] = [];
-  function warn(lint: string): void {
-    lints.push(lint);
+async function rereadConfig(
+  options: CommandOptions,
+  context: CommandContext,
+): Promise<ReloadedConfig | string> {
+  const { log, readConfig } = context;
+  const warnings: string[] = [];
+  function warn(warning: string): void {
+    warnings.push(warning);
   }
   try {
     const read = await loadConfig(options, { readConfig, log: { ...log, warn } });
-    if (read.ok) return { loaded: read.value, lints };
-    return read.problems.map(describeProblem).join("; ");
+    if (read.ok) return { loaded: read.value, lints: warnings };
+    return read.problems.map(describeValidationError).join("; ");
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
@@ -114,52 +117,52 @@ async function readAgain(options: CommandOptions, outside: Outside): Promise<Tak
 async function runAgent(
   loaded: LoadedConfig,
   examples: readonly (string | undefined)[],
-  outside: Outside,
+  context: CommandContext,
 ): Promise<void> {
-  const progress = startProgress(outside);
-  await runOn(loaded, examples, outside, progress).finally(() => progress.end());
+  const progress = startProgress(context);
+  await runServersAndStacks(loaded, examples, context, progress).finally(() => progress.end());
 }
 
 /**
  * Starts the embedded cluster and the HTTP servers, runs the stacks, and then stops the servers.
  */
-async function runOn(
+async function runServersAndStacks(
   loaded: LoadedConfig,
   examples: readonly (string | undefined)[],
-  outside: Outside,
+  context: CommandContext,
   progress: Progress,
 ): Promise<void> {
   const { config, stacks } = loaded;
-  const live = openLiveRecord(config, stacks);
-  const embedded = await startEmbedded(config, outside);
+  const live = openLiveViewStore(config, stacks);
+  const embedded = await startEmbedded(config, context);
   const webhooks = new WebhookRouter();
   const running: Reconciler[] = [];
-  const stop = await outside.serve(config, {
+  const stop = await context.serve(config, {
     findStuck: () =>
       running.flatMap(({ setup, watchdog }) =>
         watchdog.stuckLoops.map((loop) => `the ${loop} loop of stack ${setup.config.name}`),
       ),
     view: live.view,
     readHealth: () => running.map(({ health }) => health),
-    isReady: () => live.view.read().stacks.every(({ status }) => hasLooked(status)),
-    ring: (repositories) => webhooks.trigger(repositories),
+    isReady: () => live.view.read().stacks.every(({ status }) => hasStarted(status)),
+    triggerFetch: (repositories) => webhooks.trigger(repositories),
   });
-  tellStart(loaded, outside);
-  let hint = embedded === undefined ? "" : hintOf(loaded, examples, embedded, outside);
+  logStart(loaded, context);
+  let hint = embedded === undefined ? "" : hintOf(loaded, examples, embedded, context);
   try {
-    await withAllStacks(loaded, outside, async (opened) =>
+    await withAllStacks(loaded, context, async (opened) =>
       runAsReplica(
         opened,
-        { signal: outside.signal, webhooks },
+        { signal: context.signal, webhooks },
         async ({ stack, lease, openPreviews }, balancer) => {
           running.push(stack);
           let previous: StackStatus | undefined;
           const previews = openPreviews?.();
-          const stopPreviews = previews?.start(outside.schedule);
-          const leave = webhooks.add(stack, () => previews?.refresh());
+          const stopPreviews = previews?.start(context.schedule);
+          const removeRoute = webhooks.add(stack, () => previews?.refresh());
           await runStack(stack, {
-            signal: outside.signal,
-            schedule: outside.schedule,
+            signal: context.signal,
+            schedule: context.schedule,
             lease,
             balancer,
             onStatus: (next, outcome) => {
@@ -168,8 +171,8 @@ async function runOn(
               previews?.notePass();
               progress.show(next, other, outcome?.steps);
               // Plain progress lines in a pipe have no level that a log collector could alert on.
-              if (!outside.stderr.isTerminal && outside.stderr.log === undefined) {
-                logRejection(outside.log, { previous, next });
+              if (!context.stderr.isTerminal && context.stderr.log === undefined) {
+                logRejection(context.log, { previous, next });
               }
               previous = next;
               // The hint's commands would have no effect on a standby, or on a stack that is off.
@@ -177,7 +180,7 @@ async function runOn(
               progress.print(hint);
               hint = "";
             },
-          }).finally(leave);
+          }).finally(removeRoute);
           await stopPreviews?.();
         },
       ),
@@ -187,24 +190,24 @@ async function runOn(
   }
 }
 
-function hasLooked({ tip, revision }: StackStatus): boolean {
+function hasStarted({ tip, revision }: StackStatus): boolean {
   return tip !== "" || revision !== "";
 }
 
 async function startEmbedded(
   config: AgentConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<RunningEmbedded | undefined> {
   if (config.cluster.connect !== "embedded") return undefined;
-  const embedded = await outside.openEmbedded(config);
+  const embedded = await context.openEmbedded(config);
   const { isOwn, kubeconfig } = embedded;
   const where = isOwn ? "runs in this process" : "is already running in another process";
-  outside.log.info(`the embedded cluster ${where}`, { kubeconfig });
+  context.log.info(`the embedded cluster ${where}`, { kubeconfig });
   return embedded;
 }
 
 /** Logs the tracked sources and the addresses of the servers. */
-function tellStart({ config, stacks }: LoadedConfig, { log }: Outside): void {
+function logStart({ config, stacks }: LoadedConfig, { log }: CommandContext): void {
   for (const { name, source } of stacks) {
     const { path } = source;
     const folder = path === "." ? "" : `, folder ${path}`;
@@ -226,7 +229,7 @@ function hintOf(
   { config, stacks }: LoadedConfig,
   examples: readonly (string | undefined)[],
   { kubeconfig }: RunningEmbedded,
-  outside: Outside,
+  context: CommandContext,
 ): string {
   const index = examples.findIndex((each) => each !== undefined);
   const stack = stacks[index];
@@ -235,13 +238,13 @@ function hintOf(
   const { branch, path } = stack.reports;
   const report = reportPaths({ path, cluster: config.cluster.name, stack: stack.name }).markdown;
   return paintLines(
-    tryLines({ kubeconfig, repository, pageUrl: urlOf(config.agent.page), branch, report }),
-    outside.stderr.palette,
+    exampleHintLines({ kubeconfig, repository, pageUrl: urlOf(config.agent.page), branch, report }),
+    context.stderr.palette,
   );
 }
 
 /** The locations that the hint names. Paths are relative to the working directory. */
-export interface Surroundings {
+export interface ExamplePaths {
   readonly kubeconfig: string;
   readonly repository: string;
   readonly pageUrl: string;
@@ -252,10 +255,10 @@ export interface Surroundings {
 }
 
 /** Three things to try with the example, each with a command to copy. */
-export function tryLines(surroundings: Surroundings): readonly Line[] {
-  const { kubeconfig, repository, pageUrl, branch, report } = surroundings;
-  const git = `git -C ${shellText(repository)}`;
-  const kubectl = `kubectl --kubeconfig ${shellText(kubeconfig)}`;
+export function exampleHintLines(paths: ExamplePaths): readonly Line[] {
+  const { kubeconfig, repository, pageUrl, branch, report } = paths;
+  const git = `git -C ${shellQuote(repository)}`;
+  const kubectl = `kubectl --kubeconfig ${shellQuote(kubeconfig)}`;
   return [
     [],
     [`Everything is in sync; status page at ${pageUrl}. Try these in another terminal:`],
@@ -263,7 +266,7 @@ export function tryLines(surroundings: Surroundings): readonly Line[] {
     ["  Edit the cluster directly. Lockstep reverts the change and reports it:"],
     command(`${kubectl} -n shop set image deployment/web web=web:9.9.9`),
     ["  Read the report:"],
-    command(`${git} show ${shellText(`${branch}:${report}`)}`),
+    command(`${git} show ${shellQuote(`${branch}:${report}`)}`),
     ["  Revert the last commit to downgrade, web first. Run it again to upgrade, db first:"],
     command(`${git} revert --no-edit HEAD`),
     [],

@@ -1,10 +1,10 @@
-import { readWatchedStatus } from "../../agent/operations/status.ts";
+import { readStatusWithLiveness } from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isRemoteUrl } from "../../core/source/address.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
@@ -14,7 +14,7 @@ import { renderStatus } from "../status/report.ts";
  * The status of a stack that no agent has synced yet. It checks only that a local repository
  * exists. A remote one is not fetched, because `status` must need only the cluster.
  */
-export async function describeUnseen(stack: Reconciler): Promise<StackStatus> {
+export async function statusBeforeFirstSync(stack: Reconciler): Promise<StackStatus> {
   if (!isRemoteUrl(stack.setup.config.source.url)) await stack.source.fetch();
   return { ...stack.status, refusals: stack.errors.list() };
 }
@@ -23,13 +23,13 @@ export async function describeUnseen(stack: Reconciler): Promise<StackStatus> {
 export async function showStatus(
   command: CommandOptions,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const stacks = await withStacks(
     loaded,
-    outside,
-    async ({ stack }) => (await readWatchedStatus(stack)) ?? describeUnseen(stack),
+    context,
+    async ({ stack }) => (await readStatusWithLiveness(stack)) ?? statusBeforeFirstSync(stack),
   );
-  showDocument(command, { stacks }, outside, renderStatus);
+  showDocument(command, { stacks }, context, renderStatus);
   return chooseExitCode({ stacks });
 }

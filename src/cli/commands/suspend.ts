@@ -1,9 +1,9 @@
 import { suspendStack } from "../../agent/operations/controls.ts";
-import { requireStack, tracesOf } from "../../agent/operations/presence.ts";
+import { identityOfStack, requireStackInCluster } from "../../agent/operations/presence.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { printContext } from "../context/target.ts";
 import { renderJson } from "../output/document.ts";
@@ -17,18 +17,18 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 export async function suspendStacks(
   command: CommandOf<"suspend" | "resume">,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const suspension =
     command.name === "resume"
       ? undefined
-      : { reason: command.reason, until: endOf(command.until, outside.now()) };
-  await printContext(loaded.config, outside);
-  await withStacks(loaded, outside, async ({ stack }) => {
-    await requireStack([tracesOf(stack.setup)]);
+      : { reason: command.reason, until: endOf(command.until, context.now()) };
+  await printContext(loaded.config, context);
+  await withStacks(loaded, context, async ({ stack }) => {
+    await requireStackInCluster([identityOfStack(stack.setup)]);
     await suspendStack(stack, suspension);
   });
-  outside.stdout(renderSuspension({ stack: command.stack ?? "", suspension }, command.output));
+  context.stdout(renderSuspension({ stack: command.stack ?? "", suspension }, command.output));
   return EXIT_CODES.inSync;
 }
 
@@ -39,7 +39,7 @@ function endOf(until: string | undefined, nowMs: number): string {
 }
 
 /** The result of `suspend` or `resume`. */
-export interface Suspended {
+export interface SuspensionResult {
   readonly stack: string;
   /** `undefined` after `resume`. `until` is an RFC 3339 time, or empty for no end. */
   readonly suspension: { readonly reason: string; readonly until: string } | undefined;
@@ -47,7 +47,7 @@ export interface Suspended {
 
 /** Renders the result as one line, or as a JSON document. */
 export function renderSuspension(
-  { stack, suspension }: Suspended,
+  { stack, suspension }: SuspensionResult,
   output: "text" | "json",
 ): string {
   if (output === "json") return renderJson({ name: stack, suspended: suspension ?? null });

@@ -1,5 +1,5 @@
 import { confirmPrune, confirmReset } from "../../agent/operations/controls.ts";
-import { requireStack, tracesOf } from "../../agent/operations/presence.ts";
+import { identityOfStack, requireStackInCluster } from "../../agent/operations/presence.ts";
 import { syncStack, withTimeout } from "../../agent/operations/sync.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Problem } from "../../core/base/problem.ts";
@@ -8,11 +8,11 @@ import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { needsOneStack } from "../arguments/problems.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { OpenedStack, Outside } from "../context/outside.ts";
+import type { CommandContext, OpenedStack } from "../context/outside.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";
-import { showProblems } from "../output/errors.ts";
+import { showValidationErrors } from "../output/errors.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
 import { type Progress, startProgress } from "../progress/display.ts";
 import { renderStatus } from "../status/report.ts";
@@ -20,22 +20,22 @@ import { renderStatus } from "../status/report.ts";
 export async function syncStacks(
   command: CommandOf<"sync">,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const problems = findConfirmProblems(command, loaded);
-  if (problems.length > 0) return showProblems(command, problems, outside);
-  const progress = startProgress(outside);
-  const stacks = await withAllStacks(loaded, outside, async (opened) => {
+  if (problems.length > 0) return showValidationErrors(command, problems, context);
+  const progress = startProgress(context);
+  const stacks = await withAllStacks(loaded, context, async (opened) => {
     const setups = opened.map(({ stack }) => stack.setup);
     // For a source on the command line the context is printed already.
     if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
-      await withTimeout(printContext(loaded.config, outside), command.timeoutMs, setups[0]);
+      await withTimeout(printContext(loaded.config, context), command.timeoutMs, setups[0]);
     }
     const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;
-    if (isConfirming) await requireStack(setups.map(tracesOf));
-    return Promise.all(opened.map(async (each) => syncOne(each, command, outside, progress)));
+    if (isConfirming) await requireStackInCluster(setups.map(identityOfStack));
+    return Promise.all(opened.map(async (each) => syncOne(each, command, context, progress)));
   }).finally(() => progress.end());
-  showDocument(command, { stacks }, outside, (document, view) => {
+  showDocument(command, { stacks }, context, (document, view) => {
     const timeouts = stacks
       .filter(({ timedOut }) => timedOut === true)
       .map(({ name }) => `${name}: timed out after ${durationText(command.timeoutMs)}\n`);
@@ -47,7 +47,7 @@ export async function syncStacks(
 async function syncOne(
   { stack, lease }: OpenedStack,
   { confirmedPrune, confirmedReset, isOnePass, timeoutMs }: CommandOf<"sync">,
-  { signal, schedule }: Outside,
+  { signal, schedule }: CommandContext,
   progress: Progress,
 ): Promise<StackStatus> {
   const hasConfirmed = confirmedPrune !== undefined;
@@ -102,11 +102,11 @@ function findConfirmProblems(
  * user reviewed it.
  */
 function withWrongCommit(
-  { status: seen, source: { tip }, setup }: Reconciler,
+  { status, source: { tip }, setup }: Reconciler,
   commit: string,
   where: string,
 ): StackStatus {
   const what = `${commit} is not the latest commit of the stack ${setup.config.name}, nothing was confirmed`;
   const expected = tip === "" ? "a reachable repository" : tip;
-  return { ...seen, inSync: false, problems: [{ where, what, expected }] };
+  return { ...status, inSync: false, problems: [{ where, what, expected }] };
 }

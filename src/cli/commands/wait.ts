@@ -8,32 +8,32 @@ import { haveSameCommits } from "../../core/stacks/related.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
-import { showProblems } from "../output/errors.ts";
+import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderStatus, watchAge } from "../status/report.ts";
+import { renderStatus, statusAgeText } from "../status/report.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 
 export async function waitForStacks(
   command: CommandOf<"wait">,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const [first] = loaded.stacks;
   const other = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
   if (first !== undefined && other !== undefined) {
     const what = `the stacks ${first.name} and ${other.name} follow different repositories or refs`;
     const expected = "--stack <name> to select the stack to wait for";
-    return showProblems(command, [{ where: "--commit", what, expected }], outside);
+    return showValidationErrors(command, [{ where: "--commit", what, expected }], context);
   }
   const { commit } = command;
   const ended = new AbortController();
   const timer = setTimeout(() => ended.abort(), command.timeoutMs);
-  const signal = AbortSignal.any([outside.signal, ended.signal]);
+  const signal = AbortSignal.any([context.signal, ended.signal]);
   const aborted = once(signal, "abort");
-  const results = await withStacks(loaded, outside, async ({ stack: { setup } }) => {
+  const results = await withStacks(loaded, context, async ({ stack: { setup } }) => {
     let last: WaitProgress = {
       status: emptyStatus(setup.config.name),
       hasCommit: false,
@@ -52,13 +52,13 @@ export async function waitForStacks(
     clearTimeout(timer);
     ended.abort();
   });
-  const hasTimedOut = !outside.signal.aborted;
+  const hasTimedOut = !context.signal.aborted;
   const open = results.filter(({ isRolledOut }) => !isRolledOut).map(({ status }) => status);
   const stacks = results.map(({ status, isRolledOut }) =>
     hasTimedOut && !isRolledOut ? { ...status, timedOut: true } : status,
   );
   const timeout = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
-  showDocument(command, { stacks }, outside, (_, view) => {
+  showDocument(command, { stacks }, context, (_, view) => {
     const known = open.filter(({ watch }) => watch !== undefined);
     const lines = results.map(({ status, hasCommit, isRolledOut }): Line => {
       const result = isRolledOut
@@ -75,7 +75,7 @@ function describeSuccess(status: StackStatus, nowMs: number): string {
   const skipped = status.objects.filter(({ phase }) => phase === "Skipped").length;
   const except = skipped === 0 ? "" : `, except for ${countText(skipped, "skipped object")}`;
   const revision = shortCommit(status.revision);
-  return `is rolled out (active revision ${revision})${except}${watchAge(status, nowMs)}`;
+  return `is rolled out (active revision ${revision})${except}${statusAgeText(status, nowMs)}`;
 }
 
 function describeFailure(status: StackStatus, hasCommit: boolean | undefined): string {

@@ -10,7 +10,7 @@ import { modeOf } from "../../core/plan/model/mode.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { Outside } from "./outside.ts";
+import type { CommandContext } from "./outside.ts";
 
 /**
  * Checks out each stack's tip without a cluster. The scope of a kind is inferred from the
@@ -19,20 +19,20 @@ import type { Outside } from "./outside.ts";
 export async function checkOutAll(
   stacks: readonly StackConfig[],
   config: AgentConfig,
-  outside: Outside,
+  context: CommandContext,
   local?: ReadonlyMap<StackConfig, SourcePort | undefined>,
 ): Promise<readonly CheckOut[]> {
   return Promise.all(
     stacks.map(async (stack) => {
       const variables = configuredVariables(stack);
       if (variables?.isIncomplete === true) {
-        outside.log.warn(
+        context.log.warn(
           "substitute.from is not read without a cluster; run lockstep plan to check for unset variables",
           { stack: stack.name },
         );
       }
-      return checkOutTip(stack, config, outside, {
-        source: local?.get(stack) ?? outside.openSource(config, stack),
+      return checkOutTip(stack, config, context, {
+        source: local?.get(stack) ?? context.openSource(config, stack),
         variables: { ok: true, value: variables },
         capabilities: async () => undefined,
         findScopes: async () => () => undefined,
@@ -45,16 +45,16 @@ export async function checkOutAll(
 export async function checkOutForCluster(
   stack: StackConfig,
   config: AgentConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<CheckOut> {
-  const inspector = await outside.inspect(config);
+  const inspector = await context.inspect(config);
   const resources = await inspector.listResources();
   const scopes = new Map(
     resources.map((each) => [kindKey(each), each.isNamespaced ? "namespaced" : "cluster"] as const),
   );
-  return checkOutTip(stack, config, outside, {
+  return checkOutTip(stack, config, context, {
     variables: await new VariableSources(stack, inspector.clusterAs(stack.serviceAccount)).read(),
-    source: outside.openSource(config, stack),
+    source: context.openSource(config, stack),
     capabilities: async () => inspector.cluster.readCapabilities(false),
     findScopes: async () => (kind) => scopes.get(kindKey(kind)),
   });
@@ -63,16 +63,16 @@ export async function checkOutForCluster(
 async function checkOutTip(
   stack: StackConfig,
   config: AgentConfig,
-  outside: Outside,
+  context: CommandContext,
   inputs: Pick<CheckOutOptions, "source" | "variables" | "capabilities" | "findScopes">,
 ): Promise<CheckOut> {
   try {
     return await checkOut(await inputs.source.findTip(), {
       ...inputs,
       cache: openSourceCache(),
-      renderers: outside.openRenderers(config, stack),
+      renderers: context.openRenderers(config, stack),
       helm: stack.helm,
-      now: outside.now,
+      now: context.now,
       path: stack.source.path,
       conventions: stack.source.conventions,
       reportsPath: stack.reports.path,

@@ -1,11 +1,11 @@
 import { resolve } from "node:path";
 import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { parseConfig, refuseConfigFile } from "../../core/config/parsing/parser.ts";
+import { configFileError, parseConfig } from "../../core/config/parsing/parser.ts";
 import { explainMissing } from "../../core/messages/errors.ts";
-import type { CommandOptions, PreviewOf } from "../arguments/command.ts";
+import type { CommandOptions, PreviewSource } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
-import type { Outside } from "./outside.ts";
+import type { CommandContext } from "./outside.ts";
 
 export interface LoadedConfig {
   readonly config: AgentConfig;
@@ -13,30 +13,30 @@ export interface LoadedConfig {
   readonly stacks: readonly StackConfig[];
   /** There is no configuration file, so the stack has only defaults. */
   readonly isDefault?: boolean;
-  readonly preview?: PreviewOf;
+  readonly preview?: PreviewSource;
 }
 
 /**
  * The configuration for validating a folder of manifests as one stack, when there is no
  * configuration file.
  */
-const WITHOUT_FILE = `cluster: { name: none, connect: embedded }
+const DEFAULT_CONFIG_TEXT = `cluster: { name: none, connect: embedded }
 stacks: [{ name: folder, source: { url: . } }]
 `;
 
 /** Reads a command's configuration file and selects its stacks. Warnings go to the log. */
 export async function loadConfig(
   options: CommandOptions & { readonly isConfigOptional?: boolean },
-  outside: Pick<Outside, "readConfig" | "log">,
+  context: Pick<CommandContext, "readConfig" | "log">,
 ): Promise<Parsed<LoadedConfig>> {
-  const read = await outside.readConfig(options.config);
+  const read = await context.readConfig(options.config);
   if (!read.ok) return read;
   if (read.value === undefined && options.isConfigOptional !== true) {
-    return { ok: false, problems: [refuseConfigFile(options.config, explainMissing("file"))] };
+    return { ok: false, problems: [configFileError(options.config, explainMissing("file"))] };
   }
-  const parsed = parseConfig(read.value ?? WITHOUT_FILE, options.config);
+  const parsed = parseConfig(read.value ?? DEFAULT_CONFIG_TEXT, options.config);
   if (!parsed.ok) return parsed;
-  const { lints } = parsed.value;
+  const { lints: warnings } = parsed.value;
   if (
     read.value !== undefined &&
     parsed.value.config.cluster.connect === "embedded" &&
@@ -46,8 +46,8 @@ export async function loadConfig(
     return invalid(options.config, what, "connect: kubeconfig");
   }
   const config = withConnection(parsed.value.config, options);
-  for (const lint of lints) outside.log.warn(`${lint.where}: ${lint.what}`);
-  if (read.value === undefined) tellDefaults(options.config, config, outside);
+  for (const warning of warnings) context.log.warn(`${warning.where}: ${warning.what}`);
+  if (read.value === undefined) logDefaults(options.config, config, context);
   const stacks = selectStacks(config.stacks, options);
   return stacks.ok
     ? { ok: true, value: { config, stacks: stacks.value, isDefault: read.value === undefined } }
@@ -87,7 +87,11 @@ function selectStacks(
   return invalid("--namespace", `no stack has the namespace ${options.namespace ?? ""}`, expected);
 }
 
-function tellDefaults(file: string, { stacks }: AgentConfig, { log }: Pick<Outside, "log">): void {
+function logDefaults(
+  file: string,
+  { stacks }: AgentConfig,
+  { log }: Pick<CommandContext, "log">,
+): void {
   const [stack] = stacks;
   log.info(`${file} not found: validating as one stack with namespace ${stack?.namespace ?? ""}`);
 }

@@ -4,7 +4,7 @@ import { type ObjectId, objectKey, parseObjectId } from "../../core/object/objec
 import { findResource, parseTypedId } from "../../core/object/resource-names.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
-import type { Outside } from "./outside.ts";
+import type { CommandContext } from "./outside.ts";
 
 export type ObjectCommand = CommandOf<"blame" | "consumers" | "disown" | "release" | "adopt">;
 
@@ -12,11 +12,11 @@ export type ObjectCommand = CommandOf<"blame" | "consumers" | "disown" | "releas
 export async function withFullIds(
   command: ObjectCommand,
   config: AgentConfig,
-  outside: Pick<Outside, "inspect">,
+  context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<ObjectCommand>> {
   const typed = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
   const resolved = await Promise.all(
-    typed.map(async (text) => resolveId(text, command.namespace, config, outside)),
+    typed.map(async (text) => resolveId(text, command.namespace, config, context)),
   );
   const problems = resolved.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return { ok: false, problems };
@@ -36,7 +36,7 @@ async function resolveId(
   text: string,
   namespace: string | undefined,
   config: AgentConfig,
-  outside: Pick<Outside, "inspect">,
+  context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<string>> {
   const typed = parseTypedId(text);
   if (typed === undefined) return { ok: true, value: text };
@@ -44,7 +44,7 @@ async function resolveId(
     const what = `is not in the namespace ${namespace}`;
     return invalid(text, what, "the namespace in the ID or in --namespace, not both");
   }
-  const found = findResource(typed, await (await outside.inspect(config)).listResources());
+  const found = findResource(typed, await (await context.inspect(config)).listResources());
   if (!found.ok) return found;
   if (found.value === undefined && parseObjectId(text) === undefined) {
     const what = "the cluster has no such resource type";

@@ -7,7 +7,7 @@ import type {
   PullRequestConfig,
   StackConfig,
 } from "../../core/config/agent-config.ts";
-import type { DemoStage } from "../../ports/demo-stage.ts";
+import type { DemoEnvironment } from "../../ports/demo-stage.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
@@ -18,7 +18,7 @@ import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourceLocator } from "../../ports/source-locator.ts";
 import type { LocalPath, SourcePort } from "../../ports/source-port.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
-import type { PreviewOf } from "../arguments/command.ts";
+import type { PreviewSource } from "../arguments/command.ts";
 import type { Palette } from "../terminal/palette.ts";
 
 /** A stack with its connections open. */
@@ -29,18 +29,18 @@ export interface OpenedStack {
   readonly openPreviews?: (() => PreviewPublisher) | undefined;
 }
 
-export interface StackToOpen {
+export interface OpenStackOptions {
   readonly config: AgentConfig;
   readonly stack: StackConfig;
   readonly configFolder: string;
   readonly version: string;
-  readonly preview: PreviewOf;
+  readonly preview: PreviewSource;
 }
 
 /**
  * All I/O that a command can use. `main.ts` creates it, and nothing in `cli` imports an adapter.
  */
-export interface Outside {
+export interface CommandContext {
   /** Reads a file. The value is `undefined` if the file does not exist. */
   readonly readConfig: (path: string) => Promise<Parsed<string | undefined>>;
   /**
@@ -61,15 +61,19 @@ export interface Outside {
   /** Starts the embedded cluster of the work folder, or joins the one that another process runs. @throws {EmbeddedError} */
   readonly openEmbedded: (config: AgentConfig) => Promise<RunningEmbedded>;
   /** Creates the demo's temporary environment. */
-  readonly openDemo: () => Promise<DemoStage>;
+  readonly openDemo: () => Promise<DemoEnvironment>;
   /** Connects to the cluster and the repository. @throws {ClusterError} @throws {SourceError} */
   readonly openStack: (
     config: AgentConfig,
     stack: StackConfig,
-    preview: PreviewOf,
+    preview: PreviewSource,
   ) => Promise<OpenedStack>;
   /** Opens only the repository. @throws {SourceError} */
-  readonly openSource: (config: AgentConfig, stack: StackConfig, preview?: PreviewOf) => SourcePort;
+  readonly openSource: (
+    config: AgentConfig,
+    stack: StackConfig,
+    preview?: PreviewSource,
+  ) => SourcePort;
   /** Connects only to the cluster. */
   readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
   readonly openForge: (config: PullRequestConfig) => ForgePort;
@@ -101,7 +105,7 @@ export interface Outside {
    * @returns the stop function.
    * @throws {ListenError}
    */
-  readonly serve: (config: AgentConfig, live: Served) => Promise<() => Promise<void>>;
+  readonly serve: (config: AgentConfig, live: ServerCallbacks) => Promise<() => Promise<void>>;
   readonly schedule: SchedulePort;
   readonly log: LogPort;
   /**
@@ -126,7 +130,7 @@ export interface RunningEmbedded {
 }
 
 /** What the HTTP servers read from the running agent. */
-interface Served {
+interface ServerCallbacks {
   readonly view: LiveView;
   readonly readHealth: () => readonly StackHealth[];
   readonly isReady: () => boolean;
@@ -135,7 +139,7 @@ interface Served {
    * Makes the stacks of these repositories fetch, or all stacks if none of the names is a URL.
    * @returns the number of stacks.
    */
-  readonly ring: (repositories: readonly string[]) => number;
+  readonly triggerFetch: (repositories: readonly string[]) => number;
 }
 
 /** The terminal or pipe that progress goes to. */

@@ -1,25 +1,25 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/source/ref.ts";
-import type { PreviewOf } from "../arguments/command.ts";
+import type { PreviewSource } from "../arguments/command.ts";
 import type { LoadedConfig } from "./config.ts";
-import type { OpenedStack, Outside, StackToOpen } from "./outside.ts";
+import type { CommandContext, OpenedStack, OpenStackOptions } from "./outside.ts";
 
 /** Opens the command's stacks concurrently, calls `use` for each, and always closes them. */
 export async function withStacks<Result>(
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
   use: (opened: OpenedStack) => Promise<Result>,
 ): Promise<readonly Result[]> {
-  return withAllStacks(loaded, outside, async (opened) => Promise.all(opened.map(use)));
+  return withAllStacks(loaded, context, async (opened) => Promise.all(opened.map(use)));
 }
 
 export async function withAllStacks<Result>(
   { config, stacks, preview = {} }: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
   use: (opened: readonly OpenedStack[]) => Promise<Result>,
 ): Promise<Result> {
   const opened = await Promise.all(
-    stacks.map(async (stack) => outside.openStack(config, stack, preview)),
+    stacks.map(async (stack) => context.openStack(config, stack, preview)),
   );
   try {
     return await use(opened);
@@ -32,10 +32,10 @@ export async function withAllStacks<Result>(
  * What to preview of another stack of the configuration. A ref applies to every stack with the same
  * source, because merging it changes them all. A folder applies to one stack only.
  */
-export function siblingPreview(
+export function previewOfOtherStack(
   { source }: StackConfig,
-  { stack, preview }: Pick<StackToOpen, "stack" | "preview">,
-): PreviewOf {
+  { stack, preview }: Pick<OpenStackOptions, "stack" | "preview">,
+): PreviewSource {
   const isSame =
     source.url === stack.source.url && describeRef(source) === describeRef(stack.source);
   return isSame && preview.ref !== undefined ? { ref: preview.ref } : {};

@@ -1,12 +1,12 @@
 import { maskCredentials } from "../../core/base/masking.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { paintLines } from "../terminal/line.ts";
-import type { Outside } from "./outside.ts";
+import type { CommandContext } from "./outside.ts";
 
 /** Prints on stderr which kubeconfig context a command is about to write to. @throws {ClusterError} */
 export async function printContext(
   config: AgentConfig,
-  { inspect, stderr }: Pick<Outside, "inspect" | "stderr">,
+  { inspect, stderr }: Pick<CommandContext, "inspect" | "stderr">,
 ): Promise<void> {
   if (config.cluster.connect !== "kubeconfig") return;
   const { server, context = "" } = await (await inspect(config)).findTarget();

@@ -4,11 +4,11 @@ import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { parseConfig } from "../../core/config/parsing/parser.ts";
 import { stackNameOf, withoutUnset } from "../../core/init/draft.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import type { LocatedSource, TypedSource } from "../../ports/source-locator.ts";
+import type { LocatedSource, SourceArgument } from "../../ports/source-locator.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import { paintLines } from "../terminal/line.ts";
 import { type LoadedConfig, withConnection } from "./config.ts";
-import type { Outside } from "./outside.ts";
+import type { CommandContext } from "./outside.ts";
 
 /**
  * Builds a configuration without a file, for the cluster that kubectl would use. Clones go to a
@@ -17,11 +17,11 @@ import type { Outside } from "./outside.ts";
 export async function configOf(
   stack: JsonObject,
   options: CommandOptions,
-  outside: Outside,
+  commandContext: CommandContext,
 ): Promise<Parsed<AgentConfig>> {
   const written = {
     cluster: { name: "default", connect: "kubeconfig" },
-    agent: { workDir: await outside.temporaryFolder() },
+    agent: { workDir: await commandContext.temporaryFolder() },
     stacks: [stack],
   };
   const parsed = parseConfig(JSON.stringify(written), "");
@@ -35,7 +35,7 @@ export async function configOf(
 }
 
 /** The stack for a source that was named on the command line. */
-export interface TypedStack {
+export interface AdHocStack {
   readonly located: LocatedSource;
   readonly settings: JsonObject;
   readonly context: string | undefined;
@@ -47,11 +47,11 @@ export interface TypedStack {
  *
  * @throws {AgentError}
  */
-export async function describeTypedStack(
-  ...asked: Parameters<typeof readTypedStack>
-): Promise<Parsed<TypedStack>> {
+export async function describeAdHocStack(
+  ...args: Parameters<typeof readAdHocStack>
+): Promise<Parsed<AdHocStack>> {
   try {
-    return await readTypedStack(...asked);
+    return await readAdHocStack(...args);
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     throw new SourceError(error.code, withFlagNames(error.message), error);
@@ -67,38 +67,38 @@ function withFlagNames(message: string): string {
 }
 
 /** The configuration of `plan` and `sync` for a URL or folder. It prints which cluster that is. @throws {AgentError} */
-export async function loadTypedSource(
-  options: CommandOptions & { readonly source: TypedSource },
-  outside: Outside,
+export async function loadAdHocConfig(
+  options: CommandOptions & { readonly source: SourceArgument },
+  commandContext: CommandContext,
 ): Promise<Parsed<LoadedConfig>> {
-  const typed = await describeTypedStack(options, "working-tree", outside);
+  const typed = await describeAdHocStack(options, "working-tree", commandContext);
   if (!typed.ok) return typed;
   const { loaded } = typed.value;
-  const { server, context = "" } = await (await outside.inspect(loaded.config)).findTarget();
+  const { server, context = "" } = await (await commandContext.inspect(loaded.config)).findTarget();
   const lines = loaded.stacks.map(({ name, namespace }) => [
     `stack ${name} on context ${context} (${server}), default namespace ${namespace}, pruning off`,
   ]);
-  const text = paintLines(lines, outside.stderr.palette);
-  if (outside.stderr.log === undefined) outside.stderr.write(text);
-  else outside.stderr.log.info(text.trim());
+  const text = paintLines(lines, commandContext.stderr.palette);
+  if (commandContext.stderr.log === undefined) commandContext.stderr.write(text);
+  else commandContext.stderr.log.info(text.trim());
   return { ok: true, value: loaded };
 }
 
-async function readTypedStack(
-  options: CommandOptions & { readonly source: TypedSource },
+async function readAdHocStack(
+  options: CommandOptions & { readonly source: SourceArgument },
   folders: "working-tree" | "committed",
-  outside: Outside,
-): Promise<Parsed<TypedStack>> {
+  commandContext: CommandContext,
+): Promise<Parsed<AdHocStack>> {
   const { location, tokenEnv } = options.source;
   const typed = {
     name: options.stack ?? "stack",
     namespace: options.namespace,
     source: withoutUnset({ url: location, tokenEnv, branch: options.source.ref }),
   };
-  const first = await configOf(withoutUnset(typed), options, outside);
+  const first = await configOf(withoutUnset(typed), options, commandContext);
   if (!first.ok) return first;
-  const target = await (await outside.inspect(first.value)).findTarget();
-  const located = await outside.locateSource(options.source, folders);
+  const target = await (await commandContext.inspect(first.value)).findTarget();
+  const located = await commandContext.locateSource(options.source, folders);
   const { url, path, ref } = located;
   const settings = {
     name: options.stack ?? stackNameOf(url, path),
@@ -106,12 +106,16 @@ async function readTypedStack(
     namespace: options.namespace ?? (target.namespace || "default"),
   };
   // Two sources can get the same name, and must not delete each other's objects.
-  const config = await configOf({ ...settings, prune: { enabled: false } }, options, outside);
+  const config = await configOf(
+    { ...settings, prune: { enabled: false } },
+    options,
+    commandContext,
+  );
   if (!config.ok) return config;
   const preview = { adHoc: ref === undefined ? "working-tree" : "committed" } as const;
   const loaded = { config: config.value, stacks: config.value.stacks, preview };
   for (const stack of loaded.stacks) {
-    const source = outside.openSource(config.value, stack, preview);
+    const source = commandContext.openSource(config.value, stack, preview);
     try {
       await source.readTree(await source.findTip());
     } finally {

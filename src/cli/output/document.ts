@@ -1,16 +1,16 @@
 import type { CommandOptions } from "../arguments/command.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import type { View } from "../terminal/palette.ts";
 
 /** Prints the result of a command as JSON, or as text with `render`. */
 export function showDocument<Document extends object>(
   { output }: CommandOptions,
   document: Document,
-  outside: Outside,
+  context: CommandContext,
   render: (document: Document, view: View) => string,
 ): void {
-  const view = { nowMs: outside.now(), palette: outside.palette };
-  outside.stdout(output === "json" ? renderJson(document) : render(document, view));
+  const view = { nowMs: context.now(), palette: context.palette };
+  context.stdout(output === "json" ? renderJson(document) : render(document, view));
 }
 
 /**

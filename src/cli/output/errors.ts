@@ -1,49 +1,49 @@
 import type { Problem } from "../../core/base/problem.ts";
-import type { RefusalStatus } from "../../core/documents/status-document.ts";
-import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
+import type { ErrorStatus } from "../../core/documents/status-document.ts";
+import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { paintLines } from "../terminal/line.ts";
 import type { Palette } from "../terminal/palette.ts";
 import { renderJson } from "./document.ts";
 import { EXIT_CODES } from "./exit-code.ts";
 
 /** Prints the validation errors that end a command. @returns the exit code. */
-export function showProblems(
+export function showValidationErrors(
   { output }: Pick<CommandOptions, "output">,
   problems: readonly Problem[],
-  outside: Pick<Outside, "stdout" | "stderr">,
+  context: Pick<CommandContext, "stdout" | "stderr">,
 ): number {
-  if (output === "json") outside.stdout(renderJson({ stacks: [], problems }));
-  else outside.stderr.write(renderProblems(problems, outside.stderr.palette));
+  if (output === "json") context.stdout(renderJson({ stacks: [], problems }));
+  else context.stderr.write(renderValidationErrors(problems, context.stderr.palette));
   return EXIT_CODES.problem;
 }
 
 /** Renders errors in arguments, configuration or manifests, one on each line. */
-export function renderProblems(problems: readonly Problem[], palette: Palette): string {
+export function renderValidationErrors(problems: readonly Problem[], palette: Palette): string {
   return paintLines(
-    problems.map((problem) => [{ text: describeProblem(problem), tone: "bad" }]),
+    problems.map((problem) => [{ text: describeValidationError(problem), tone: "bad" }]),
     palette,
   );
 }
 
 /** Prints the API, Git or forge error that ends a command. @returns the exit code. */
-export function showRefusal(
+export function showApiError(
   { output }: Pick<CommandOptions, "output">,
-  refusal: RefusalStatus,
-  outside: Pick<Outside, "stdout" | "stderr">,
+  error: ErrorStatus,
+  context: Pick<CommandContext, "stdout" | "stderr">,
 ): number {
-  if (output === "json") outside.stdout(renderJson({ stacks: [], refusals: [refusal] }));
-  outside.stderr.write(renderRefusal(refusal, outside.stderr.palette));
+  if (output === "json") context.stdout(renderJson({ stacks: [], refusals: [error] }));
+  context.stderr.write(renderApiError(error, context.stderr.palette));
   return EXIT_CODES.refused;
 }
 
 /** Renders an API, Git or forge error on one line. */
-export function renderRefusal(refusal: RefusalStatus, palette: Palette): string {
-  return paintLines([[{ text: `error: ${describeRefusal(refusal)}`, tone: "bad" }]], palette);
+export function renderApiError(error: ErrorStatus, palette: Palette): string {
+  return paintLines([[{ text: `error: ${describeApiError(error)}`, tone: "bad" }]], palette);
 }
 
 /** Only the stack trace of an internal error. Its other fields may contain a cluster object. */
-export function detailOf(error: unknown): string {
+export function stackTraceOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

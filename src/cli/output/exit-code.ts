@@ -1,5 +1,5 @@
 import type { StackStatus, StatusDocument } from "../../core/documents/status-document.ts";
-import { isTipRefused } from "../../core/documents/status-predicates.ts";
+import { isTipRejected } from "../../core/documents/status-predicates.ts";
 
 /** The exit codes, for scripts. */
 export const EXIT_CODES = {
@@ -19,12 +19,12 @@ type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 
 /** The worst exit code among the stacks. */
 export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
-  if (stacks.some(isRefused)) return EXIT_CODES.refused;
-  if (stacks.some(isTipRefused)) return EXIT_CODES.problem;
+  if (stacks.some(hasStackError)) return EXIT_CODES.refused;
+  if (stacks.some(isTipRejected)) return EXIT_CODES.problem;
   return stacks.every(({ inSync }) => inSync) ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
 
 /** Whether the stack has an API or Git error that is not about a single object. */
-export function isRefused({ refusals }: Pick<StackStatus, "refusals">): boolean {
+export function hasStackError({ refusals }: Pick<StackStatus, "refusals">): boolean {
   return refusals.some(({ id }) => id === "");
 }

@@ -1,6 +1,6 @@
 import { maskCredentials } from "../../core/base/masking.ts";
 import type { CommandOptions } from "../arguments/command.ts";
-import type { Outside } from "../context/outside.ts";
+import type { CommandContext } from "../context/outside.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 
 /** A warning about the configuration or the manifests, as a line of a command's text. */
@@ -12,12 +12,15 @@ export function warningLine(text: string): Line {
  * The context for a command that checks input. With text output, the command's own warnings are
  * printed as text, even in a pipe. The agent's log keeps its format.
  */
-export function withTextWarnings({ output }: CommandOptions, outside: Outside): Outside {
-  const { log, stderr } = outside;
-  if (output !== "text" || stderr.log !== undefined) return outside;
+export function withTextWarnings(
+  { output }: CommandOptions,
+  context: CommandContext,
+): CommandContext {
+  const { log, stderr } = context;
+  if (output !== "text" || stderr.log !== undefined) return context;
   function warn(message: string, fields?: Parameters<typeof log.warn>[1]): void {
     const stack = typeof fields?.["stack"] === "string" ? `${fields["stack"]}: ` : "";
     stderr.write(paintLines([warningLine(stack + message)], stderr.palette));
   }
-  return { ...outside, log: { ...log, warn } };
+  return { ...context, log: { ...log, warn } };
 }

@@ -1,14 +1,14 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
-import { explainWatching } from "../../core/messages/stack-state.ts";
+import { explainStandby } from "../../core/messages/stack-state.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import type { Outside, Screen } from "../context/outside.ts";
+import type { CommandContext, Screen } from "../context/outside.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";
 import { type Line, paintLine, paintLines } from "../terminal/line.ts";
 import { PLAIN } from "../terminal/palette.ts";
 import { progressFrame } from "./frame.ts";
-import { findDriftNews, type ProgressTimes, progressLines } from "./lines.ts";
+import { describeNewDrift, type ProgressTimes, progressLines } from "./lines.ts";
 import { logPass } from "./log-entries.ts";
 
 /** Live progress of stacks: a frame that is redrawn on a terminal, a line for each change in a pipe. */
@@ -24,9 +24,9 @@ export interface Progress {
 }
 
 /** Progress on stderr. Log lines pass through it until it ends. */
-export function startProgress(outside: Outside): Progress {
-  const progress = openProgress(outside.stderr, outside.now);
-  const restoreLog = outside.redirectLog((line) => progress.print(line));
+export function startProgress(context: CommandContext): Progress {
+  const progress = openProgress(context.stderr, context.now);
+  const restoreLog = context.redirectLog((line) => progress.print(line));
   return {
     ...progress,
     end() {
@@ -42,11 +42,11 @@ export function openProgress(screen: Screen, now: () => number): Progress {
 }
 
 function logProgress(log: LogPort, now: () => number): Progress {
-  const own = openOwnTurns(now);
+  const history = openStatusHistory(now);
   return {
     show(next, holder, steps = []) {
-      if (holder === undefined) logPass(log, { ...own.next(next), next, steps });
-      else own.watch(next.name);
+      if (holder === undefined) logPass(log, { ...history.next(next), next, steps });
+      else history.watch(next.name);
     },
     print: (text) => log.info(text.trim()),
     end: () => undefined,
@@ -55,13 +55,13 @@ function logProgress(log: LogPort, now: () => number): Progress {
 
 function lineProgress(screen: Screen, now: () => number): Progress {
   const watched = new Map<string, string>();
-  const own = openOwnTurns(now);
+  const history = openStatusHistory(now);
 
   function watch({ name }: StackStatus, holder: string): void {
-    const line = paintLine([`${name}: ${explainWatching(holder)}`], PLAIN);
+    const line = paintLine([`${name}: ${explainStandby(holder)}`], PLAIN);
     if (watched.get(name) !== holder) screen.write(`${line}\n`);
     watched.set(name, holder);
-    own.watch(name);
+    history.watch(name);
   }
 
   return {
@@ -71,7 +71,7 @@ function lineProgress(screen: Screen, now: () => number): Progress {
         return;
       }
       watched.delete(status.name);
-      const { previous, times } = own.next(status);
+      const { previous, times } = history.next(status);
       for (const line of progressLines(previous, status, times)) screen.write(`${line}\n`);
     },
     print(text) {
@@ -87,7 +87,7 @@ function lineProgress(screen: Screen, now: () => number): Progress {
  * The last status that was printed for each stack since this process began to lead it, so that
  * another agent's work is not printed.
  */
-interface OwnTurns {
+interface StatusHistory {
   /**
    * Records the next status of a stack that this process leads. `previous` is `undefined` for the
    * first one of a term.
@@ -100,22 +100,22 @@ interface OwnTurns {
   watch(stack: string): void;
 }
 
-function openOwnTurns(now: () => number): OwnTurns {
+function openStatusHistory(now: () => number): StatusHistory {
   const openedAtMs = now();
   const startedAtMs = new Map<string, number>();
-  const told = new Map<string, StackStatus>();
+  const printed = new Map<string, StackStatus>();
   return {
     next(status) {
       const { name } = status;
-      const previous = told.get(name);
-      told.set(name, status);
+      const previous = printed.get(name);
+      printed.set(name, status);
       return {
         previous,
         times: { nowMs: now(), startedAtMs: startedAtMs.get(name) ?? openedAtMs },
       };
     },
     watch(stack) {
-      told.delete(stack);
+      printed.delete(stack);
       startedAtMs.set(stack, now());
     },
   };
@@ -124,14 +124,14 @@ function openOwnTurns(now: () => number): OwnTurns {
 function terminalProgress(screen: Screen, now: () => number): Progress {
   const known = new Map<string, StackStatus>();
   const holders = new Map<string, string>();
-  const own = openOwnTurns(now);
+  const history = openStatusHistory(now);
   const frame = openTerminalFrame(screen);
 
   /** The frame shows only the current state, so new drift is printed above it, where it stays. */
-  function tellNews(status: StackStatus): void {
-    const { previous, times } = own.next(status);
-    const news = findDriftNews(previous, status, times);
-    const lines = news.flatMap((text) => driftLines(status.name, text, screen.columns()));
+  function printNewDrift(status: StackStatus): void {
+    const { previous, times } = history.next(status);
+    const newDrift = describeNewDrift(previous, status, times);
+    const lines = newDrift.flatMap((text) => driftLines(status.name, text, screen.columns()));
     if (lines.length > 0) frame.print(paintLines(lines, screen.palette));
   }
 
@@ -139,15 +139,15 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
     show(status, holder) {
       if (holder === undefined) {
         holders.delete(status.name);
-        tellNews(status);
+        printNewDrift(status);
       } else {
         holders.set(status.name, holder);
-        own.watch(status.name);
+        history.watch(status.name);
       }
       known.set(status.name, status);
       const { palette } = screen;
-      const room = { columns: screen.columns(), rows: screen.rows() };
-      frame.draw(progressFrame([...known.values()], { nowMs: now(), palette, holders, ...room }));
+      const size = { columns: screen.columns(), rows: screen.rows() };
+      frame.draw(progressFrame([...known.values()], { nowMs: now(), palette, holders, ...size }));
     },
     print: frame.print,
     end: frame.end,

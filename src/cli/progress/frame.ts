@@ -1,10 +1,15 @@
 import { countText } from "../../core/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
 import { isOff, isSettled } from "../../core/documents/status-predicates.ts";
-import { groupByTier, type Naming, nameObjects } from "../../core/messages/objects.ts";
-import { explainWatching } from "../../core/messages/stack-state.ts";
+import { groupByTier, nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
+import { explainStandby } from "../../core/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";
-import { findingLine, listFaults, summarizeStack, tellOnce } from "../status/summary.ts";
+import {
+  findingLine,
+  listErrorsAndCycles,
+  summarizeStack,
+  withoutRepeatedErrors,
+} from "../status/summary.ts";
 import { fitLine } from "../terminal/fit.ts";
 import { type Line, paintLine } from "../terminal/line.ts";
 import type { View } from "../terminal/palette.ts";
@@ -29,7 +34,9 @@ export function progressFrame(stacks: readonly StackStatus[], view: FrameView): 
   const rowsMax = Math.max(1, view.rows - 1);
   const share = Math.max(1, Math.floor(rowsMax / Math.max(1, stacks.length)));
   return cutRows(
-    stacks.flatMap((stack) => cutRows(frameOf(tellOnce(stack), { ...view, rows: share }), share)),
+    stacks.flatMap((stack) =>
+      cutRows(frameOf(withoutRepeatedErrors(stack), { ...view, rows: share }), share),
+    ),
     rowsMax,
   ).map((line) => paintLine(fitLine(line, Math.max(1, view.columns - 1)), view.palette));
 }
@@ -51,8 +58,8 @@ function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const name = nameObjects(stack);
   const holder = view.holders?.get(stack.name);
   const watches =
-    holder === undefined ? [] : [findingLine("watching", explainWatching(holder), "wait")];
-  const head = [summarizeStack(stack), ...watches, ...listFaults(stack)];
+    holder === undefined ? [] : [findingLine("watching", explainStandby(holder), "wait")];
+  const head = [summarizeStack(stack), ...watches, ...listErrorsAndCycles(stack)];
   if (isOff(stack) || stack.notEnforcing !== undefined) return head;
   const tiers = groupByTier(stack.objects).map(([tier, members]) => ({
     row: tierRow(tier, members),
@@ -86,7 +93,7 @@ function tierRow(tier: number, members: readonly ObjectStatus[]): Line {
   ];
 }
 
-function detailsOf(object: ObjectStatus, name: Naming, nowMs: number): readonly Line[] {
+function detailsOf(object: ObjectStatus, name: ObjectNamer, nowMs: number): readonly Line[] {
   const [cause] = object.cause === undefined ? [] : describeNotes(object, nowMs);
   const stall = cause === undefined ? "" : `: ${cause}`;
   return [

@@ -23,9 +23,9 @@ import {
   driftState,
   findNew,
   groupOrphans,
-  type Wording,
+  type TextOptions,
 } from "../status/descriptions.ts";
-import { listFaults, summarizeStack, tellOnce } from "../status/summary.ts";
+import { listErrorsAndCycles, summarizeStack, withoutRepeatedErrors } from "../status/summary.ts";
 import { paintLine } from "../terminal/line.ts";
 import { PLAIN } from "../terminal/palette.ts";
 
@@ -42,18 +42,18 @@ export function progressLines(
 ): readonly string[] {
   if (previous === next) return [];
   const { nowMs } = times;
-  const step = { previous, next: tellOnce(next), nowMs, name: nameObjects(next) };
-  if (next.notEnforcing !== undefined) return tellOutage(step);
+  const step = { previous, next: withoutRepeatedErrors(next), nowMs, name: nameObjects(next) };
+  if (next.notEnforcing !== undefined) return outageLines(step);
   return [
-    ...tellCommit(step),
-    ...tellFaults(step),
+    ...commitLines(step),
+    ...errorLines(step),
     // Drift is printed before the changes that it causes.
-    ...findDriftNews(previous, next, times).map((text) => `drift: ${text}`),
-    ...tellTiers(step),
-    ...tellOrphans(step),
+    ...describeNewDrift(previous, next, times).map((text) => `drift: ${text}`),
+    ...tierLines(step),
+    ...orphanLines(step),
   ]
     .map((text) => paintLine([`${next.name}: ${text}`], PLAIN))
-    .concat(tellEnd(step));
+    .concat(inSyncLines(step));
 }
 
 /** Epoch milliseconds. */
@@ -67,7 +67,7 @@ export interface ProgressTimes {
  * Describes the drift that is new since the previous status. At the start, reverts by an earlier
  * run or another agent are left out.
  */
-export function findDriftNews(
+export function describeNewDrift(
   previous: StackStatus | undefined,
   next: StackStatus,
   times: ProgressTimes,
@@ -84,45 +84,49 @@ export function findNewDrift(
   { startedAtMs }: ProgressTimes,
 ): readonly DriftStatus[] {
   return findNew(next.drift, previous?.drift, driftState).filter(
-    (each) => previous !== undefined || !isOfEarlierRun(each, startedAtMs),
+    (each) => previous !== undefined || !isFromEarlierRun(each, startedAtMs),
   );
 }
 
 /** Whether the drift was reverted or ignored before this display started. */
-function isOfEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: number): boolean {
+function isFromEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: number): boolean {
   const isOver = action === "reverted" || action === "ignored";
   return isOver && !(Date.parse(seenAt) >= startedAtMs);
 }
 
-interface ProgressStep extends Wording {
+interface ProgressStep extends TextOptions {
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
 }
 
 /** During an outage the objects in the status are stale, so only new errors are printed. */
-function tellOutage(step: ProgressStep): readonly string[] {
+function outageLines(step: ProgressStep): readonly string[] {
   const { previous, next } = step;
-  const errors = tellFaults(step).map((text) => paintLine([`${next.name}: ${text}`], PLAIN));
-  const isNews = previous?.notEnforcing === undefined;
-  return isNews ? [...errors, paintLine(summarizeStack(next), PLAIN)] : errors;
+  const errors = errorLines(step).map((text) => paintLine([`${next.name}: ${text}`], PLAIN));
+  const isNew = previous?.notEnforcing === undefined;
+  return isNew ? [...errors, paintLine(summarizeStack(next), PLAIN)] : errors;
 }
 
-function tellCommit({ previous, next }: ProgressStep): readonly string[] {
+function commitLines({ previous, next }: ProgressStep): readonly string[] {
   const before = previous?.revision ?? "";
   if (next.revision === "" || next.revision === before || isOff(next)) return [];
   const from = before === "" ? "" : ` (previously ${shortCommit(before)})`;
   return [`syncing commit ${shortCommit(next.revision)}${from}`];
 }
 
-function tellFaults({ previous, next }: ProgressStep): readonly string[] {
-  return findNew(listFaults(next), previous && listFaults(previous), plainText).map(plainText);
+function errorLines({ previous, next }: ProgressStep): readonly string[] {
+  return findNew(
+    listErrorsAndCycles(next),
+    previous && listErrorsAndCycles(previous),
+    plainText,
+  ).map(plainText);
 }
 
 function plainText(line: Parameters<typeof paintLine>[0]): string {
   return paintLine(line, PLAIN).trimStart();
 }
 
-function tellTiers(step: ProgressStep): readonly string[] {
+function tierLines(step: ProgressStep): readonly string[] {
   const { previous, next } = step;
   const { changed, replaced } = findChangedObjects(previous, next);
   const before = new Map(replaced.map((each) => [each.id, each] as const));
@@ -138,8 +142,8 @@ function tellTiers(step: ProgressStep): readonly string[] {
       withoutReady(next.objects).every((each) => each.tier !== tier || isSettled(each));
     return [
       ...(isReleased ? [`tier ${tier} is no longer held`] : []),
-      ...joinAlike(
-        members.flatMap((object) => tellObject(object, before.get(object.id), step)),
+      ...mergeSimilar(
+        members.flatMap((object) => objectChanges(object, before.get(object.id), step)),
         next,
       ),
       ...(isReady ? [`tier ${tier} is ready`] : []),
@@ -148,7 +152,7 @@ function tellTiers(step: ProgressStep): readonly string[] {
 }
 
 /** A line about one object. */
-interface ObjectNews {
+interface ObjectChange {
   readonly name: string;
   readonly text: string;
   /**
@@ -161,16 +165,19 @@ interface ObjectNews {
 const SMALL_STACK_MAX = 20;
 
 /** In a larger stack, more than this many objects with the same change share one line. */
-const ALIKE_MAX = 3;
+const SIMILAR_MAX = 3;
 
-function joinAlike(news: readonly ObjectNews[], { objects }: StackStatus): readonly string[] {
+function mergeSimilar(
+  changes: readonly ObjectChange[],
+  { objects }: StackStatus,
+): readonly string[] {
   const isSmall = objects.length <= SMALL_STACK_MAX;
-  const groups = groupBy(news, (each) => (isSmall ? each : (each.plural ?? each)));
-  return [...groups.values()].flatMap((alike) => {
-    const [first] = alike;
-    const count = new Set(alike.map(({ name }) => name)).size;
-    if (first?.plural === undefined || alike.length <= ALIKE_MAX || count === 1) {
-      return alike.map(({ name, text }) => `${name} ${text}`);
+  const groups = groupBy(changes, (each) => (isSmall ? each : (each.plural ?? each)));
+  return [...groups.values()].flatMap((similar) => {
+    const [first] = similar;
+    const count = new Set(similar.map(({ name }) => name)).size;
+    if (first?.plural === undefined || similar.length <= SIMILAR_MAX || count === 1) {
+      return similar.map(({ name, text }) => `${name} ${text}`);
     }
     return [`${first.name} and ${count - 1} more ${first.plural}`];
   });
@@ -180,15 +187,15 @@ function isHeld({ blockers }: ObjectStatus): boolean {
   return blockers.length > 0;
 }
 
-function tellObject(
+function objectChanges(
   object: ObjectStatus,
   before: ObjectStatus | undefined,
   step: ProgressStep,
-): readonly ObjectNews[] {
+): readonly ObjectChange[] {
   const name = step.name(object.id);
   const blockers = findNew(object.blockers, before?.blockers, blockerIdentity);
   const isApplied = wasApplied(object, before, step);
-  const hasMoved = object.phase !== before?.phase && !isNoMove(object, step);
+  const hasPhaseChanged = object.phase !== before?.phase && !isPhaseHidden(object, step);
   const applied = `applied${takeOverText(object)}`;
   return [
     ...(isApplied ? [{ name, text: `is ${applied}`, plural: `are ${applied}` }] : []),
@@ -197,7 +204,7 @@ function tellObject(
       text: describeBlocker(each, step),
       plural: `are held (${each.reason})`,
     })),
-    ...(hasMoved ? tellPhase(object, { name, isApplied, nowMs: step.nowMs }) : []),
+    ...(hasPhaseChanged ? phaseChanges(object, { name, isApplied, nowMs: step.nowMs }) : []),
     ...findNewActions(object, before).map(({ type, message }) => ({
       name,
       text: `has the condition ${type}: ${message}`,
@@ -224,7 +231,7 @@ function wasApplied(
  * Whether to omit a phase change. At the start, ready objects are omitted. A planned step that did
  * not run, for example because of a newer commit, is printed once it does.
  */
-function isNoMove(object: ObjectStatus, { previous, next }: ProgressStep): boolean {
+function isPhaseHidden(object: ObjectStatus, { previous, next }: ProgressStep): boolean {
   if (previous === undefined && isSettled(object)) return true;
   const { action, appliedRevision, phase } = object;
   const isWrite = action === "apply" || action === "recreate";
@@ -257,28 +264,28 @@ const PHASE_WORDS: Readonly<Record<Phase, string | undefined>> = {
   Pruning: "being pruned",
 };
 
-function tellPhase(
+function phaseChanges(
   object: ObjectStatus,
-  seen: { readonly name: string; readonly isApplied: boolean; readonly nowMs: number },
-): readonly ObjectNews[] {
+  view: { readonly name: string; readonly isApplied: boolean; readonly nowMs: number },
+): readonly ObjectChange[] {
   const words = PHASE_WORDS[object.phase];
-  if (words === undefined || (seen.isApplied && object.phase === "ApplyingChanges")) return [];
+  if (words === undefined || (view.isApplied && object.phase === "ApplyingChanges")) return [];
   const version = object.phase === "Ready" ? describeVersion(object.version) : "";
-  const cause = whyOf(object, seen.nowMs);
+  const cause = phaseReasonOf(object, view.nowMs);
   const about = version === "" ? "" : ` (${version})`;
   const text = `is ${words}${about}${cause === undefined ? "" : `, ${cause}`}`;
-  return [{ name: seen.name, text, plural: cause === undefined ? `are ${words}` : undefined }];
+  return [{ name: view.name, text, plural: cause === undefined ? `are ${words}` : undefined }];
 }
 
 /** The cause of a stall, or who skipped the object and until when. */
-function whyOf(object: ObjectStatus, nowMs: number): string | undefined {
+function phaseReasonOf(object: ObjectStatus, nowMs: number): string | undefined {
   if (object.skip !== undefined) return explainSkip(object.skip);
   return object.cause === undefined ? undefined : describeNotes(object, nowMs)[0];
 }
 
-function tellOrphans({ previous, next, name }: ProgressStep): readonly string[] {
-  const news = findNew(next.orphans, previous?.orphans, orphanState);
-  return groupOrphans(news).map(([text, [first, ...more]]) => {
+function orphanLines({ previous, next, name }: ProgressStep): readonly string[] {
+  const changes = findNew(next.orphans, previous?.orphans, orphanState);
+  return groupOrphans(changes).map(([text, [first, ...more]]) => {
     const others = more.length === 0 ? "" : ` and ${more.length} more`;
     return `orphan: ${name(first)}${others}: ${text}`;
   });
@@ -289,7 +296,7 @@ function orphanState({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
 }
 
-function tellEnd({ previous, next }: ProgressStep): readonly string[] {
-  const isNews = previous?.inSync !== true || previous.revision !== next.revision;
-  return next.inSync && isNews ? [paintLine(summarizeStack(next), PLAIN)] : [];
+function inSyncLines({ previous, next }: ProgressStep): readonly string[] {
+  const isNew = previous?.inSync !== true || previous.revision !== next.revision;
+  return next.inSync && isNew ? [paintLine(summarizeStack(next), PLAIN)] : [];
 }

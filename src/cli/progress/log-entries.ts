@@ -3,7 +3,7 @@ import type { ObjectStatus, StackStatus } from "../../core/documents/status-docu
 import { findChangedObjects } from "../../core/documents/status-predicates.ts";
 import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
 import { explainEdit } from "../../core/messages/drift.ts";
-import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
+import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
 import { explainDataLoss } from "../../core/messages/outcomes.ts";
 import { findNewActions } from "../../core/status/required-actions.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -58,10 +58,10 @@ export function logPass(
 /** Logs each validation error of a commit once. */
 export function logRejection(log: LogPort, { previous, next }: StatusChange): void {
   const known = previous?.tip === next.tip ? previous.problems : [];
-  for (const problem of findNew(next.problems, known, describeProblem)) {
+  for (const problem of findNew(next.problems, known, describeValidationError)) {
     const [, file = problem.where, line] = /^(.+?):(\d+)(?::\d+)?$/.exec(problem.where) ?? [];
     const place = { file, ...(line !== undefined && { line: Number(line) }) };
-    log.error(`rejected the commit: ${describeProblem(problem)}`, {
+    log.error(`rejected the commit: ${describeValidationError(problem)}`, {
       stack: next.name,
       commit: next.tip,
       ...place,
@@ -71,10 +71,10 @@ export function logRejection(log: LogPort, { previous, next }: StatusChange): vo
 
 function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const stack = next.name;
-  for (const refusal of findNew(next.refusals, previous?.refusals, describeRefusal)) {
+  for (const refusal of findNew(next.refusals, previous?.refusals, describeApiError)) {
     // The reconciler has already logged errors of the whole stack.
     if (refusal.id !== "") {
-      log.error(describeRefusal(refusal), { stack, object: refusal.id, code: refusal.code });
+      log.error(describeApiError(refusal), { stack, object: refusal.id, code: refusal.code });
     }
   }
   for (const objects of findNew(next.cycles, previous?.cycles, String)) {

@@ -7,15 +7,15 @@ import type {
   OrphanStatus,
 } from "../../core/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
-import { explainAction, explainChange, explainReleases } from "../../core/messages/drift.ts";
-import type { Naming } from "../../core/messages/objects.ts";
+import { explainAction, explainChange, explainUnmanagedPaths } from "../../core/messages/drift.ts";
+import type { ObjectNamer } from "../../core/messages/objects.ts";
 import { explainOrphan } from "../../core/messages/outcomes.ts";
 import { explainMode } from "../../core/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 
 /** How objects are named, and the time that ages are relative to. */
-export interface Wording {
-  readonly name: Naming;
+export interface TextOptions {
+  readonly name: ObjectNamer;
   readonly nowMs: number;
 }
 
@@ -23,7 +23,7 @@ export interface Wording {
  * A blocker in words, with its reason code and age:
  * `waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted (VersionBehind, for 3m)`.
  */
-export function describeBlocker(blocker: BlockerStatus, { name, nowMs }: Wording): string {
+export function describeBlocker(blocker: BlockerStatus, { name, nowMs }: TextOptions): string {
   const { reason, since } = blocker;
   const age = ageText(since, nowMs);
   const note = age === "" || age === "0s" ? reason : `${reason}, for ${age}`;
@@ -36,7 +36,7 @@ const PLANNED: ReadonlyMap<string, string> = new Map([
   ["contested", "would be reverted after a backoff; the field is contested"],
 ]);
 
-interface ChangeView extends Wording {
+interface ChangeView extends TextOptions {
   readonly tense: "done" | "planned";
 }
 
@@ -65,7 +65,7 @@ export function whenText(
 /** Describes an object's released fields, stall cause, own mode and conditions. */
 export function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
   const { cause, conditions, releases = [] } = object;
-  const released = releases.length === 0 ? [] : [explainReleases({ releases })];
+  const released = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];
   return [
     ...released,
     ...(cause === undefined ? [] : [explainCause(cause)]),
@@ -79,7 +79,7 @@ export function describeNotes(object: ObjectStatus, nowMs: number): readonly str
 }
 
 /** The blockers and notes of an object, as lines below its row. */
-export function listDetails(object: ObjectStatus, view: Wording): readonly Line[] {
+export function listDetails(object: ObjectStatus, view: TextOptions): readonly Line[] {
   const blockers = object.blockers.map((each) => describeBlocker(each, view));
   return [...blockers, ...describeNotes(object, view.nowMs)].map((text) => [`      ${text}`]);
 }

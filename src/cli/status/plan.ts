@@ -5,14 +5,14 @@ import type {
   StackStatus,
   StatusDocument,
 } from "../../core/documents/status-document.ts";
-import { isOff, isTipRefused } from "../../core/documents/status-predicates.ts";
+import { isOff, isTipRejected } from "../../core/documents/status-predicates.ts";
 import { explainFailedRequests, explainLeftOut } from "../../core/messages/errors.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
-import { describeBlocker, listDetails, type Wording } from "./descriptions.ts";
-import { listRemarks } from "./remarks.ts";
-import { listFaults, tellOnce } from "./summary.ts";
+import { describeBlocker, listDetails, type TextOptions } from "./descriptions.ts";
+import { listFindings } from "./remarks.ts";
+import { listErrorsAndCycles, withoutRepeatedErrors } from "./summary.ts";
 
 /** The verbs for what a sync would do with an object. An unchanged object has none. */
 const VERBS = [
@@ -42,7 +42,7 @@ export function renderPlan(
   showsContent = false,
 ): string {
   const sections = stacks.map((stack) =>
-    listPlan(withoutGone(tellOnce(stack)), nowMs, showsContent),
+    listPlan(markMissingAsNew(withoutRepeatedErrors(stack)), nowMs, showsContent),
   );
   return paintSections(sections, palette);
 }
@@ -53,7 +53,7 @@ const SHORT_PLAN_LINES_MAX = 40;
 /** In a plan with more objects than this, a new object that is held names only its first blocker. */
 const DETAILED_OBJECTS_MAX = 20;
 
-interface PlanView extends Wording {
+interface PlanView extends TextOptions {
   /** `--show-content`: new objects are listed with their fields and all their blockers. */
   readonly showsContent: boolean;
   readonly isLarge: boolean;
@@ -63,32 +63,34 @@ interface PlanView extends Wording {
  * Clears the applied revision of deleted objects, so that they show as "create" even in a mode that
  * plans no write.
  */
-function withoutGone(stack: StackStatus): StackStatus {
-  const gone = new Set(stack.drift.filter((each) => each.class === "missing").map(({ id }) => id));
-  if (gone.size === 0) return stack;
+function markMissingAsNew(stack: StackStatus): StackStatus {
+  const missing = new Set(
+    stack.drift.filter((each) => each.class === "missing").map(({ id }) => id),
+  );
+  if (missing.size === 0) return stack;
   const objects = stack.objects.map((each) =>
-    gone.has(each.id) ? { ...each, appliedRevision: "" } : each,
+    missing.has(each.id) ? { ...each, appliedRevision: "" } : each,
   );
   return { ...stack, objects };
 }
 
 function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): readonly Line[] {
-  const moved = stack.objects.filter((object) => verbOf(object) !== undefined);
-  const taken = moved.filter(isTakenOver);
-  const others = moved.filter((object) => !isTakenOver(object));
-  const isLarge = moved.length > DETAILED_OBJECTS_MAX;
+  const changed = stack.objects.filter((object) => verbOf(object) !== undefined);
+  const taken = changed.filter(isTakenOver);
+  const others = changed.filter((object) => !isTakenOver(object));
+  const isLarge = changed.length > DETAILED_OBJECTS_MAX;
   const view = { name: nameObjects(stack), nowMs, showsContent, isLarge };
   const { leftOut } = stack;
-  const counts = [`  ${hasLooked(stack) ? countsText(stack) : "no plan"}; nothing was written`];
+  const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];
   const details: readonly Line[] = [
-    ...listFaults(stack),
+    ...listErrorsAndCycles(stack),
     ...(taken.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...taken.flatMap((object) => listObject(object, view)),
     ...groupByTier(others).flatMap(([tier, members]) => [
       [`  tier ${tier}`],
       ...members.flatMap((object) => listObject(object, view)),
     ]),
-    ...listRemarks(stack, { nowMs, tense: "planned" }),
+    ...listFindings(stack, { nowMs, tense: "planned" }),
     ...(leftOut === undefined ? [] : [[`  ${explainLeftOut(leftOut)}`]]),
   ];
   return [
@@ -103,18 +105,18 @@ function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): rea
  * False if an API or Git error prevented planning, so that there are no objects and no commit to
  * show.
  */
-function hasLooked({ refusals, revision }: StackStatus): boolean {
+function hasPlan({ refusals, revision }: StackStatus): boolean {
   return revision !== "" || !refusals.some(({ id }) => id === "");
 }
 
 function headlineOf(stack: StackStatus): string {
   const { problems, revision, tip } = stack;
-  if (isTipRefused(stack)) {
+  if (isTipRejected(stack)) {
     const count = countText(problems.length, "validation error");
     const rest = revision === "" ? "" : `; showing the plan for ${shortCommit(revision)}`;
     return `${shortCommit(tip)} would not be applied, it has ${count}${rest}`;
   }
-  if (!hasLooked(stack)) return `no plan, because ${explainFailedRequests(stack.refusals)}`;
+  if (!hasPlan(stack)) return `no plan, because ${explainFailedRequests(stack.refusals)}`;
   if (isOff(stack)) return `a sync of ${shortCommit(revision)} would do nothing, mode: off`;
   return `what a sync of ${shortCommit(revision)} would do${conditionOf(stack)}`;
 }
@@ -149,7 +151,7 @@ function isOnlyObserved({ mode, modeFrom }: ObjectStatus): boolean {
  * In observe mode a sync writes nothing, except what the user requests with an annotation on the
  * object.
  */
-function isUnwritten(object: ObjectStatus): boolean {
+function isObservedOnly(object: ObjectStatus): boolean {
   return object.mode === "observe" && object.writes === undefined && verbOf(object) !== "skip";
 }
 
@@ -159,7 +161,7 @@ function isTakenOver({ takesOver = [] }: ObjectStatus): boolean {
 
 function verbOf(object: ObjectStatus): Verb | undefined {
   const { action } = object;
-  if (action === "keep") return isAsked(object) ? "acknowledge" : verbOfKept(object);
+  if (action === "keep") return isRevertRequested(object) ? "acknowledge" : verbOfKept(object);
   if (action === "apply" || action === "revert") {
     return isTakenOver(object) ? "take over" : writeVerbOf(object);
   }
@@ -173,7 +175,7 @@ function verbOfKept({ conditions, releases }: ObjectStatus): Verb | undefined {
 }
 
 /** Even with nothing to revert, removing the request's annotation is a write. */
-function isAsked({ conditions }: ObjectStatus): boolean {
+function isRevertRequested({ conditions }: ObjectStatus): boolean {
   return conditions.some(({ type }) => type === "RevertRequested");
 }
 
@@ -200,7 +202,7 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
       { text: verb, tone: TONES[verb] },
       ` ${view.name(object.id)}${then}${restartText(object)}`,
       version === "" ? "" : ` (${version})`,
-      isUnwritten(object) ? ": observed, not written" : "",
+      isObservedOnly(object) ? ": observed, not written" : "",
       isOneLine ? firstBlockerText(object, view) : "",
     ],
     ...listDetails(isOneLine ? { ...object, blockers: [] } : object, view),
@@ -208,7 +210,7 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
   ];
 }
 
-function firstBlockerText({ blockers: [first, ...more] }: ObjectStatus, view: Wording): string {
+function firstBlockerText({ blockers: [first, ...more] }: ObjectStatus, view: TextOptions): string {
   if (first === undefined) return "";
   return `: ${describeBlocker(first, view)}${more.length === 0 ? "" : `, and ${more.length} more`}`;
 }
@@ -232,12 +234,12 @@ function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): st
 
 function countsText(stack: StackStatus): string {
   const { objects } = stack;
-  const moved = objects.flatMap((object) => {
+  const changed = objects.flatMap((object) => {
     const verb = verbOf(object);
-    return verb === undefined ? [] : [isUnwritten(object) ? `${verb}, observed` : verb];
+    return verb === undefined ? [] : [isObservedOnly(object) ? `${verb}, observed` : verb];
   });
-  const unchanged = objects.length - moved.length;
-  const verbs = [...moved, ...findPruned(stack).map(() => "delete")];
+  const unchanged = objects.length - changed.length;
+  const verbs = [...changed, ...findPruned(stack).map(() => "delete")];
   const parts = [
     ...VERBS.flatMap((verb) => [
       countOf(verbs, verb, verb === "skip" ? "skipped" : `to ${verb}`),
@@ -255,7 +257,7 @@ function findPruned({ orphans, suspended }: StackStatus): StackStatus["orphans"]
   );
 }
 
-function countOf(moved: readonly string[], what: string, words: string): string | undefined {
-  const count = moved.filter((each) => each === what).length;
+function countOf(changed: readonly string[], what: string, words: string): string | undefined {
+  const count = changed.filter((each) => each === what).length;
   return count === 0 ? undefined : `${count} ${words}`;
 }

@@ -7,7 +7,7 @@ import type {
 } from "../../core/documents/status-document.ts";
 import { explainDeclined, explainPullRequest } from "../../core/messages/adoption.ts";
 import { ALLOW_HINT, explainFight } from "../../core/messages/drift.ts";
-import { type Naming, nameObjects } from "../../core/messages/objects.ts";
+import { nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
 import { explainRestart } from "../../core/messages/outcomes.ts";
 import { explainPromotion } from "../../core/messages/promotion.ts";
 import type { Line } from "../terminal/line.ts";
@@ -17,7 +17,7 @@ import {
   describeChange,
   groupOrphans,
   type OrphanGroup,
-  type Wording,
+  type TextOptions,
 } from "./descriptions.ts";
 import { findingLine } from "./summary.ts";
 
@@ -36,7 +36,7 @@ const RESTARTS_MAX = 5;
 type Tense = "done" | "planned";
 
 /** Drift, fights, restarts, the pull request, promotion, orphans and warnings, one line each. */
-export function listRemarks(
+export function listFindings(
   stack: StackStatus,
   view: { readonly nowMs: number; readonly tense: Tense },
 ): readonly Line[] {
@@ -71,7 +71,7 @@ function listPromotion({ promotion }: StackStatus): readonly Line[] {
   return [findingLine("promotion", explainPromotion(promotion), tone)];
 }
 
-function listDeclined(declined: readonly DeclinedStatus[], name: Naming): readonly Line[] {
+function listDeclined(declined: readonly DeclinedStatus[], name: ObjectNamer): readonly Line[] {
   const shown = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
   return [...shown, ...moreText(declined.length - DECLINED_MAX)].map((text) =>
     findingLine("declined", text, "faint"),
@@ -79,14 +79,14 @@ function listDeclined(declined: readonly DeclinedStatus[], name: Naming): readon
 }
 
 /** A single orphan is named on the line of its explanation. Several are listed below it. */
-function listGroup([text, ids]: OrphanGroup, name: Naming): readonly Line[] {
+function listGroup([text, ids]: OrphanGroup, name: ObjectNamer): readonly Line[] {
   const [first, ...more] = ids;
   if (more.length === 0) return [findingLine("orphan", `${name(first)}: ${text}`, "wait")];
   const head = `${countText(ids.length, "object")}: ${text}`;
   return [findingLine("orphan", head, "wait"), ...ids.map((id) => [`    ${name(id)}`])];
 }
 
-function describeFight(fight: FightStatus, { name, nowMs }: Wording): string {
+function describeFight(fight: FightStatus, { name, nowMs }: TextOptions): string {
   const last = `last ${ageText(fight.last, nowMs)} ago`;
   return `${name(fight.id)}: ${explainFight(fight)}, ${last}${nextText(fight, nowMs)}`;
 }
@@ -98,7 +98,7 @@ function nextText({ nextRevertAt = "" }: FightStatus, nowMs: number): string {
   return nextMs > nowMs ? `, next revert in ${durationText(nextMs - nowMs)}` : ", next revert now";
 }
 
-function describeRestart(restart: RestartStatus, { name, nowMs }: Wording): string {
+function describeRestart(restart: RestartStatus, { name, nowMs }: TextOptions): string {
   const consumers = restart.consumers.map((id) => name(id)).join(", ");
   return `${explainRestart(restart)} ${ageText(restart.at, nowMs)} ago: ${consumers}`;
 }

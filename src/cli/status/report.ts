@@ -14,9 +14,14 @@ import {
 import { padText, widest } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
-import { ageText, listDetails, type Wording } from "./descriptions.ts";
-import { listRemarks } from "./remarks.ts";
-import { findingLine, listFaults, summarizeStack, tellOnce } from "./summary.ts";
+import { ageText, listDetails, type TextOptions } from "./descriptions.ts";
+import { listFindings } from "./remarks.ts";
+import {
+  findingLine,
+  listErrorsAndCycles,
+  summarizeStack,
+  withoutRepeatedErrors,
+} from "./summary.ts";
 
 /**
  * Renders each stack's status as text: a summary, errors, the objects by tier, drift, orphans and
@@ -24,26 +29,26 @@ import { findingLine, listFaults, summarizeStack, tellOnce } from "./summary.ts"
  */
 export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: View): string {
   const sections = stacks
-    .map(tellOnce)
+    .map(withoutRepeatedErrors)
     .map((stack) => [
-      [...summarizeStack(stack), watchAge(stack, nowMs)],
-      ...listWatch(stack),
-      ...listFaults(stack),
+      [...summarizeStack(stack), statusAgeText(stack, nowMs)],
+      ...listLivenessWarning(stack),
+      ...listErrorsAndCycles(stack),
       ...listTiers(stack, nowMs),
-      ...listRemarks(stack, { nowMs, tense: "done" }),
+      ...listFindings(stack, { nowMs, tense: "done" }),
     ]);
   return paintSections(sections, palette);
 }
 
 /** The suffix for a status that no agent keeps current, such as `, as of 3h ago`. */
-export function watchAge({ watch }: Pick<StackStatus, "watch">, nowMs: number): string {
+export function statusAgeText({ watch }: Pick<StackStatus, "watch">, nowMs: number): string {
   if (watch === undefined || watch.state === "watched") return "";
   const age = ageText(watch.asOf, nowMs);
   return age === "" ? "" : `, as of ${age} ago`;
 }
 
 /** Warns if no agent keeps the status current, or if that is unknown. */
-function listWatch({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
+function listLivenessWarning({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
   switch (watch?.state) {
     case undefined:
     case "watched":
@@ -105,7 +110,7 @@ function isQuiet(object: ObjectStatus): boolean {
   return isSettled(object) && object.conditions.length === 0 && object.cause === undefined;
 }
 
-interface ObjectView extends Wording {
+interface ObjectView extends TextOptions {
   readonly columns: number;
 }
 

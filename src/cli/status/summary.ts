@@ -1,6 +1,6 @@
 import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
-import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
-import { type Naming, nameObjects } from "../../core/messages/objects.ts";
+import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
+import { nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
 import { describeState } from "../../core/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
@@ -14,19 +14,19 @@ export function summarizeStack(stack: StackStatus): Line {
  * Shortens each object's cause to its error code if the stack's error list already has the full
  * message.
  */
-export function tellOnce(stack: StackStatus): StackStatus {
-  const told = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
-  if (told.size === 0) return stack;
+export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
+  const listed = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
+  if (listed.size === 0) return stack;
   function shorten(object: ObjectStatus): ObjectStatus {
     const { cause, id } = object;
-    if (cause === undefined || !told.has(JSON.stringify([id, cause.reason]))) return object;
+    if (cause === undefined || !listed.has(JSON.stringify([id, cause.reason]))) return object;
     return { ...object, cause: { ...cause, reason: `failed (${cause.reason})`, message: "" } };
   }
   return { ...stack, objects: stack.objects.map(shorten) };
 }
 
 /** The stack's API errors, validation errors and dependency cycles, one line each. */
-export function listFaults(stack: StackStatus): readonly Line[] {
+export function listErrorsAndCycles(stack: StackStatus): readonly Line[] {
   const name = nameObjects(stack);
   return [
     ...listErrors(stack),
@@ -36,12 +36,12 @@ export function listFaults(stack: StackStatus): readonly Line[] {
 
 export function listErrors(stack: Pick<StackStatus, "refusals" | "problems">): readonly Line[] {
   return [
-    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
-    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
+    ...stack.refusals.map((each) => findingLine("error", describeApiError(each), "bad")),
+    ...stack.problems.map((each) => findingLine("invalid", describeValidationError(each), "bad")),
   ];
 }
 
-function cycleText(ids: readonly string[], name: Naming): string {
+function cycleText(ids: readonly string[], name: ObjectNamer): string {
   return [...ids, ...ids.slice(0, 1)].map(name).join(" → ");
 }
 

@@ -15,7 +15,7 @@ const COLOURS: Palette = {
 };
 
 /** What decides whether a stream gets colours. */
-interface Surroundings {
+interface TerminalEnvironment {
   readonly isTerminal: boolean;
   /** The variable `NO_COLOR`. Any non-empty value turns colour off. */
   readonly noColor: string | undefined;
@@ -24,7 +24,7 @@ interface Surroundings {
 }
 
 /** @see https://no-color.org/ */
-export function choosePalette({ isTerminal, noColor, term }: Surroundings): Palette {
+export function choosePalette({ isTerminal, noColor, term }: TerminalEnvironment): Palette {
   return isTerminal && (noColor ?? "") === "" && term !== "dumb" ? COLOURS : PLAIN;
 }
 

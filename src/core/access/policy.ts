@@ -2,7 +2,7 @@ import { haveSameItems, memoizeScan } from "../base/memoize.ts";
 import type { Problem } from "../base/problem.ts";
 import { stackObjectName } from "../base/stack-object-name.ts";
 import type { AgentConfig, StackConfig } from "../config/agent-config.ts";
-import { type Manifest, placeText } from "../manifest/manifest.ts";
+import { formatLocation, type Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 
 const STATE_KINDS: ReadonlySet<string> = new Set([
@@ -37,7 +37,9 @@ export class AccessPolicy {
         each.name === id.name &&
         (each.namespace ?? namespace) === id.namespace,
     );
-    return isVariableSource === true || !isTenant(this.#stack) ? undefined : this.#denyPlace(id);
+    return isVariableSource === true || !isTenant(this.#stack)
+      ? undefined
+      : this.#denyNamespaceOrName(id);
   }
 
   denyWrite(id: ObjectId): string | undefined {
@@ -46,27 +48,28 @@ export class AccessPolicy {
     if (kinds.length > 0 && !kinds.includes(kind)) {
       return `kind ${kind} is not in the stack's allow.kinds`;
     }
-    if (kind === "Namespace") return this.#denyPlace({ ...id, namespace: id.name, name: "" });
+    if (kind === "Namespace")
+      return this.#denyNamespaceOrName({ ...id, namespace: id.name, name: "" });
     if (id.namespace === "" && this.namespaces.length > 0 && kinds.length === 0) {
       return `the cluster-scoped kind ${kind} is not in the stack's allow.kinds`;
     }
-    return this.#denyPlace(id);
+    return this.#denyNamespaceOrName(id);
   }
 
   readonly checkManifests: (manifests: readonly Manifest[]) => readonly Problem[] = memoizeScan(
     (manifests) =>
-      manifests.flatMap(({ id, place }) => {
+      manifests.flatMap(({ id, location: place }) => {
         const reason = this.denyWrite(id);
         if (reason === undefined) return [];
         return {
-          where: placeText(place),
+          where: formatLocation(place),
           what: `${objectKey(id)} is not allowed: ${reason}`,
           expected: "only objects that this stack may write",
         };
       }),
   );
 
-  #denyPlace(id: ObjectId): string | undefined {
+  #denyNamespaceOrName(id: ObjectId): string | undefined {
     if (id.namespace === "") return undefined;
     if (!this.allowsNamespace(id.namespace)) {
       return `namespace ${id.namespace} is not in the stack's allow.namespaces`;

@@ -1,6 +1,6 @@
 import type { Drift } from "../drift/drift.ts";
 import type { Manifest } from "../manifest/manifest.ts";
-import type { ReadingBudget } from "./reading-budget.ts";
+import type { ParseBudget } from "./reading-budget.ts";
 
 /** The parts of a drift that adoption needs. The values are never redacted. */
 export type AdoptableDrift = Pick<
@@ -21,7 +21,7 @@ export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
   /** Also adopt changes to RBAC and admission webhooks. Secrets are never adopted. */
   readonly includesRights?: boolean;
   /** A parse budget shared by all files, in addition to the limit for each file. */
-  readonly budget?: ReadingBudget;
+  readonly budget?: ParseBudget;
 }
 
 /** The reasons why a live value is not written to Git. These codes are stable. */

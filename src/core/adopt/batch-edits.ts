@@ -1,20 +1,20 @@
 import { isMap, isScalar, isSeq } from "yaml";
 import { groupBy } from "../base/group-by.ts";
 import { isJsonEqual } from "../object/json.ts";
-import { findChange, freed, type PlacedWish } from "./changes.ts";
-import { says } from "./paths.ts";
+import { type DocumentEdit, findChange, withoutBaseline } from "./changes.ts";
+import { hasValueAt } from "./paths.ts";
 import {
   haveSameIds,
-  openAgain,
-  type ReadingBudget,
-  type ReadText,
+  openWithBudget,
+  type ParseBudget,
+  type ParsedSource,
   readManifests,
 } from "./reading-budget.ts";
 import type { OpenDocument, OpenText } from "./text/document.ts";
-import { changesTogether } from "./text/edits.ts";
+import { findDisjointSplices } from "./text/edits.ts";
 import { spanOf, traceNode } from "./text/nodes.ts";
-import { piecesOf, type TextChange, withChanges } from "./text/text-change.ts";
-import { type Splice, spliced } from "./text/text-lines.ts";
+import { splitChange, type TextChange, withChanges } from "./text/text-change.ts";
+import { applySplices, type Splice } from "./text/text-lines.ts";
 
 /**
  * Applies independent edits together and parses the result once. Verifying a hundred edits of a
@@ -24,26 +24,26 @@ import { type Splice, spliced } from "./text/text-lines.ts";
  * caller.
  * @param progress.fulfilled Receives the edits that were applied.
  */
-export function editTogether(
-  state: ReadText,
-  wishes: readonly PlacedWish[],
-  told: { readonly fulfilled: Set<PlacedWish>; readonly budget: ReadingBudget },
-): ReadText {
-  const changes = apart(wishes.flatMap((wish) => changeOf(state.open, wish) ?? []));
-  if (changes.length < 2 || told.budget.left < 0) return state;
-  const made = tryTogether(state, changes, told.budget);
+export function editInBatch(
+  state: ParsedSource,
+  edits: readonly DocumentEdit[],
+  progress: { readonly fulfilled: Set<DocumentEdit>; readonly budget: ParseBudget },
+): ParsedSource {
+  const changes = withoutOverlaps(edits.flatMap((edit) => splicedEditOf(state.open, edit) ?? []));
+  if (changes.length < 2 || progress.budget.left < 0) return state;
+  const made = tryBatch(state, changes, progress.budget);
   if (made !== undefined) {
-    for (const { wish } of changes) told.fulfilled.add(wish);
+    for (const { wish: edit } of changes) progress.fulfilled.add(edit);
     return made;
   }
   const middle = changes.length >> 1;
-  const tried = changes.map(({ wish }) => wish);
-  const half = editTogether(state, tried.slice(0, middle), told);
-  return editTogether(half, tried.slice(middle), told);
+  const tried = changes.map(({ wish: edit }) => edit);
+  const half = editInBatch(state, tried.slice(0, middle), progress);
+  return editInBatch(half, tried.slice(middle), progress);
 }
 
-interface SplicedWish {
-  readonly wish: PlacedWish;
+interface SplicedEdit {
+  readonly wish: DocumentEdit;
   readonly changes: readonly TextChange[];
   readonly splices: readonly Splice[];
 }
@@ -52,27 +52,27 @@ interface SplicedWish {
  * Returns `undefined` if the edit needs several rounds of splices, or touches text that an anchor
  * shares.
  */
-function changeOf(open: OpenText, wish: PlacedWish): SplicedWish | undefined {
-  const document = open.documents[wish.document];
+function splicedEditOf(open: OpenText, edit: DocumentEdit): SplicedEdit | undefined {
+  const document = open.documents[edit.document];
   if (document === undefined) return undefined;
-  const found = findChange(document.value, wish.at, freed(wish));
+  const found = findChange(document.value, edit.at, withoutBaseline(edit));
   if (typeof found === "string" || isNearAnchor(open, document, found)) return undefined;
-  const changes = piecesOf(document.value, found);
-  const splices = changesTogether(open, document, changes);
-  return splices === undefined ? undefined : { wish, changes, splices };
+  const changes = splitChange(document.value, found);
+  const splices = findDisjointSplices(open, document, changes);
+  return splices === undefined ? undefined : { wish: edit, changes, splices };
 }
 
 /** Whether there is an anchor, alias or merge key above or below the changed node. */
 function isNearAnchor(open: OpenText, { root }: OpenDocument, { steps }: TextChange): boolean {
-  const way = [...steps.keys(), steps.length].map((depth) =>
+  const ancestors = [...steps.keys(), steps.length].map((depth) =>
     traceNode(root, steps.slice(0, depth)),
   );
-  const isRead = way.some(
+  const isShared = ancestors.some(
     ({ kind, node }) => kind === "alias" || kind === "merged" || isAnchored(node),
   );
-  const last = way.at(-1);
+  const last = ancestors.at(-1);
   const span = last?.kind === "node" ? spanOf(open.text, last.node) : undefined;
-  return isRead || (span !== undefined && /[&*]/.test(open.text.slice(span.start, span.end)));
+  return isShared || (span !== undefined && /[&*]/.test(open.text.slice(span.start, span.end)));
 }
 
 function isAnchored(node: unknown): boolean {
@@ -80,8 +80,8 @@ function isAnchored(node: unknown): boolean {
 }
 
 /** Drops each edit whose text overlaps that of an earlier one. */
-function apart(changes: readonly SplicedWish[]): readonly SplicedWish[] {
-  let free = 0;
+function withoutOverlaps(changes: readonly SplicedEdit[]): readonly SplicedEdit[] {
+  let nextFreeOffset = 0;
   return changes
     .map((change) => ({
       change,
@@ -90,54 +90,56 @@ function apart(changes: readonly SplicedWish[]): readonly SplicedWish[] {
     }))
     .toSorted((a, b) => a.start - b.start)
     .filter(({ start, end }) => {
-      const isFree = start >= free;
-      if (isFree) free = end;
+      const isFree = start >= nextFreeOffset;
+      if (isFree) nextFreeOffset = end;
       return isFree;
     })
     .map(({ change }) => change);
 }
 
-function tryTogether(
-  { path, open, manifests }: ReadText,
-  changes: readonly SplicedWish[],
-  budget: ReadingBudget,
-): ReadText | undefined {
-  const text = spliced(
+function tryBatch(
+  { path, open, manifests }: ParsedSource,
+  changes: readonly SplicedEdit[],
+  budget: ParseBudget,
+): ParsedSource | undefined {
+  const text = applySplices(
     open.text,
     changes.flatMap(({ splices }) => splices),
   );
-  const made = openAgain(text, budget);
+  const made = openWithBudget(text, budget);
   if (made === undefined) return undefined;
-  const byDocument = groupBy(changes, ({ wish }) => wish.document);
+  const byDocument = groupBy(changes, ({ wish: edit }) => edit.document);
   const expected = open.documents.map(({ value }, document) =>
     withChanges(
       value,
       (byDocument.get(document) ?? []).flatMap((each) => each.changes),
     ),
   );
-  const said = made.documents.map(({ value }) => value);
-  if (!isJsonEqual(expected, said)) return undefined;
+  const actual = made.documents.map(({ value }) => value);
+  if (!isJsonEqual(expected, actual)) return undefined;
   const read = readManifests(path, text, budget);
-  const isGood = read !== undefined && isSaid(manifests, read, changes);
-  return isGood ? { path, open: made, manifests: read } : undefined;
+  const isValid = read !== undefined && hasLiveValues(manifests, read, changes);
+  return isValid ? { path, open: made, manifests: read } : undefined;
 }
 
 /**
  * Whether the edited file has the same objects, only the targeted ones changed, and those have the
  * live values.
  */
-function isSaid(
-  old: ReadText["manifests"],
-  read: ReadText["manifests"],
-  changes: readonly SplicedWish[],
+function hasLiveValues(
+  old: ParsedSource["manifests"],
+  read: ParsedSource["manifests"],
+  changes: readonly SplicedEdit[],
 ): boolean {
   const changed = read.filter(({ body }, index) => !isJsonEqual(body, old[index]?.body ?? null));
-  const meant = new Set(
+  const targets = new Set(
     changes.map(({ wish: { document, at } }) => JSON.stringify([document, at])),
   );
   return (
     haveSameIds(old, read) &&
-    changed.length === meant.size &&
-    changes.every(({ wish }) => changed.some(({ body }) => says(body, wish.path, wish.live)))
+    changed.length === targets.size &&
+    changes.every(({ wish: edit }) =>
+      changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)),
+    )
   );
 }

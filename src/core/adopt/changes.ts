@@ -12,7 +12,7 @@ import { type FollowedPath, followPath, withoutControlKeys } from "./paths.ts";
 import type { TextChange } from "./text/text-change.ts";
 
 /** A request to give one field of a manifest its live value. */
-export interface Wish {
+export interface FieldEdit {
   readonly path: FieldPath;
   /** `undefined` removes the field. */
   readonly live: Json | undefined;
@@ -23,7 +23,7 @@ export interface Wish {
 }
 
 /** A field edit for one object in a file. */
-export interface PlacedWish extends Wish {
+export interface DocumentEdit extends FieldEdit {
   /** The 0-based index of the YAML document in the file. */
   readonly document: number;
   /** The path of the manifest within the document. It is not empty for an item of a `List`. */
@@ -34,8 +34,8 @@ export interface PlacedWish extends Wish {
  * Drops the check against the old value in Git. That check runs only once, because other edits then
  * change the text.
  */
-export function freed<Each extends Wish>(wish: Each): Each {
-  return { ...wish, desired: undefined, isAddition: false };
+export function withoutBaseline<Each extends FieldEdit>(edit: Each): Each {
+  return { ...edit, desired: undefined, isAddition: false };
 }
 
 /**
@@ -45,33 +45,34 @@ export function freed<Each extends Wish>(wish: Each): Each {
 export function findChange(
   document: Json,
   at: readonly Step[],
-  wish: Wish,
+  edit: FieldEdit,
 ): TextChange | UnadoptedReason {
-  const found = followPath(valueAt(document, ...at) ?? null, wish.path);
+  const found = followPath(valueAt(document, ...at) ?? null, edit.path);
   const [next] = found.left;
-  if (next !== undefined && !isRoomFor(found.value, next)) return "unclear-path";
+  if (next !== undefined && !canContain(found.value, next)) return "unclear-path";
   const steps = [...at, ...found.steps];
   return found.left.length === 0
-    ? changeThere(found.value, steps, wish)
-    : changeBelow(found, steps, wish);
+    ? changeExisting(found.value, steps, edit)
+    : changeMissing(found, steps, edit);
 }
 
 /** A null can become either a map or a list. */
-function isRoomFor(container: Json, element: PathElement): boolean {
+function canContain(container: Json, element: PathElement): boolean {
   if (container === null) return true;
   return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
 }
 
-function changeThere(
+function changeExisting(
   value: Json,
   steps: readonly Step[],
-  wish: Wish,
+  edit: FieldEdit,
 ): TextChange | UnadoptedReason {
-  const { live, desired, isAddition } = wish;
+  const { live, desired, isAddition } = edit;
   if (isJsonEqual(value, live)) return "already";
-  if (isAddition || (desired !== undefined && !isSame(value, desired))) return "git-moved";
+  if (isAddition || (desired !== undefined && !isSameIgnoringControlKeys(value, desired)))
+    return "git-moved";
   if (live === undefined) {
-    return isByIndex(wish.path, steps) ? "unclear-path" : { kind: "remove", steps };
+    return isByIndex(edit.path, steps) ? "unclear-path" : { kind: "remove", steps };
   }
   const order = findOrder(value, live);
   return order === undefined
@@ -88,16 +89,16 @@ function isByIndex(path: FieldPath, steps: readonly Step[]): boolean {
   return typeof steps.at(-1) === "number" && (kind === "index" || kind === "field");
 }
 
-function isSame(value: Json, desired: Json): boolean {
+function isSameIgnoringControlKeys(value: Json, desired: Json): boolean {
   return isJsonEqual(withoutControlKeys(value), withoutControlKeys(desired));
 }
 
-function changeBelow(
+function changeMissing(
   { value, left }: FollowedPath,
   steps: readonly Step[],
-  wish: Wish,
+  edit: FieldEdit,
 ): TextChange | UnadoptedReason {
-  const { live } = wish;
+  const { live } = edit;
   if (live === undefined) return "not-in-file";
   const [element, ...rest] = left;
   if (element === undefined) return "unclear-path";
@@ -148,32 +149,32 @@ function findOrder(git: Json, live: Json): readonly number[] | undefined {
   const order = live.map((item) => {
     const index =
       [...left].find((each) => isJsonEqual(git[each], item)) ??
-      [...left].find((each) => isWithin(git[each] ?? null, item)) ??
+      [...left].find((each) => isSubset(git[each] ?? null, item)) ??
       -1;
     left.delete(index);
     return index;
   });
-  const isOther = order.some((from, to) => from !== to);
-  return isOther && !order.includes(-1) ? order : undefined;
+  const isReordered = order.some((from, to) => from !== to);
+  return isReordered && !order.includes(-1) ? order : undefined;
 }
 
 /** Whether `whole` has every value that `part` has. */
-function isWithin(part: Json, whole: Json): boolean {
+function isSubset(part: Json, whole: Json): boolean {
   if (isJsonObject(part) && isJsonObject(whole)) {
     return Object.entries(part).every(
-      ([key, value]) => Object.hasOwn(whole, key) && isWithin(value, whole[key] ?? null),
+      ([key, value]) => Object.hasOwn(whole, key) && isSubset(value, whole[key] ?? null),
     );
   }
   if (isJsonList(part) && isJsonList(whole)) {
     return (
       part.length === whole.length &&
-      part.every((item, index) => isWithin(item, whole[index] ?? null))
+      part.every((item, index) => isSubset(item, whole[index] ?? null))
     );
   }
   return isJsonEqual(part, whole);
 }
 
 /** An edit that sets a value regardless of what Git had before. */
-export function wishFor(path: FieldPath, live: Json | undefined): Wish {
+export function fieldEditFor(path: FieldPath, live: Json | undefined): FieldEdit {
   return { path, live, desired: undefined, isAddition: false };
 }

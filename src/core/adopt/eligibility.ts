@@ -6,12 +6,12 @@ import { canonicalText, isJsonList, isJsonObject, type Json, type Step } from ".
 import { objectKey } from "../object/object-id.ts";
 import { type FieldPath, parsePath } from "../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
-import { changesControlKeys, followPath, namesControlKey, says } from "./paths.ts";
+import { changesControlKeys, followPath, hasValueAt, pathHasControlKey } from "./paths.ts";
 
 /** The largest live value that is adopted, in characters of JSON. */
 const VALUE_MAX = 64 * 1024;
 /** API groups whose kinds grant or restrict permissions. */
-const RIGHTS: ReadonlySet<string> = new Set([
+const PERMISSION_GROUPS: ReadonlySet<string> = new Set([
   "rbac.authorization.k8s.io",
   "admissionregistration.k8s.io",
 ]);
@@ -32,7 +32,7 @@ export function findUnadoptable(
   drift: AdoptableDrift,
   { manifest, includesRights }: UnadoptableInput,
 ): UnadoptedReason | undefined {
-  const reason = reasonAgainst(drift, includesRights);
+  const reason = findExclusion(drift, includesRights);
   if (reason !== undefined) return reason;
   if (manifest === undefined) return "no-manifest";
   if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
@@ -42,7 +42,7 @@ export function findUnadoptable(
 }
 
 /** Whether kustomize or Helm produced a manifest. */
-export function isBuilt({ place, rendering }: Manifest): boolean {
+export function isBuilt({ location: place, rendering }: Manifest): boolean {
   return KUSTOMIZATION_FILE.test(place.file) || rendering?.isBuilt === true;
 }
 
@@ -68,7 +68,7 @@ export interface LocatedDrift<D extends AdoptableDrift> {
   readonly file: string;
 }
 
-interface SortedDrifts<D extends AdoptableDrift> {
+interface ClassifiedDrifts<D extends AdoptableDrift> {
   readonly plain: LocatedDrift<D>[];
   readonly built: LocatedDrift<D>[];
   readonly refused: UnadoptedDrift<D>[];
@@ -78,7 +78,7 @@ interface SortedDrifts<D extends AdoptableDrift> {
  * Groups drifts by how they can be adopted. `findPrivate` returns the reason why a drift's values
  * must stay out of Git.
  */
-export function sortDrifts<D extends AdoptableDrift>(
+export function classifyDrifts<D extends AdoptableDrift>(
   drifts: readonly D[],
   manifests: readonly Manifest[],
   {
@@ -88,31 +88,32 @@ export function sortDrifts<D extends AdoptableDrift>(
     readonly includesRights: boolean;
     readonly findPrivate: (drift: D) => UnadoptedReason | undefined;
   },
-): SortedDrifts<D> {
+): ClassifiedDrifts<D> {
   const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
-  const sorted: SortedDrifts<D> = { plain: [], built: [], refused: [] };
+  const classified: ClassifiedDrifts<D> = { plain: [], built: [], refused: [] };
   for (const drift of drifts) {
     const manifest = byKey.get(objectKey(drift.id));
     if (manifest === undefined) {
-      sorted.refused.push({ drift, reason: "no-manifest" });
+      classified.refused.push({ drift, reason: "no-manifest" });
       continue;
     }
-    const { file, line } = manifest.place;
+    const { file, line } = manifest.location;
     const reason = findUnadoptable(drift, { manifest, includesRights }) ?? findPrivate(drift);
-    if (reason === undefined) sorted[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
-    else sorted.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
+    if (reason === undefined)
+      classified[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
+    else classified.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
   }
-  return sorted;
+  return classified;
 }
 
 /** Reasons that depend on the drift alone, not on its manifest. */
-function reasonAgainst(
+function findExclusion(
   drift: AdoptableDrift,
   includesRights: boolean,
 ): UnadoptedReason | undefined {
   const { id, live } = drift;
   if (id.kind === "Secret" && id.group === "") return "secret";
-  if (RIGHTS.has(id.group) && !includesRights) return "rights";
+  if (PERMISSION_GROUPS.has(id.group) && !includesRights) return "rights";
   const size = live === undefined ? 0 : canonicalText(live).length;
   const byClass = BY_CLASS.get(drift.class);
   return byClass ?? (size > VALUE_MAX ? "too-large" : reasonOfPath(parsePath(drift.path), drift));
@@ -123,15 +124,15 @@ function reasonOfPath(
   { live, desired }: AdoptableDrift,
 ): UnadoptedReason | undefined {
   if (path === undefined || path.length === 0) return "unclear-path";
-  if (live !== undefined && mayLackDigits(live)) return "no-safe-edit";
-  return namesControlKey(path) || changesControlKeys(live, desired) ? "control-key" : undefined;
+  if (live !== undefined && mayLosePrecision(live)) return "no-safe-edit";
+  return pathHasControlKey(path) || changesControlKeys(live, desired) ? "control-key" : undefined;
 }
 
 /** JSON parsing rounds numbers beyond 2^53, so the exact live value is unknown. */
-function mayLackDigits(value: Json): boolean {
+function mayLosePrecision(value: Json): boolean {
   if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
-  if (isJsonList(value)) return value.some(mayLackDigits);
-  return isJsonObject(value) && Object.values(value).some(mayLackDigits);
+  if (isJsonList(value)) return value.some(mayLosePrecision);
+  return isJsonObject(value) && Object.values(value).some(mayLosePrecision);
 }
 
 /** Drift classes that have no field value to adopt. */
@@ -145,10 +146,10 @@ const BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
  * Whether the manifest already has a drift's live value, because it was adopted and not yet
  * applied.
  */
-export function isSaidByGit(
+export function isAlreadyInGit(
   { path, live }: Pick<AdoptableDrift, "path" | "live">,
   { body }: Manifest,
 ): boolean {
   const steps = parsePath(path);
-  return steps !== undefined && steps.length > 0 && says(body, steps, live);
+  return steps !== undefined && steps.length > 0 && hasValueAt(body, steps, live);
 }

@@ -79,7 +79,7 @@ function isNeverAdopted(name: string): boolean {
 }
 
 /** Whether a path goes through a label or annotation that controls Lockstep. */
-export function namesControlKey(path: FieldPath): boolean {
+export function pathHasControlKey(path: FieldPath): boolean {
   return path.some((element) => element.kind === "field" && isNeverAdopted(element.name));
 }
 
@@ -112,7 +112,7 @@ export function withoutControlKeys(value: Json): Json {
 /**
  * Whether a body has the live value at a path. If `live` is `undefined`, the path must be absent.
  */
-export function says(body: Json, path: FieldPath, live: Json | undefined): boolean {
+export function hasValueAt(body: Json, path: FieldPath, live: Json | undefined): boolean {
   const { left, value } = followPath(body, path);
   return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
 }

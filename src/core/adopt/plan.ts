@@ -1,5 +1,5 @@
 import { groupBy } from "../base/group-by.ts";
-import type { Manifest, WrittenManifest } from "../manifest/manifest.ts";
+import type { Manifest, ParsedManifest } from "../manifest/manifest.ts";
 import { parseFile } from "../manifest/parsing/file.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
 import { parsePath } from "../ownership/fields/path.ts";
@@ -11,10 +11,10 @@ import type {
   UnadoptedDrift,
   UnadoptedReason,
 } from "./adoption.ts";
-import type { Wish } from "./changes.ts";
-import { editParts, type ReadFile } from "./document-edits.ts";
+import type { FieldEdit } from "./changes.ts";
+import { editParts, type ParsedTextFile } from "./document-edits.ts";
 import { findUnadoptable, isBuilt } from "./eligibility.ts";
-import { READING_MAX, type ReadingBudget } from "./reading-budget.ts";
+import { PARSE_BUDGET_MAX, type ParseBudget } from "./reading-budget.ts";
 
 /** The largest file that is edited, in characters. */
 const TEXT_MAX = 1024 * 1024;
@@ -25,9 +25,9 @@ const TEXT_MAX = 1024 * 1024;
  */
 export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
-  const told = request.drifts.map((drift) => askFor(drift, request, manifests));
-  const asked = told.flatMap((each) => ("wish" in each ? [each] : []));
-  const byFile = groupBy(asked, ({ manifest }) => manifest.place.file);
+  const requests = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
+  const driftEdits = requests.flatMap((each) => ("wish" in each ? [each] : []));
+  const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
   const files = new Map<string, string>();
   const edited = new Map<D, AdoptedDrift<D>>();
   const refused = new Map<D, UnadoptedDrift<D>>();
@@ -37,14 +37,14 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
       for (const each of ofFile) refused.set(each.drift, refuse(each, first));
       continue;
     }
-    const done = editAsked(file, first, ofFile, request.budget);
+    const done = editDriftsInFile(file, first, ofFile, request.budget);
     if (done.text !== first.text) files.set(file, done.text);
-    for (const answer of done.answers) {
-      if ("reason" in answer) refused.set(answer.drift, answer);
-      else edited.set(answer.drift, answer);
+    for (const result of done.answers) {
+      if ("reason" in result) refused.set(result.drift, result);
+      else edited.set(result.drift, result);
     }
   }
-  for (const each of told) if ("reason" in each) refused.set(each.drift, each);
+  for (const each of requests) if ("reason" in each) refused.set(each.drift, each);
   return {
     files,
     edited: request.drifts.flatMap((drift) => edited.get(drift) ?? []),
@@ -68,17 +68,17 @@ export function joinAdoptions<D extends AdoptableDrift>(
   };
 }
 
-interface Asked<D extends AdoptableDrift> {
+interface DriftEdit<D extends AdoptableDrift> {
   readonly drift: D;
   readonly manifest: Manifest;
-  readonly wish: Wish;
+  readonly wish: FieldEdit;
 }
 
-function askFor<D extends AdoptableDrift>(
+function driftEditOf<D extends AdoptableDrift>(
   drift: D,
   request: AdoptionRequest<D>,
   manifests: ReadonlyMap<ObjectKey, Manifest>,
-): Asked<D> | UnadoptedDrift<D> {
+): DriftEdit<D> | UnadoptedDrift<D> {
   const manifest = manifests.get(objectKey(drift.id));
   const includesRights = request.includesRights === true;
   const reason = findUnadoptable(drift, { manifest, includesRights });
@@ -96,36 +96,39 @@ function refuse<D extends AdoptableDrift>(
   { drift, manifest }: { readonly drift: D; readonly manifest: Manifest },
   reason: UnadoptedReason,
 ): UnadoptedDrift<D> {
-  return { drift, reason, file: manifest.place.file, line: manifest.place.line };
+  return { drift, reason, file: manifest.location.file, line: manifest.location.line };
 }
 
-function readFile(path: string, text: string | undefined): ReadFile | UnadoptedReason {
+function readFile(path: string, text: string | undefined): ParsedTextFile | UnadoptedReason {
   if (text === undefined) return "no-file";
   if (text.length > TEXT_MAX) return "too-large";
   const parsed = parseFile({ path, text });
   return parsed.ok ? { text, manifests: parsed.value.manifests } : "no-safe-edit";
 }
 
-function editAsked<D extends AdoptableDrift>(
+function editDriftsInFile<D extends AdoptableDrift>(
   file: string,
-  first: ReadFile,
-  asked: readonly Asked<D>[],
-  shared: ReadingBudget | undefined,
+  first: ParsedTextFile,
+  driftEdits: readonly DriftEdit<D>[],
+  shared: ParseBudget | undefined,
 ): { readonly text: string; readonly answers: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
   const byName = groupBy(first.manifests, ({ id }) => nameOf(id));
-  const placed = asked.map((each) => ({ each, place: placeOf(each.manifest.id, byName) }));
-  const wishes = placed.flatMap(({ each: { wish }, place }) =>
-    place === undefined ? [] : [{ wish, place }],
+  const located = driftEdits.map((each) => ({
+    each,
+    location: locationOf(each.manifest.id, byName),
+  }));
+  const edits = located.flatMap(({ each: { wish: edit }, location: place }) =>
+    place === undefined ? [] : [{ wish: edit, location: place }],
   );
-  const room = Math.min(READING_MAX, shared?.left ?? READING_MAX);
-  const budget = { left: room };
-  const { text, outcomes } = editParts(file, first, { wishes, budget });
-  if (shared !== undefined) shared.left -= room - budget.left;
+  const allowance = Math.min(PARSE_BUDGET_MAX, shared?.left ?? PARSE_BUDGET_MAX);
+  const budget = { left: allowance };
+  const { text, outcomes } = editParts(file, first, { edits, budget });
+  if (shared !== undefined) shared.left -= allowance - budget.left;
   const left = [...outcomes];
-  const answers = placed.map(({ each, place }) => {
-    const answer = place === undefined ? undefined : left.shift();
-    if (answer === undefined) return refuse(each, "no-manifest");
-    const { outcome, line } = answer;
+  const answers = located.map(({ each, location: place }) => {
+    const result = place === undefined ? undefined : left.shift();
+    if (result === undefined) return refuse(each, "no-manifest");
+    const { outcome, line } = result;
     return outcome === "edited"
       ? { drift: each.drift, file, line }
       : { drift: each.drift, reason: outcome, file, line };
@@ -134,12 +137,12 @@ function editAsked<D extends AdoptableDrift>(
 }
 
 /** Returns `undefined` unless the file has exactly one matching object. */
-function placeOf(
+function locationOf(
   id: ObjectId,
-  byName: ReadonlyMap<ObjectKey, readonly WrittenManifest[]>,
-): WrittenManifest["place"] | undefined {
-  const found = (byName.get(nameOf(id)) ?? []).filter((each) => isMeant(each.id, id));
-  return found.length === 1 ? found[0]?.place : undefined;
+  byName: ReadonlyMap<ObjectKey, readonly ParsedManifest[]>,
+): ParsedManifest["location"] | undefined {
+  const found = (byName.get(nameOf(id)) ?? []).filter((each) => matchesId(each.id, id));
+  return found.length === 1 ? found[0]?.location : undefined;
 }
 
 function nameOf(id: ObjectId): ObjectKey {
@@ -147,7 +150,7 @@ function nameOf(id: ObjectId): ObjectKey {
 }
 
 /** A manifest may omit its namespace. */
-function isMeant(written: ObjectId, id: ObjectId): boolean {
+function matchesId(written: ObjectId, id: ObjectId): boolean {
   const namespace = written.namespace === "" ? id.namespace : written.namespace;
   return objectKey({ ...written, namespace }) === objectKey(id);
 }

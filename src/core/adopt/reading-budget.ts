@@ -1,5 +1,5 @@
 import { haveSameItems } from "../base/memoize.ts";
-import type { WrittenManifest } from "../manifest/manifest.ts";
+import type { ParsedManifest } from "../manifest/manifest.ts";
 import { parseFile } from "../manifest/parsing/file.ts";
 import { objectKey } from "../object/object-id.ts";
 import { type OpenText, openText } from "./text/document.ts";
@@ -8,22 +8,22 @@ import { type OpenText, openText } from "./text/document.ts";
  * The characters that may still be parsed. Parsing to verify edits takes most of an adoption's
  * time.
  */
-export interface ReadingBudget {
+export interface ParseBudget {
   left: number;
 }
 
 /** The characters that may be parsed for one file, which takes a few seconds at most. */
-export const READING_MAX = 8 * 1024 * 1024;
+export const PARSE_BUDGET_MAX = 8 * 1024 * 1024;
 
 /** A text with its YAML documents and manifests. */
-export interface ReadText {
+export interface ParsedSource {
   readonly path: string;
   readonly open: OpenText;
-  readonly manifests: readonly WrittenManifest[];
+  readonly manifests: readonly ParsedManifest[];
 }
 
 /** Calls `openText` and charges the budget. */
-export function openAgain(text: string, budget: ReadingBudget): OpenText | undefined {
+export function openWithBudget(text: string, budget: ParseBudget): OpenText | undefined {
   budget.left -= text.length;
   return openText(text);
 }
@@ -35,8 +35,8 @@ export function openAgain(text: string, budget: ReadingBudget): OpenText | undef
 export function readManifests(
   path: string,
   text: string,
-  budget: ReadingBudget,
-): readonly WrittenManifest[] | undefined {
+  budget: ParseBudget,
+): readonly ParsedManifest[] | undefined {
   budget.left -= text.length;
   const parsed = parseFile({ path, text });
   return parsed.ok ? parsed.value.manifests : undefined;
@@ -44,8 +44,8 @@ export function readManifests(
 
 /** Whether two versions of a file have the same objects in the same order. */
 export function haveSameIds(
-  old: readonly WrittenManifest[],
-  read: readonly WrittenManifest[],
+  old: readonly ParsedManifest[],
+  read: readonly ParsedManifest[],
 ): boolean {
   return haveSameItems(
     old.map(({ id }) => objectKey(id)),

@@ -59,12 +59,12 @@ export class ClusterError extends AgentError {
   constructor(
     code: ClusterErrorCode,
     message: string,
-    why: { readonly cause?: unknown; readonly retryAfterMs?: number | undefined } = {},
+    details: { readonly cause?: unknown; readonly retryAfterMs?: number | undefined } = {},
   ) {
-    super(message, { cause: why.cause });
+    super(message, { cause: details.cause });
     this.code = code;
     this.retry = CLUSTER_RETRY[code];
-    this.retryAfterMs = why.retryAfterMs;
+    this.retryAfterMs = details.retryAfterMs;
   }
 }
 
@@ -155,17 +155,17 @@ export class ForgeError extends AgentError {
   constructor(
     code: ForgeErrorCode,
     message: string,
-    why: {
+    details: {
       readonly cause?: unknown;
       readonly retryAtMs?: number | undefined;
       readonly httpStatus?: number;
     } = {},
   ) {
-    super(message, { cause: why.cause });
+    super(message, { cause: details.cause });
     this.code = code;
     this.retry = FORGE_RETRY[code];
-    this.retryAtMs = why.retryAtMs;
-    this.httpStatus = why.httpStatus;
+    this.retryAtMs = details.retryAtMs;
+    this.httpStatus = details.httpStatus;
   }
 }
 

@@ -4,7 +4,7 @@ import { truncate } from "./text.ts";
 const MASK = "(credentials)";
 
 /** Patterns of credentials, each with its replacement. All match in linear time. */
-const SHAPES: readonly { readonly shape: RegExp; readonly left: string }[] = [
+const CREDENTIAL_PATTERNS: readonly { readonly shape: RegExp; readonly left: string }[] = [
   // The user information of a URL: everything up to the last `@` of the authority (RFC 3986, section 3.2).
   { shape: /\b([a-z][a-z0-9+.-]{0,30}:\/\/)[^\s/?#"'<>]*@/gi, left: `$1${MASK}@` },
   // The user information in a data source name of Go's MySQL driver.
@@ -41,22 +41,25 @@ const PAIR =
  * Every pattern contains one of these characters. Most texts are short words without any, and skip
  * the patterns.
  */
-const MAY_HOLD = /[\s:=_.-]/;
+const SEPARATOR = /[\s:=_.-]/;
 
 /**
  * Masks anything that looks like a credential: in URLs, headers and assignments, known token
  * formats, and private keys.
  */
 export function maskCredentials(text: string): string {
-  if (!MAY_HOLD.test(text)) return text;
-  const masked = SHAPES.reduce((rest, { shape, left }) => rest.replaceAll(shape, left), text);
+  if (!SEPARATOR.test(text)) return text;
+  const masked = CREDENTIAL_PATTERNS.reduce(
+    (rest, { shape, left }) => rest.replaceAll(shape, left),
+    text,
+  );
   return maskAfter(maskAfter(masked, ASSIGNMENT), PAIR);
 }
 
 const SHORT_TEXT_MAX = 40;
 
 /** Masks and shortens an untrusted value for use in a message. */
-export function shortText(text: string): string {
+export function maskedExcerpt(text: string): string {
   const masked = maskCredentials(text);
   return truncate(masked, SHORT_TEXT_MAX);
 }
@@ -64,7 +67,7 @@ export function shortText(text: string): string {
 const TEXT_MAX = 1024;
 
 /** Masks an untrusted name and limits its length. */
-export function showText(text: string): string {
+export function maskedName(text: string): string {
   const masked = maskCredentials(text);
   return truncate(masked, TEXT_MAX);
 }

@@ -74,10 +74,10 @@ function stepText(step: string | number): string {
  * @see https://www.unicode.org/reports/tr36/#Bidirectional_Text_Spoofing
  */
 export function visibleText(text: string): string {
-  return text.replaceAll(/[\p{Cc}\p{Cf}\p{Co}\p{Cs}\u2028\u2029]/gu, writeOut);
+  return text.replaceAll(/[\p{Cc}\p{Cf}\p{Co}\p{Cs}\u2028\u2029]/gu, escapeInvisible);
 }
 
-function writeOut(character: string): string {
+function escapeInvisible(character: string): string {
   if (character === "\n") return "\\n";
   if (character === "\t") return "\\t";
   const code = (character.codePointAt(0) ?? 0).toString(16);

@@ -1,4 +1,4 @@
-const FORM =
+const RFC_3339 =
   /^(\d{4}-\d\d-(\d\d))T((?:[01]\d|2[0-3]):[0-5]\d):([0-5]\d|60)(?:\.(\d{1,9}))?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/i;
 
 /**
@@ -7,7 +7,7 @@ const FORM =
  * @see https://www.rfc-editor.org/rfc/rfc3339#section-5.6
  */
 export function parseTime(text: string): number | undefined {
-  const found = FORM.exec(text);
+  const found = RFC_3339.exec(text);
   if (found === null) return undefined;
   const [, date = "", day, minute, second, fraction = "", offset = ""] = found;
   // Date reads February 30 as a day in March.

@@ -24,7 +24,7 @@ export interface AgentConfig extends Without<WrittenConfig, "cluster" | "stacks"
 }
 
 /** The listener for Git webhooks. Exactly one of `secretFile` and `secretEnv` is set. */
-export type HooksConfig = NonNullable<AgentConfig["agent"]["hooks"]>;
+export type WebhooksConfig = NonNullable<AgentConfig["agent"]["hooks"]>;
 
 export type ExternalHost = RemoteHost;
 
@@ -89,7 +89,7 @@ interface ReportsConfig
   extends Without<WrittenStack["reports"], "every" | "offer" | "pullRequest"> {
   readonly everyMs: number;
   /** How long a reverted manual edit stays in the pull request. */
-  readonly offerMs: number;
+  readonly proposalMs: number;
   readonly pullRequest: PullRequestConfig | undefined;
 }
 
@@ -113,10 +113,10 @@ export type GitHubAppConfig = Immutable<NonNullable<WrittenStack["source"]["gith
   Pick<PullRequestConfig, "api" | "repository" | "caFile">;
 
 /** An entry of `health`. Each kind appears at most once. */
-export type WrittenHealth = StackConfig["health"][number];
+export type HealthConfig = StackConfig["health"][number];
 
 /** An entry of `ignore`. */
-export type WrittenIgnoreRule = StackConfig["ignore"][number];
+export type IgnoreRuleConfig = StackConfig["ignore"][number];
 
 /** Compiles an entry of `ownership.allow`. Validation has already checked its `manager` pattern. */
 export function compileAllowRule(written: StackConfig["ownership"]["allow"][number]): AllowRule {

@@ -6,7 +6,7 @@ import { type ObjectId } from "../object/object-id.ts";
 import { findRemovedPaths } from "../ownership/dropped-paths.ts";
 import { differenceSets, nodeAt, pathsOf, unionAll } from "../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
-import { withoutPlaces } from "../plan/desired/request-body.ts";
+import { withoutPaths } from "../plan/desired/request-body.ts";
 import { type PendingChange, type WriteStep } from "../plan/model/plan.ts";
 import { replacesPods } from "../plan/result/pod-replacement.ts";
 import { type DiffOptions, diffFields } from "./fields.ts";
@@ -15,7 +15,10 @@ import { type DiffOptions, diffFields } from "./fields.ts";
 export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff | undefined {
   const { applied, wanted, live } = change;
   return (
-    applied && { source: "git", fields: diffFields(applied, wanted, optionsOf(id, change, [live])) }
+    applied && {
+      source: "git",
+      fields: diffFields(applied, wanted, diffOptions(id, change, [live])),
+    }
   );
 }
 
@@ -27,28 +30,28 @@ export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff |
  */
 export function diffChange(
   change: PendingChange & { readonly step: WriteStep },
-  tried: JsonObject | undefined,
+  dryRun: JsonObject | undefined,
   { manager, secrets }: { readonly manager: string; readonly secrets: SecretValues },
 ): Pick<ObjectStatus, "diff" | "restartsPods"> {
   const { live, step } = change;
   const { id } = step.ref;
-  const options = optionsOf(id, change, [live, tried]);
+  const options = diffOptions(id, change, [live, dryRun]);
   // Leave out the server's defaults, which would bury what the author wrote.
   if (live === undefined) {
     return {
-      diff: { source: "git", isNew: true, fields: diffFields(undefined, step.intent, options) },
+      diff: { source: "git", isNew: true, fields: diffFields(undefined, step.desired, options) },
     };
   }
-  if (tried === undefined) {
+  if (dryRun === undefined) {
     return {
       diff: diffManifests(id, change) ?? {
         source: "git",
-        fields: diffFields(undefined, step.intent, options),
+        fields: diffFields(undefined, step.desired, options),
       },
     };
   }
-  const after = afterTransfer(tried, step, manager);
-  const replaces = replacesPods(id, { live: after, intent: undefined, takenBack: [] });
+  const after = afterTransfer(dryRun, step, manager);
+  const replaces = replacesPods(id, { live: after, desired: undefined, takenBack: [] });
   // Only old values that are not in Git are masked. Masking new ones would let an author test
   // guesses of a secret.
   const inGit = JSON.stringify(change.applied ?? null);
@@ -63,7 +66,7 @@ export function diffChange(
   };
 }
 
-function optionsOf(
+function diffOptions(
   id: ObjectId,
   change: PendingChange,
   served: DiffOptions["served"],
@@ -79,21 +82,21 @@ function optionsOf(
 
 /** A dry run keeps the fields of other managers that the real write first takes over and then removes. */
 function afterTransfer(
-  tried: JsonObject,
+  dryRun: JsonObject,
   { transfer, expected }: WriteStep,
   manager: string,
 ): JsonObject {
   const managedFields = transfer.find(({ path }) => path === "/metadata/managedFields")?.value;
-  if (managedFields === undefined) return tried;
-  const [before, after] = [tried, { metadata: { managedFields } }].map((object) =>
+  if (managedFields === undefined) return dryRun;
+  const [before, after] = [dryRun, { metadata: { managedFields } }].map((object) =>
     readManagerEntries(object).entries.flatMap((each) =>
       isOwnEntry(each, manager) ? [] : [each.fields],
     ),
   );
   const kept = unionAll(after ?? []);
   const removed = findRemovedPaths(differenceSets(unionAll(before ?? []), kept), expected);
-  return withoutPlaces(
-    tried,
+  return withoutPaths(
+    dryRun,
     pathsOf(removed).filter((path) => nodeAt(kept, path) === undefined),
   );
 }

@@ -30,7 +30,7 @@ const BOOKKEEPING: ReadonlySet<string> = new Set([
 const PREFIXES = Object.values(CONTROL_PREFIXES);
 
 /** The fields of a Secret that hold none of its data. */
-const OPEN_IN_SECRET = /^\/(?:type|immutable|metadata\/labels)(?:\/|$)/;
+const NON_SECRET_FIELDS = /^\/(?:type|immutable|metadata\/labels)(?:\/|$)/;
 
 export interface DiffOptions {
   readonly id: ObjectId;
@@ -70,8 +70,10 @@ export function diffFields(
       : path;
     return {
       path: showPath(options.mask?.(shown) ?? shown),
-      ...(old === undefined ? {} : { before: masked(old, path, options) }),
-      ...(difference.after === undefined ? {} : { after: masked(difference.after, path, options) }),
+      ...(old === undefined ? {} : { before: maskField(old, path, options) }),
+      ...(difference.after === undefined
+        ? {}
+        : { after: maskField(difference.after, path, options) }),
     };
   });
 }
@@ -119,12 +121,14 @@ function withoutBookkeeping(object: JsonObject): JsonObject {
   );
 }
 
-function masked(value: Json, path: string, { id, isSensitive, mask }: DiffOptions): Json {
+function maskField(value: Json, path: string, { id, isSensitive, mask }: DiffOptions): Json {
   function maskText(text: string): string {
     return maskCredentials(mask?.(text) ?? text);
   }
   const isSecret = kindKey(id) === "Secret";
-  const isHidden = isSensitive ? path !== "/spec/replicas" : isSecret && !OPEN_IN_SECRET.test(path);
+  const isHidden = isSensitive
+    ? path !== "/spec/replicas"
+    : isSecret && !NON_SECRET_FIELDS.test(path);
   if (!isHidden) return maskValue(path, mask === undefined ? value : mapTexts(value, mask));
   const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
   return showsKeys

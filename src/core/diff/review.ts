@@ -6,7 +6,7 @@ import {
   type StackStatus,
 } from "../documents/status-document.ts";
 import { explainHeld } from "../messages/blockers.ts";
-import { type Naming, nameObjects } from "../messages/objects.ts";
+import { nameObjects, type ObjectNamer } from "../messages/objects.ts";
 import { reasonInfo } from "../rollout/reasons.ts";
 
 /** Something that would stop a sync, or a part of it. */
@@ -19,7 +19,7 @@ export interface Failure {
 
 /** A plan, arranged for a reviewer. */
 export interface Review {
-  readonly name: Naming;
+  readonly name: ObjectNamer;
   /** In rollout order. */
   readonly changes: readonly ObjectStatus[];
   readonly orphans: StackStatus["orphans"];

@@ -49,9 +49,9 @@ const field = z.object({
 });
 export type FieldBlame = Published<typeof field>;
 
-const place = field.pick({ path: true, where: true, value: true });
+const fieldValue = field.pick({ path: true, where: true, value: true });
 
-const unowned = place.extend({
+const unowned = fieldValue.extend({
   desired: redacted,
   /** The rule or controller that makes the path unmanaged. */
   why: z.string(),

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Published } from "./published-schemas.ts";
 import { driftSchema, stackSchema } from "./status-document.ts";
 
-const words = z.object({
+const explanation = z.object({
   /** Who did what where: `kubectl-edit changed spec.replicas from 3 to 5`. */
   what: z.string(),
   /** The path in readable form; empty for the whole object. */
@@ -19,7 +19,7 @@ const difference = driftSchema.extend({
   state: z.enum(["present", "past"]),
   /** Whether it makes `lockstep drift` end with exit code 1. */
   open: z.boolean(),
-  words,
+  words: explanation,
 });
 export type Difference = Published<typeof difference>;
 

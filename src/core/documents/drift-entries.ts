@@ -42,10 +42,10 @@ export function compareNewest(a: DriftStatus, b: DriftStatus): number {
 }
 
 /** Reports omit the time of the next revert, because it changes without any new drift. */
-export function withoutRevertTime<Told extends { readonly nextRevertAt?: string }>(
-  told: Told,
-): Omit<Told, "nextRevertAt"> {
-  const { nextRevertAt: _, ...rest } = told;
+export function withoutRevertTime<Entry extends { readonly nextRevertAt?: string }>(
+  entry: Entry,
+): Omit<Entry, "nextRevertAt"> {
+  const { nextRevertAt: _, ...rest } = entry;
   return rest;
 }
 

@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { UNADOPTED_REASONS } from "../adopt/adoption.ts";
 import type { Json } from "../object/json.ts";
-import { type RedactedValue, redactAgain } from "./redaction.ts";
+import { type RedactedValue, redactStored } from "./redaction.ts";
 
 /** A redacted value. It is redacted again when parsed. */
-export const redacted = z.json().transform(redactAgain);
+export const redacted = z.json().transform(redactStored);
 
 /** Why a live value cannot be adopted. */
 export const unadoptedReason = z.enum(UNADOPTED_REASONS);

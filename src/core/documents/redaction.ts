@@ -1,6 +1,6 @@
 import { WITHHELD } from "../base/credential-names.ts";
 import { utf8Size } from "../base/encoding.ts";
-import { maskCredentials, showText } from "../base/masking.ts";
+import { maskCredentials, maskedName } from "../base/masking.ts";
 import { isCredentialPath, maskValue } from "../object/credentials.ts";
 import {
   canonicalText,
@@ -31,7 +31,7 @@ const DEPTH_MAX = 32;
  * Fields of a Secret that hold no secret data. Annotations can, because some tools store a copy of
  * the object there.
  */
-const OPEN_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "type", "immutable"]);
+const NON_SECRET_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "type", "immutable"]);
 
 /**
  * Redacts a value for display.
@@ -39,22 +39,23 @@ const OPEN_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "type", 
  * @param location The object, and a path as in `Drift`. The path is empty for the whole object.
  */
 export function redactValue(
-  place: { readonly id: ObjectId; readonly path: string; readonly isSensitive?: boolean },
+  location: { readonly id: ObjectId; readonly path: string; readonly isSensitive?: boolean },
   value: Json | undefined,
 ): RedactedValue {
   if (value === undefined) return null;
-  const isSecret = place.id.kind === "Secret" && place.id.group === "";
+  const isSecret = location.id.kind === "Secret" && location.id.group === "";
   // The number of replicas shows in every rollout anyway.
-  if (place.isSensitive === true && place.path !== "/spec/replicas") return redactAgain(WITHHELD);
-  const shown = isSecret ? redactSecret(escapedSegments(place.path), value) : value;
-  return redactAgain(maskValue(place.path, shown));
+  if (location.isSensitive === true && location.path !== "/spec/replicas")
+    return redactStored(WITHHELD);
+  const shown = isSecret ? redactSecret(escapedSegments(location.path), value) : value;
+  return redactStored(maskValue(location.path, shown));
 }
 
 /**
  * Masks credentials and limits the size. Values from a stored document need this too, because users
  * can edit the document.
  */
-export function redactAgain(value: Json): RedactedValue {
+export function redactStored(value: Json): RedactedValue {
   const masked = maskLeaves(value, 0);
   const text = typeof masked === "string" ? masked : canonicalText(masked);
   const sizeBytes = utf8Size(text);
@@ -70,7 +71,7 @@ export function redactAgain(value: Json): RedactedValue {
 function redactSecret(path: readonly string[], value: Json): Json {
   const [field, inner] = path;
   if (field === undefined) return redactMembers(path, value);
-  if (OPEN_FIELDS.has(field)) return value;
+  if (NON_SECRET_FIELDS.has(field)) return value;
   if (field !== "metadata" || inner === "annotations") return WITHHELD;
   return inner === undefined ? redactMembers(path, value) : value;
 }
@@ -95,11 +96,11 @@ function maskLeaves(value: Json, depth: number): Json {
 
 function cutText(text: string, sizeBytes: number): string {
   const note = `… (cut, ${sizeBytes} bytes)`;
-  let left = BYTES_MAX - utf8Size(note);
+  let bytesLeft = BYTES_MAX - utf8Size(note);
   let end = 0;
   for (const character of text) {
-    left -= utf8Size(character);
-    if (left < 0) break;
+    bytesLeft -= utf8Size(character);
+    if (bytesLeft < 0) break;
     end += character.length;
   }
   return text.slice(0, end) + note;
@@ -112,7 +113,7 @@ function cutText(text: string, sizeBytes: number): string {
 export function showPath(pointer: string): string {
   const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
   const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(maskStep);
-  return showText(pointerOf(steps));
+  return maskedName(pointerOf(steps));
 }
 
 function maskStep(step: string): string {
@@ -134,8 +135,8 @@ export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" |
   return {
     ...entry,
     path: showPath(path),
-    desired: redactAgain(maskValue(path, desired)),
-    live: redactAgain(maskValue(path, live)),
+    desired: redactStored(maskValue(path, desired)),
+    live: redactStored(maskValue(path, live)),
   };
 }
 
@@ -143,12 +144,12 @@ export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" |
  * Masks credentials in a blocker. It quotes the target's status, which may contain a URL with a
  * password.
  */
-export function maskBlocker<Said extends Pick<BlockerStatus, "want" | "have" | "note">>(
-  said: Said,
-): Said {
-  const { want, have, note } = said;
+export function maskBlocker<Entry extends Pick<BlockerStatus, "want" | "have" | "note">>(
+  entry: Entry,
+): Entry {
+  const { want, have, note } = entry;
   return {
-    ...said,
+    ...entry,
     want: maskCredentials(want),
     have: maskCredentials(have),
     ...(note === undefined ? {} : { note: maskCredentials(note) }),
@@ -159,6 +160,6 @@ export function maskBlocker<Said extends Pick<BlockerStatus, "want" | "have" | "
  * Masks credentials in a message from a server or controller, which may quote a URL with a
  * password.
  */
-export function maskMessage<Said extends { readonly message: string }>(said: Said): Said {
-  return { ...said, message: maskCredentials(said.message) };
+export function maskMessage<Entry extends { readonly message: string }>(entry: Entry): Entry {
+  return { ...entry, message: maskCredentials(entry.message) };
 }

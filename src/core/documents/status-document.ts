@@ -263,13 +263,13 @@ export const orphanSchema = z.object({
 });
 export type OrphanStatus = Published<typeof orphanSchema>;
 
-const problem = z.object({
+const validationError = z.object({
   where: z.string(),
   what: z.string(),
   expected: z.string(),
 });
 
-const refusal = z.object({
+const apiError = z.object({
   /** The object's id; empty for an error of the whole stack. */
   id: z.string(),
   code: z.string(),
@@ -277,7 +277,7 @@ const refusal = z.object({
   /** What failed, for an error of the whole stack. `reports` is the report branch. */
   service: z.enum(["cluster", "repository", "reports", "forge"]).exactOptional(),
 });
-export type RefusalStatus = Published<typeof refusal>;
+export type ErrorStatus = Published<typeof apiError>;
 
 const leftOut = z.object({
   count: z.int(),
@@ -383,11 +383,11 @@ export const stackSchema = z.object({
   fights: z.array(fightSchema),
   orphans: z.array(orphanSchema),
   cycles: z.array(z.array(z.string())),
-  problems: z.array(problem),
+  problems: z.array(validationError),
   lints: z.array(z.object({ where: z.string(), what: z.string() })),
   /** Files of the active revision that yield no Kubernetes objects. Absent if there are none. */
   leftOut: leftOut.exactOptional(),
-  refusals: z.array(refusal),
+  refusals: z.array(apiError),
   /**
    * Restarts for a changed Secret or ConfigMap, newest first. Bounded, and absent if there were
    * none.

@@ -27,7 +27,7 @@ export function isSettled(object: ObjectStatus): boolean {
  * Whether validation errors kept the newest commit from being applied. Errors in the active
  * revision hold only their component.
  */
-export function isTipRefused({
+export function isTipRejected({
   problems,
   revision,
   tip,

@@ -24,14 +24,14 @@ import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath, type PathElement } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
-import { standingOf } from "../ownership/rules/allow-rules.ts";
+import { managerRoleOf } from "../ownership/rules/allow-rules.ts";
 import { type Move, rebasePaths } from "../ownership/transfer.ts";
 import { attributeValue } from "./attribution.ts";
 import {
-  type DriftScene,
+  type DriftAnalysis,
   type FoundDrift,
   isAllowedOwner,
-  isLeftAlone,
+  isExemptPath,
   ownersOf,
 } from "./context.ts";
 
@@ -43,17 +43,20 @@ import {
  * If neither the last applied nor the pending desired object is known, an addition looks the same
  * as an overwritten field. It is then reported as `changed`, with nothing to transfer.
  */
-export function findAdded(scene: DriftScene): readonly FoundDrift[] {
-  const added = addedByEntry(scene);
+export function findAdded(analysis: DriftAnalysis): readonly FoundDrift[] {
+  const added = addedByEntry(analysis);
   const all = unionAll(added.map(({ paths }) => paths));
-  return chooseWholePaths(scene, all).map((path) => describe(scene, path, added));
+  return chooseWholePaths(analysis, all).map((path) => describe(analysis, path, added));
 }
 
-function addedByEntry(scene: DriftScene): readonly Move[] {
-  const kept = keptByOthers(scene);
-  return scene.entries
-    .filter((entry) => mayAdd(scene, entry))
-    .map((entry) => ({ entry, paths: addedBelow({ scene, entry, kept }, entry.fields, []) }))
+function addedByEntry(analysis: DriftAnalysis): readonly Move[] {
+  const kept = ownedByAllowed(analysis);
+  return analysis.entries
+    .filter((entry) => mayAdd(analysis, entry))
+    .map((entry) => ({
+      entry,
+      paths: addedBelow({ scene: analysis, entry, kept }, entry.fields, []),
+    }))
     .filter(({ paths }) => !isEmptySet(paths));
 }
 
@@ -62,33 +65,33 @@ function addedByEntry(scene: DriftScene): readonly Move[] {
  * Git omits are left to others. An Apply entry under an earlier name of Lockstep is migrated whole
  * instead.
  */
-function mayAdd(scene: DriftScene, entry: ManagerEntry): boolean {
-  const standing = standingOf(entry, scene.input.rules);
-  const isForeign = standing === "other" || standing === "legacy";
-  return isForeign && entry.subresource === "" && !isEarlierApply(scene, entry);
+function mayAdd(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
+  const role = managerRoleOf(entry, analysis.input.rules);
+  const isForeign = role === "other" || role === "legacy";
+  return isForeign && entry.subresource === "" && !isEarlierApply(analysis, entry);
 }
 
 /**
  * The paths owned by Lockstep, through subresources, or by allowed managers. None of them is an
  * addition.
  */
-function keptByOthers(scene: DriftScene): FieldSet {
-  const sets = scene.entries
-    .filter((other) => !isEarlierApply(scene, other))
+function ownedByAllowed(analysis: DriftAnalysis): FieldSet {
+  const sets = analysis.entries
+    .filter((other) => !isEarlierApply(analysis, other))
     .map((other) =>
-      mayAdd(scene, other)
-        ? filterSet(other.fields, (path) => isAllowedOwner(scene, other, path))
+      mayAdd(analysis, other)
+        ? filterSet(other.fields, (path) => isAllowedOwner(analysis, other, path))
         : other.fields,
     );
   return unionAll(sets);
 }
 
-function isEarlierApply(scene: DriftScene, entry: ManagerEntry): boolean {
-  return entry.operation === "Apply" && standingOf(entry, scene.input.rules) === "legacy";
+function isEarlierApply(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
+  return entry.operation === "Apply" && managerRoleOf(entry, analysis.input.rules) === "legacy";
 }
 
-interface Ground {
-  readonly scene: DriftScene;
+interface AdditionSearch {
+  readonly scene: DriftAnalysis;
   readonly entry: ManagerEntry;
   /** The result of `ownedByAllowed`. */
   readonly kept: FieldSet;
@@ -98,10 +101,10 @@ interface Ground {
  * The paths of a set that are additions. A container counts only if everything that the entry owns
  * in it does.
  */
-function addedBelow(ground: Ground, set: FieldSet, prefix: FieldPath): FieldSet {
+function addedBelow(search: AdditionSearch, set: FieldSet, prefix: FieldPath): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const [text, node] of set.nodes) {
-    const added = addedNode(ground, node, [...prefix, node.element]);
+    const added = addedNode(search, node, [...prefix, node.element]);
     if (added.isMember || !isEmptySet(added.children)) nodes.set(text, added);
   }
   return { nodes };
@@ -111,10 +114,10 @@ function addedBelow(ground: Ground, set: FieldSet, prefix: FieldPath): FieldSet 
  * An added list item includes all its fields, even protected ones and those of other owners. The
  * server removes an item whole once no manager owns the item itself.
  */
-function addedNode(ground: Ground, node: FieldNode, path: FieldPath): FieldNode {
-  const isAdded = node.isMember && isAddition(ground, node, path);
+function addedNode(search: AdditionSearch, node: FieldNode, path: FieldPath): FieldNode {
+  const isAdded = node.isMember && isAddition(search, node, path);
   if (isAdded && node.element.kind === "key") return node;
-  const children = addedBelow(ground, node.children, path);
+  const children = addedBelow(search, node.children, path);
   const isMember = isAdded && isSameSet(children, node.children);
   return { element: node.element, isMember, children: withoutKeys(children, node.element) };
 }
@@ -137,55 +140,61 @@ function isSameSet(part: FieldSet, whole: FieldSet): boolean {
   );
 }
 
-function isAddition(ground: Ground, node: FieldNode, path: FieldPath): boolean {
-  const { scene, entry, kept } = ground;
-  if (setsPath(scene.git ?? {}, path) || isKeptByOthers(kept, path, node)) return false;
-  if (isLeftAlone(scene, formatPath(path)) || isAllowedOwner(scene, entry, path)) return false;
-  const live = resolvePath(scene.input.live, path);
-  return live.kind === "found" && !isDefault(scene, path, node, live.value);
+function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): boolean {
+  const { scene: analysis, entry, kept } = search;
+  if (setsPath(analysis.git ?? {}, path) || isOwnedByAllowed(kept, path, node)) return false;
+  if (isExemptPath(analysis, formatPath(path)) || isAllowedOwner(analysis, entry, path))
+    return false;
+  const live = resolvePath(analysis.input.live, path);
+  return live.kind === "found" && !isDefault(analysis, path, node, live.value);
 }
 
 /**
  * Whether an allowed manager owns the path or fields below it. A path with separately owned
  * children cannot be atomic.
  */
-function isKeptByOthers(kept: FieldSet, path: FieldPath, node: FieldNode): boolean {
+function isOwnedByAllowed(kept: FieldSet, path: FieldPath, node: FieldNode): boolean {
   const other = nodeAt(kept, path);
-  const isKeptInParts = (isLeaf(node) || node.element.kind === "field") && other !== undefined;
-  return (other?.isMember ?? false) || isKeptInParts;
+  const isPartlyOwned = (isLeaf(node) || node.element.kind === "field") && other !== undefined;
+  return (other?.isMember ?? false) || isPartlyOwned;
 }
 
 /**
  * Whether a dry-run create produces the value too. For a container that it produces, only the
  * contents can be additions.
  */
-function isDefault(scene: DriftScene, path: FieldPath, node: FieldNode, value: Json): boolean {
-  const { clean } = scene.input;
+function isDefault(
+  analysis: DriftAnalysis,
+  path: FieldPath,
+  node: FieldNode,
+  value: Json,
+): boolean {
+  const { clean } = analysis.input;
   if (clean === undefined) return false;
-  const there = resolvePath(clean, path);
-  if (there.kind === "missing") return false;
-  return !isLeaf(node) || isJsonEqual(there.value, value);
+  const resolved = resolvePath(clean, path);
+  if (resolved.kind === "missing") return false;
+  return !isLeaf(node) || isJsonEqual(resolved.value, value);
 }
 
-function describe(scene: DriftScene, path: FieldPath, added: readonly Move[]): FoundDrift {
+function describe(analysis: DriftAnalysis, path: FieldPath, added: readonly Move[]): FoundDrift {
   const parts = added
-    .map(({ entry, paths }) => ({ entry, paths: partAt(paths, path) }))
+    .map(({ entry, paths }) => ({ entry, paths: subsetAt(paths, path) }))
     .filter((part) => !isEmptySet(part.paths));
   const owners = parts.map((part) => part.entry);
-  const beside = ownersOf(scene, path).filter((entry) => !owners.includes(entry));
+  const contributors = ownersOf(analysis, path).filter((entry) => !owners.includes(entry));
   const text = formatPath(path);
-  const isKnown = scene.git !== undefined;
-  const moves = isKnown ? parts.flatMap((part) => movable(scene, part, text)) : [];
+  const isKnown = analysis.git !== undefined;
+  const moves = isKnown ? parts.flatMap((part) => movablePart(analysis, part, text)) : [];
   return {
     drift: {
-      id: scene.input.id,
+      id: analysis.input.id,
       class: isKnown ? "added" : "changed",
       path: text,
       desired: undefined,
-      live: valueIn(scene.input.live, path),
-      ...attributeValue(owners, beside),
+      live: valueIn(analysis.input.live, path),
+      ...attributeValue(owners, contributors),
     },
-    place: path,
+    location: path,
     concerns: "value",
     isRevertible: moves.length > 0,
     moves,
@@ -197,7 +206,7 @@ function describe(scene: DriftScene, path: FieldPath, added: readonly Move[]): F
  * The paths at or below `path`, with any added containers above it. It is empty if there is nothing
  * at `path`.
  */
-function partAt(paths: FieldSet, path: FieldPath): FieldSet {
+function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
   if (nodeAt(paths, path) === undefined) return EMPTY_SET;
   return filterSet(paths, (each) => {
     const shorter = Math.min(each.length, path.length);
@@ -211,12 +220,12 @@ function partAt(paths: FieldSet, path: FieldPath): FieldSet {
  * another apiVersion, only paths that mean the same in both versions are taken.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
-function movable(scene: DriftScene, part: Move, path: string): readonly Move[] {
+function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonly Move[] {
   const { entry } = part;
-  const { live, neverTouched, readings = new Map() } = scene.input;
-  const isUnlisted = !neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
-  if (entry.manager === "ancient-changes" && isUnlisted) return [];
-  const apiVersion = scene.own?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;
+  const { live, neverTouched, readings = new Map() } = analysis.input;
+  const isNotOptedIn = !neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
+  if (entry.manager === "ancient-changes" && isNotOptedIn) return [];
+  const apiVersion = analysis.own?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;
   const paths = rebasePaths(entry, part.paths, { apiVersion, readings });
   return isEmptySet(paths) ? [] : [{ entry, paths }];
 }
@@ -227,39 +236,39 @@ function movable(scene: DriftScene, part: Move, path: string): readonly Move[] {
  * the path of the first.
  */
 function chooseWholePaths(
-  scene: DriftScene,
+  analysis: DriftAnalysis,
   added: FieldSet,
   prefix: FieldPath = [],
 ): readonly FieldPath[] {
   return sortedNodes(added).flatMap((node) => {
     const path = [...prefix, node.element];
-    return isWhole(scene, node, path) ? [path] : chooseWholePaths(scene, node.children, path);
+    return isWhole(analysis, node, path) ? [path] : chooseWholePaths(analysis, node.children, path);
   });
 }
 
 /** Maps whose keys are independent of each other, and `metadata`, which is never reported whole. */
 const KEY_BY_KEY = ["metadata", "labels", "annotations", "data", "binaryData"];
 
-function isWhole(scene: DriftScene, node: FieldNode, path: FieldPath): boolean {
+function isWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
   const isAddedItem = node.isMember && node.element.kind === "key";
   if (isLeaf(node) || isAddedItem) return true;
-  if (isKeyByKey(node) || isSharedGround(scene, node, path)) return false;
-  const live = resolvePath(scene.input.live, path);
-  return node.isMember || (live.kind === "found" && isCovered(live.value, node));
+  if (isKeyByKey(node) || hasOtherContent(analysis, node, path)) return false;
+  const live = resolvePath(analysis.input.live, path);
+  return node.isMember || (live.kind === "found" && isFullyAdded(live.value, node));
 }
 
 /**
  * Whether a container also holds something that is not an addition: a field of another manager, one
  * from Git, or a default.
  */
-function isSharedGround(scene: DriftScene, node: FieldNode, path: FieldPath): boolean {
-  const all = nodeAt(scene.owned, path)?.children ?? EMPTY_SET;
+function hasOtherContent(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
+  const all = nodeAt(analysis.owned, path)?.children ?? EMPTY_SET;
   const isOnlyAdded = isEmptySet(differenceSets(all, node.children));
-  return !isOnlyAdded || setsPath(scene.git ?? {}, path) || isInClean(scene, path);
+  return !isOnlyAdded || setsPath(analysis.git ?? {}, path) || isInClean(analysis, path);
 }
 
-function isInClean(scene: DriftScene, path: FieldPath): boolean {
-  const { clean } = scene.input;
+function isInClean(analysis: DriftAnalysis, path: FieldPath): boolean {
+  const { clean } = analysis.input;
   return clean !== undefined && resolvePath(clean, path).kind === "found";
 }
 
@@ -271,13 +280,13 @@ function isKeyByKey(node: FieldNode): boolean {
 }
 
 /** Whether every value below the node was added, so that it holds no unowned default. */
-function isCovered(value: Json, node: FieldNode): boolean {
+function isFullyAdded(value: Json, node: FieldNode): boolean {
   if (isLeaf(node)) return true;
   if (!isJsonObject(value)) return false;
   return Object.keys(value).every((name) => {
     const child = node.children.nodes.get(`f:${name}`);
     const below = valueAt(value, name);
-    return child !== undefined && below !== undefined && isCovered(below, child);
+    return child !== undefined && below !== undefined && isFullyAdded(below, child);
   });
 }
 
@@ -288,9 +297,12 @@ function isCovered(value: Json, node: FieldNode): boolean {
  * if the last-applied annotation has them. For kubectl, labels and annotations count too, because
  * those have no defaults.
  */
-export function isCertainlyAdded({ drift, place }: FoundDrift, live: JsonObject): boolean {
-  const given = readLastApplied(live);
-  if (given !== undefined && setsPath(given, place)) return true;
+export function isCertainlyAdded(
+  { drift, location: place }: FoundDrift,
+  live: JsonObject,
+): boolean {
+  const lastApplied = readLastApplied(live);
+  if (lastApplied !== undefined && setsPath(lastApplied, place)) return true;
   if (drift.attribution === "unknown") return false;
   const isMetadata = drift.path.startsWith("/metadata/");
   return isMetadata || drift.manager !== "kubectl-client-side-apply";
@@ -298,6 +310,6 @@ export function isCertainlyAdded({ drift, place }: FoundDrift, live: JsonObject)
 
 function readLastApplied(live: JsonObject): JsonObject | undefined {
   const text = textAt(live, "metadata", "annotations", LAST_APPLIED);
-  const given = text === undefined ? undefined : parseJsonText(text)?.value;
-  return isJsonObject(given) ? given : undefined;
+  const lastApplied = text === undefined ? undefined : parseJsonText(text)?.value;
+  return isJsonObject(lastApplied) ? lastApplied : undefined;
 }

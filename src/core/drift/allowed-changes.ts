@@ -49,8 +49,8 @@ export function allowChange(
   context: Context,
 ): Allowance | undefined {
   const { id, object, rules } = context;
-  const place = { id, path: formatPath(change.path), isSetByGit: true, git: object.git };
-  const rule = findAllowRule(entry, place, rules);
+  const target = { id, path: formatPath(change.path), isSetByGit: true, git: object.git };
+  const rule = findAllowRule(entry, target, rules);
   if (rule !== undefined) return allowedBy(rule);
   if (change.live === undefined || change.desired === undefined) return undefined;
   const inside = findMismatches(change).map((each) => allowMismatch(entry, each, context));
@@ -91,10 +91,10 @@ function allowMismatch(
   const { id, object, rules } = context;
   const { path, live = null, desired } = mismatch;
   const isSetByGit = desired !== undefined;
-  const place = { id, path: formatPath(path), isSetByGit, git: object.git };
-  const rule = findAllowRule(entry, place, rules);
+  const target = { id, path: formatPath(path), isSetByGit, git: object.git };
+  const rule = findAllowRule(entry, target, rules);
   if (rule !== undefined && rule.paths.length > 0) return allowedBy(rule);
-  if (isBuiltInKind(object.live) || !mayInfer(entry, place.path, rules)) return undefined;
+  if (isBuiltInKind(object.live) || !mayInfer(entry, target.path, rules)) return undefined;
   if (isSetByGit) return isReserialized(entry, mismatch, object) ? SERIALIZED : undefined;
   // An added item changes a list that Git sets, so it is not allowed.
   if (path.at(-1)?.kind !== "field") return undefined;

@@ -29,9 +29,12 @@ interface Write {
  * Adds one write to the known edits. A member is kept until it is removed, or Lockstep writes the
  * value.
  */
-export function noteAtomicEdits(known: readonly AtomicEdit[], write: Write): readonly AtomicEdit[] {
+export function recordAtomicEdits(
+  known: readonly AtomicEdit[],
+  write: Write,
+): readonly AtomicEdit[] {
   return write.differences
-    .reduce((edits, difference) => noteDifference(edits, difference, write), known)
+    .reduce((edits, difference) => recordDifference(edits, difference, write), known)
     .map((edit) => ({
       ...edit,
       members: edit.members.filter((each) => resolvePath(write.after, each).kind === "found"),
@@ -40,19 +43,19 @@ export function noteAtomicEdits(known: readonly AtomicEdit[], write: Write): rea
     .slice(-EDITS_MAX);
 }
 
-function noteDifference(
+function recordDifference(
   edits: readonly AtomicEdit[],
-  { path: place, before, after }: Difference,
+  { path: fieldPath, before, after }: Difference,
   { entries }: Write,
 ): readonly AtomicEdit[] {
   if (typeof before !== "object" || typeof after !== "object") return edits;
-  const path = formatPath(place);
+  const path = formatPath(fieldPath);
   // The manager that changes an atomic value becomes its only owner.
-  const owner = entries.find(({ fields }) => hasPath(fields, place));
+  const owner = entries.find(({ fields }) => hasPath(fields, fieldPath));
   if (owner === undefined) return edits.filter((each) => each.path !== path);
   const { manager, operation, time } = owner;
   const earlier = edits.find((each) => each.path === path && each.writer.manager === manager);
-  const written = findMismatches({ path: place, live: after, desired: before });
+  const written = findMismatches({ path: fieldPath, live: after, desired: before });
   const members = uniqueBy(
     [...(earlier?.members ?? []), ...written.map((each) => each.path)],
     formatPath,

@@ -1,7 +1,7 @@
 import { compareUtf16 } from "../base/text.ts";
 import { isEmptySet } from "../ownership/fields/field-set.ts";
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { isPlaceOrBelow } from "../ownership/fields/pattern.ts";
+import { isAtOrBelow } from "../ownership/fields/pattern.ts";
 import { isAttributable } from "../ownership/rules/field-managers.ts";
 import type { FoundDrift } from "./context.ts";
 import type { Drift } from "./drift.ts";
@@ -16,10 +16,10 @@ type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | 
  */
 export function attribute(
   owners: readonly ManagerEntry[],
-  beside: readonly ManagerEntry[] = [],
+  contributors: readonly ManagerEntry[] = [],
 ): Attribution {
   const [last, ...rest] = owners.toSorted(compareOwners);
-  const others = [...rest, ...beside];
+  const others = [...rest, ...contributors];
   if (last === undefined) return UNATTRIBUTED;
   const known = others.length === 0 ? "recorded" : "shared";
   return {
@@ -39,11 +39,11 @@ export function attribute(
  */
 export function attributeValue(
   owners: readonly ManagerEntry[],
-  beside: readonly ManagerEntry[] = [],
+  contributors: readonly ManagerEntry[] = [],
 ): Attribution {
-  const said = attribute(owners, beside);
-  const isTold = owners.some(({ operation }) => operation === "Update");
-  return isTold ? said : { ...said, attribution: "unknown" };
+  const result = attribute(owners, contributors);
+  const hasUpdateOwner = owners.some(({ operation }) => operation === "Update");
+  return hasUpdateOwner ? result : { ...result, attribution: "unknown" };
 }
 
 /** The attribution of an unowned path. Removing a field leaves no trace in `managedFields`. */
@@ -70,13 +70,15 @@ function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
  * The original writer of an addition whose revert stopped halfway. Ownership was transferred to
  * Lockstep but the apply failed, so `managedFields` no longer names the writer.
  */
-export type Transferred = Attribution & Pick<Drift, "path">;
+export type TransferredAddition = Attribution & Pick<Drift, "path">;
 
 /** The limit for one object. */
 const TRANSFERRED_MAX = 100;
 
 /** The attributions to keep when a revert transferred ownership but did not apply. */
-export function noteTransferred(drifts: readonly Drift[]): readonly Transferred[] {
+export function recordTransferredAdditions(
+  drifts: readonly Drift[],
+): readonly TransferredAddition[] {
   return drifts
     .filter((drift) => drift.class === "added" && drift.manager !== "")
     .slice(0, TRANSFERRED_MAX)
@@ -96,10 +98,10 @@ export function noteTransferred(drifts: readonly Drift[]): readonly Transferred[
  */
 export function attributeTransferred(
   { drift, moves, claims }: FoundDrift,
-  transferred: readonly Transferred[],
+  transferred: readonly TransferredAddition[],
 ): Drift {
   const isOursAlone = moves.length === 0 && isEmptySet(claims) && drift.manager === "";
   if (drift.class !== "added" || !isOursAlone) return drift;
-  const from = transferred.find(({ path }) => isPlaceOrBelow(path, drift.path));
+  const from = transferred.find(({ path }) => isAtOrBelow(path, drift.path));
   return from === undefined ? drift : { ...drift, ...from, path: drift.path };
 }

@@ -8,7 +8,7 @@ import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { type Allowance, allowChange, findHiddenWriters } from "./allowed-changes.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
-import { type DriftScene, type FoundDrift, isReleased, ownersOf } from "./context.ts";
+import { type DriftAnalysis, type FoundDrift, isUnmanaged, ownersOf } from "./context.ts";
 import type { Drift } from "./drift.ts";
 
 /** Where the cluster differs from what Git sets. */
@@ -24,7 +24,7 @@ export interface ChangedValues {
 /** A value that differs from Git because a rule allows its manager to change it. */
 export interface AllowedChange {
   readonly drift: Drift;
-  readonly place: FieldPath;
+  readonly location: FieldPath;
   readonly by: Allowance["by"];
 }
 
@@ -33,37 +33,39 @@ export interface AllowedChange {
  * one. Otherwise it compares raw values, but only at paths that Lockstep no longer owns, so that
  * server normalization is not mistaken for drift.
  */
-export function findChanged(scene: DriftScene): ChangedValues {
-  const shape = shapeOf(scene.entries.map((entry) => entry.fields));
-  const written = writtenValues(scene, shape);
-  const changes = judgedChanges(scene, shape) ?? written;
+export function findChanged(analysis: DriftAnalysis): ChangedValues {
+  const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
+  const written = changesByOwnership(analysis, shape);
+  const changes = changesByDryRun(analysis, shape) ?? written;
   return {
-    found: unreleased(scene, changes)
-      .filter((change) => findAllowing(scene, change) === undefined)
+    found: managedChanges(analysis, changes)
+      .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => ({
-        drift: describe(scene, change),
-        place: change.path,
+        drift: describe(analysis, change),
+        location: change.path,
         concerns: "value",
         isRevertible: true,
         moves: [],
         claims: EMPTY_SET,
       })),
-    allowed: unreleased(scene, written).flatMap((change) => {
-      const allowance = findAllowing(scene, change);
+    allowed: managedChanges(analysis, written).flatMap((change) => {
+      const allowance = findAllowance(analysis, change);
       if (allowance === undefined) return [];
-      const drift = { ...describe(scene, change), rule: allowance.why };
-      return [{ drift, place: change.path, by: allowance.by }];
+      const drift = { ...describe(analysis, change), rule: allowance.why };
+      return [{ drift, location: change.path, by: allowance.by }];
     }),
   };
 }
 
-function unreleased(scene: DriftScene, changes: readonly Change[]): readonly Change[] {
-  return changes.filter(({ path }) => !isReleased(scene, formatPath(path)));
+function managedChanges(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {
+  return changes.filter(({ path }) => !isUnmanaged(analysis, formatPath(path)));
 }
 
-function writtenValues(scene: DriftScene, shape: MergeShape): readonly Change[] {
-  const { intent } = scene.input;
-  return intent === "unknown" ? takenOver(scene) : lostValues(scene, { intent, shape });
+function changesByOwnership(analysis: DriftAnalysis, shape: MergeShape): readonly Change[] {
+  const { desired } = analysis.input;
+  return desired === "unknown"
+    ? changesWithoutBaseline(analysis)
+    : lostValues(analysis, { desired, shape });
 }
 
 interface Change extends Mismatch {
@@ -71,16 +73,19 @@ interface Change extends Mismatch {
 }
 
 /** Returns `undefined` if there is no dry-run result. */
-function judgedChanges(scene: DriftScene, shape: MergeShape): readonly Change[] | undefined {
-  const { applied, intent } = scene.input;
-  if (intent === "unknown" || applied === undefined) return undefined;
-  return diffJson(judgedPart(scene.input.live), judgedPart(applied), shape)
-    .filter((difference) => isRealOrder(difference, { intent, shape }))
-    .map((difference) => asChange(difference, intent));
+function changesByDryRun(
+  analysis: DriftAnalysis,
+  shape: MergeShape,
+): readonly Change[] | undefined {
+  const { applied, desired } = analysis.input;
+  if (desired === "unknown" || applied === undefined) return undefined;
+  return diffJson(comparedPart(analysis.input.live), comparedPart(applied), shape)
+    .filter((difference) => isRelevantReorder(difference, { desired, shape }))
+    .map((difference) => asChange(difference, desired));
 }
 
 /** Metadata that the server maintains, which is never compared. */
-const OUTSIDE_METADATA: readonly string[] = [
+const SERVER_METADATA: readonly string[] = [
   "managedFields",
   "resourceVersion",
   "generation",
@@ -89,23 +94,23 @@ const OUTSIDE_METADATA: readonly string[] = [
   "selfLink",
 ];
 
-function judgedPart(body: JsonObject): JsonObject {
+function comparedPart(body: JsonObject): JsonObject {
   const { status: _, metadata, ...rest } = body;
   if (!isJsonObject(metadata)) return rest;
-  const kept = Object.entries(metadata).filter(([name]) => !OUTSIDE_METADATA.includes(name));
+  const kept = Object.entries(metadata).filter(([name]) => !SERVER_METADATA.includes(name));
   return kept.length === 0 ? rest : { ...rest, metadata: Object.fromEntries(kept) };
 }
 
-interface Judge {
-  readonly intent: JsonObject;
+interface Baseline {
+  readonly desired: JsonObject;
   readonly shape: MergeShape;
 }
 
 /** Only the relative order of the items that Git sets matters. */
-function isRealOrder(difference: Difference, { intent, shape }: Judge): boolean {
+function isRelevantReorder(difference: Difference, { desired, shape }: Baseline): boolean {
   if (difference.kind !== "order") return true;
   const below = shapeBelow(shape, difference.path);
-  const wanted = orderOf(valueIn(intent, difference.path), below);
+  const wanted = orderOf(valueIn(desired, difference.path), below);
   const [before, after] = [difference.before, difference.after].map((value) =>
     orderOf(value, below).filter((item) => wanted.includes(item)),
   );
@@ -137,25 +142,27 @@ function classOf(live: Json | undefined, applied: Json | undefined): Change["cla
  * Without a dry run: the desired values that the live object lacks, or that a foreign manager has
  * overwritten.
  */
-function lostValues(scene: DriftScene, { intent, shape }: Judge): readonly Change[] {
-  return diffJson(judgedPart(scene.input.live), intent, shape)
+function lostValues(analysis: DriftAnalysis, { desired, shape }: Baseline): readonly Change[] {
+  return diffJson(comparedPart(analysis.input.live), desired, shape)
     .filter(({ kind, after }) => kind === "value" && after !== undefined)
     .filter(({ path, before, after }) =>
-      before === undefined ? isLost(scene, path) && !isEmptyValue(after) : isTaken(scene, path),
+      before === undefined
+        ? isLost(analysis, path) && !isEmptyValue(after)
+        : isOwnedByOthers(analysis, path),
     )
-    .map((difference) => asChange(difference, intent));
+    .map((difference) => asChange(difference, desired));
 }
 
 /**
  * Removing a field removes it from every entry. A missing field that Lockstep still owns was only
  * normalized.
  */
-function isLost(scene: DriftScene, path: FieldPath): boolean {
-  return scene.own !== undefined && !isOurs(scene, path);
+function isLost(analysis: DriftAnalysis, path: FieldPath): boolean {
+  return analysis.own !== undefined && !isOurs(analysis, path);
 }
 
-function isTaken(scene: DriftScene, path: FieldPath): boolean {
-  return changersOf(scene, path).length > 0;
+function isOwnedByOthers(analysis: DriftAnalysis, path: FieldPath): boolean {
+  return changersOf(analysis, path).length > 0;
 }
 
 /** Whether a value is null, `[]` or `{}`, which the server omits. */
@@ -168,28 +175,28 @@ export function isEmptyValue(value: Json | undefined): boolean {
  * When the last applied object is unknown, finds the paths that the pending one sets and that only
  * other managers own.
  */
-function takenOver(scene: DriftScene): readonly Change[] {
-  const { git } = scene;
+function changesWithoutBaseline(analysis: DriftAnalysis): readonly Change[] {
+  const { git } = analysis;
   if (git === undefined) return [];
   const paths = new Map(
-    scene.entries
+    analysis.entries
       .flatMap((entry) => leavesOf(entry.fields))
-      .filter((path) => setsPath(git, path) && isTaken(scene, path))
+      .filter((path) => setsPath(git, path) && isOwnedByOthers(analysis, path))
       .map((path) => [formatPath(path), path]),
   );
   return [...paths.values()].flatMap((path): readonly Change[] => {
-    const live = valueIn(scene.input.live, path);
+    const live = valueIn(analysis.input.live, path);
     return live === undefined ? [] : [{ path, class: "changed", live, desired: undefined }];
   });
 }
 
 /** The allowance of the first manager that changed the value, if all of them have one. */
-function findAllowing(scene: DriftScene, change: Change): Allowance | undefined {
-  const { id, live, rules } = scene.input;
-  const context = { id, rules, object: { live, git: scene.git ?? {} } };
-  const all = writersOf(scene, change).map((entry) => allowChange(entry, change, context));
+function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | undefined {
+  const { id, live, rules } = analysis.input;
+  const context = { id, rules, object: { live, git: analysis.git ?? {} } };
+  const all = writersOf(analysis, change).map((entry) => allowChange(entry, change, context));
   // Before the first sync, a member that Git lacks may come from an older manifest.
-  if (scene.own === undefined && all.some((each) => each?.by === "controller")) return undefined;
+  if (analysis.own === undefined && all.some((each) => each?.by === "controller")) return undefined;
   return all.includes(undefined) ? undefined : all[0];
 }
 
@@ -197,11 +204,11 @@ function findAllowing(scene: DriftScene, change: Change): Allowance | undefined 
  * The managers to blame for a changed value. These are its owners, unless they only rewrote an
  * atomic value with another manager's addition in it.
  */
-function writersOf(scene: DriftScene, change: Change): readonly ManagerEntry[] {
-  const { id, live, rules, atomicEdits = [] } = scene.input;
-  const owners = changersOf(scene, change.path);
+function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEntry[] {
+  const { id, live, rules, atomicEdits = [] } = analysis.input;
+  const owners = changersOf(analysis, change.path);
   if (owners.length === 0 || atomicEdits.length === 0) return owners;
-  const context = { id, rules, object: { live, git: scene.git ?? {} } };
+  const context = { id, rules, object: { live, git: analysis.git ?? {} } };
   // A rule gives the whole value to its owner, and a revert would also undo what that rule protects.
   const isInferred = owners.every((entry) => {
     const by = allowChange(entry, change, context)?.by;
@@ -211,14 +218,14 @@ function writersOf(scene: DriftScene, change: Change): readonly ManagerEntry[] {
   return hidden.length > 0 ? hidden : owners;
 }
 
-function describe(scene: DriftScene, change: Change): Drift {
+function describe(analysis: DriftAnalysis, change: Change): Drift {
   return {
-    id: scene.input.id,
+    id: analysis.input.id,
     class: change.class,
     path: formatPath(change.path),
     desired: change.class === "added" ? undefined : change.desired,
     live: change.live,
-    ...(change.class === "removed" ? UNATTRIBUTED : attributeValue(writersOf(scene, change))),
+    ...(change.class === "removed" ? UNATTRIBUTED : attributeValue(writersOf(analysis, change))),
   };
 }
 
@@ -226,10 +233,10 @@ function describe(scene: DriftScene, change: Change): Drift {
  * The managers that may have changed a value. There are none while Lockstep owns the path: then a
  * webhook changed it, not a co-owner.
  */
-function changersOf(scene: DriftScene, path: FieldPath): readonly ManagerEntry[] {
-  return isOurs(scene, path) ? [] : ownersOf(scene, path);
+function changersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
+  return isOurs(analysis, path) ? [] : ownersOf(analysis, path);
 }
 
-function isOurs(scene: DriftScene, path: FieldPath): boolean {
-  return scene.own !== undefined && ownsPath(scene.own.fields, path, scene.owned);
+function isOurs(analysis: DriftAnalysis, path: FieldPath): boolean {
+  return analysis.own !== undefined && ownsPath(analysis.own.fields, path, analysis.owned);
 }

@@ -6,12 +6,12 @@ import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import {
   inferAllowance,
   isAllowed,
+  managerRoleOf,
   type OwnershipRules,
-  standingOf,
 } from "../ownership/rules/allow-rules.ts";
 import { isNeverTouched, type NeverTouchedOptions } from "../ownership/rules/never-touched.ts";
-import type { Move, VersionReadings } from "../ownership/transfer.ts";
-import { findRelease, type ReleasedPath } from "../released/released-path.ts";
+import type { Move, ObjectByVersion } from "../ownership/transfer.ts";
+import { findUnmanaged, type UnmanagedPath } from "../released/released-path.ts";
 import type { AtomicEdit } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
 
@@ -20,7 +20,7 @@ export interface DriftInput {
   readonly id: ObjectId;
   readonly live: JsonObject;
   /** The last applied desired object, or `unknown` if its commit is unavailable. */
-  readonly intent: JsonObject | "unknown";
+  readonly desired: JsonObject | "unknown";
   /**
    * The desired object of the active revision, used only if the last applied one is unknown. A
    * field that it omits was probably omitted before too. Without it, nothing is classed as an
@@ -30,7 +30,7 @@ export interface DriftInput {
   readonly rules: OwnershipRules;
   readonly neverTouched: NeverTouchedOptions;
   /** Unmanaged paths, which are neither reported as drift nor transferred. */
-  readonly released: readonly ReleasedPath[];
+  readonly released: readonly UnmanagedPath[];
   /**
    * The current desired object including its unmanaged paths. Ignored paths are compared with it.
    */
@@ -43,7 +43,7 @@ export interface DriftInput {
    * `live` at each API version that its entries use. Without it, no path is transferred between
    * versions.
    */
-  readonly readings?: VersionReadings;
+  readonly readings?: ObjectByVersion;
   /** The result of a dry-run apply onto `live`, which shows exactly what an apply would change. */
   readonly applied?: JsonObject | undefined;
   /** The writers of members inside atomic values, as seen by the watch. */
@@ -54,7 +54,7 @@ export interface DriftInput {
 export interface FoundDrift {
   readonly drift: Drift;
   /** `drift.path` in parsed form. It is empty for ownership drift. */
-  readonly place: FieldPath;
+  readonly location: FieldPath;
   /**
    * `ownership`: only the owners differ (`coowned`, `legacy`). `lost`: Lockstep's entry is gone, so
    * its fields cannot be distinguished from others' until the next apply.
@@ -75,7 +75,7 @@ export interface FoundDrift {
 }
 
 /** The input with its parsed `managedFields`, shared by all drift detectors. */
-export interface DriftScene {
+export interface DriftAnalysis {
   readonly input: DriftInput;
   readonly entries: readonly ManagerEntry[];
   /** The paths that any manager owns. */
@@ -86,40 +86,45 @@ export interface DriftScene {
   readonly git: JsonObject | undefined;
 }
 
-export function openScene(input: DriftInput): DriftScene {
+export function startAnalysis(input: DriftInput): DriftAnalysis {
   const { entries } = readManagerEntries(input.live);
   return {
     input,
     entries,
     owned: unionAll(entries.map((entry) => entry.fields)),
-    own: entries.find((entry) => standingOf(entry, input.rules) === "own"),
-    git: input.intent === "unknown" ? input.pending : input.intent,
+    own: entries.find((entry) => managerRoleOf(entry, input.rules) === "own"),
+    git: input.desired === "unknown" ? input.pending : input.desired,
   };
 }
 
 /** Whether an addition at this path is kept, whichever manager owns it. */
-export function isLeftAlone(scene: DriftScene, path: string): boolean {
-  return isReleased(scene, path) || isNeverTouched(scene.input.id, path, scene.input.neverTouched);
+export function isExemptPath(analysis: DriftAnalysis, path: string): boolean {
+  return (
+    isUnmanaged(analysis, path) ||
+    isNeverTouched(analysis.input.id, path, analysis.input.neverTouched)
+  );
 }
 
-export function isReleased(scene: DriftScene, path: string): boolean {
-  return findRelease(scene.input.released, path) !== undefined;
+export function isUnmanaged(analysis: DriftAnalysis, path: string): boolean {
+  return findUnmanaged(analysis.input.released, path) !== undefined;
 }
 
 /** The entries of other managers that own the path. */
-export function ownersOf(scene: DriftScene, path: FieldPath): readonly ManagerEntry[] {
-  return scene.entries.filter((entry) => {
-    const standing = standingOf(entry, scene.input.rules);
-    return (
-      (standing === "other" || standing === "legacy") && ownsPath(entry.fields, path, scene.owned)
-    );
+export function ownersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
+  return analysis.entries.filter((entry) => {
+    const role = managerRoleOf(entry, analysis.input.rules);
+    return (role === "other" || role === "legacy") && ownsPath(entry.fields, path, analysis.owned);
   });
 }
 
 /** Whether the entry may own the path, as an addition or together with Lockstep. */
-export function isAllowedOwner(scene: DriftScene, entry: ManagerEntry, path: FieldPath): boolean {
-  const { id, live, rules } = scene.input;
-  const { git = {} } = scene;
+export function isAllowedOwner(
+  analysis: DriftAnalysis,
+  entry: ManagerEntry,
+  path: FieldPath,
+): boolean {
+  const { id, live, rules } = analysis.input;
+  const { git = {} } = analysis;
   return (
     isAllowed(entry, { id, path: formatPath(path), git }, rules) ||
     inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined

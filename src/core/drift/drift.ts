@@ -14,7 +14,7 @@ export type DriftAction =
   | "open";
 
 /** Modes that detect drift but do not revert it. */
-export type LeavingMode = "observe" | "create-only";
+export type NonEnforcingMode = "observe" | "create-only";
 
 /**
  * One difference between the cluster and the last applied state. Its values are not redacted, so

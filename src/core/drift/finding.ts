@@ -1,11 +1,11 @@
 import { compareText } from "../base/text.ts";
-import { isPlaceOrBelow } from "../ownership/fields/pattern.ts";
+import { isAtOrBelow } from "../ownership/fields/pattern.ts";
 import { findAdded } from "./additions.ts";
 import { type AllowedChange, findChanged } from "./changes.ts";
-import { type DriftInput, type FoundDrift, openScene } from "./context.ts";
+import { type DriftInput, type FoundDrift, startAnalysis } from "./context.ts";
 import type { Drift } from "./drift.ts";
 import { findIgnoredDrift } from "./ignored.ts";
-import { findOwnershipFaults, findUnowned, isOwnLost } from "./ownership-faults.ts";
+import { findOwnershipDrift, findUnowned, isOwnEntryLost } from "./ownership-faults.ts";
 
 /** The result of checking one live object for drift. */
 export interface DriftFinding {
@@ -27,21 +27,22 @@ export interface DriftFinding {
  * detects deleted objects (`missing`).
  */
 export function findDrift(input: DriftInput): DriftFinding {
-  const scene = openScene(input);
-  const added = [...findAdded(scene), ...findUnowned(scene)];
-  const changed = findChanged(scene);
+  const analysis = startAnalysis(input);
+  const added = [...findAdded(analysis), ...findUnowned(analysis)];
+  const changed = findChanged(analysis);
   const unexplained = changed.found.filter(
-    ({ drift }) => !added.some((addition) => isPlaceOrBelow(addition.drift.path, drift.path)),
+    ({ drift }) => !added.some((addition) => isAtOrBelow(addition.drift.path, drift.path)),
   );
-  const faults = findOwnershipFaults(scene);
-  const mayBeDefaults = added.length > 0 || (isOwnLost(scene) && scene.entries.length > 0);
+  const ownershipDrift = findOwnershipDrift(analysis);
+  const mayBeDefaults =
+    added.length > 0 || (isOwnEntryLost(analysis) && analysis.entries.length > 0);
   return {
-    found: [...added, ...unexplained, ...faults].toSorted((a, b) =>
+    found: [...added, ...unexplained, ...ownershipDrift].toSorted((a, b) =>
       compareDrifts(a.drift, b.drift),
     ),
     allowed: changed.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift)),
-    ignored: findIgnoredDrift(scene).toSorted(compareDrifts),
-    needsProbe: input.clean === undefined && input.intent !== "unknown" && mayBeDefaults,
+    ignored: findIgnoredDrift(analysis).toSorted(compareDrifts),
+    needsProbe: input.clean === undefined && input.desired !== "unknown" && mayBeDefaults,
   };
 }
 

@@ -4,12 +4,12 @@ import { leavesOf } from "../ownership/fields/field-set.ts";
 import { type MergeShape, shapeBelow, shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
-import { standingOf } from "../ownership/rules/allow-rules.ts";
-import { findRelease } from "../released/released-path.ts";
-import { replaceReleased } from "../released/replacement.ts";
+import { managerRoleOf } from "../ownership/rules/allow-rules.ts";
+import { findUnmanaged } from "../released/released-path.ts";
+import { replaceUnmanaged } from "../released/replacement.ts";
 import { attributeValue } from "./attribution.ts";
 import { isEmptyValue } from "./changes.ts";
-import { type DriftScene, ownersOf } from "./context.ts";
+import { type DriftAnalysis, ownersOf } from "./context.ts";
 import type { Drift } from "./drift.ts";
 
 /** The most differences reported for one object. A rule can cover a whole spec. */
@@ -19,47 +19,54 @@ const DIFFERENCES_MAX = 100;
  * Finds differences from Git at ignored paths. It compares raw values without a dry run, so `1000m`
  * and `1` differ.
  */
-export function findIgnoredDrift(scene: DriftScene): readonly Drift[] {
-  if (!scene.input.released.some(({ by }) => by === "ignore")) return [];
-  return [...findSet(scene), ...findBeside(scene)].slice(0, DIFFERENCES_MAX);
+export function findIgnoredDrift(analysis: DriftAnalysis): readonly Drift[] {
+  if (!analysis.input.released.some(({ by }) => by === "ignore")) return [];
+  return [...findIgnoredChanges(analysis), ...findIgnoredAdditions(analysis)].slice(
+    0,
+    DIFFERENCES_MAX,
+  );
 }
 
 /** Ignored paths that Git sets, where the cluster has another value or none. */
-function findSet(scene: DriftScene): readonly Drift[] {
-  const { created, live, released } = scene.input;
+function findIgnoredChanges(analysis: DriftAnalysis): readonly Drift[] {
+  const { created, live, released } = analysis.input;
   if (created === undefined) return [];
-  const shape = shapeOf(scene.entries.map((entry) => entry.fields));
-  const { places } = replaceReleased(created, { released, shape, choose: () => undefined });
+  const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
+  const { places } = replaceUnmanaged(created, { released, shape, choose: () => undefined });
   return places
     .filter(({ by }) => by.by === "ignore")
     .flatMap(({ path, value, by: { holder: rule } }): readonly Drift[] => {
-      const there = resolvePath(live, path);
+      const resolved = resolvePath(live, path);
       const found =
-        there.kind === "missing"
-          ? lacking(scene, path, value)
-          : differing(scene, { path, live: there.value, desired: value }, shape);
+        resolved.kind === "missing"
+          ? describeRemoval(analysis, path, value)
+          : describeDifferences(analysis, { path, live: resolved.value, desired: value }, shape);
       return found.map((drift) => ({ ...drift, rule }));
     });
 }
 
-function lacking(scene: DriftScene, path: FieldPath, desired: Json): readonly Drift[] {
+function describeRemoval(
+  analysis: DriftAnalysis,
+  path: FieldPath,
+  desired: Json,
+): readonly Drift[] {
   if (isEmptyValue(desired)) return [];
-  return [describe(scene, path, { class: "removed", desired, live: undefined })];
+  return [describe(analysis, path, { class: "removed", desired, live: undefined })];
 }
 
 /**
  * Compares only the fields that Git sets. Other fields under an ignored path are defaults or
  * additions.
  */
-function differing(
-  scene: DriftScene,
+function describeDifferences(
+  analysis: DriftAnalysis,
   at: { readonly path: FieldPath; readonly live: Json; readonly desired: Json },
   shape: MergeShape,
 ): readonly Drift[] {
   return diffJson(at.live, at.desired, shapeBelow(shape, at.path))
     .filter(({ kind, after }) => kind === "value" && after !== undefined && !isEmptyValue(after))
     .map(({ path, before, after }) =>
-      describe(scene, [...at.path, ...path], {
+      describe(analysis, [...at.path, ...path], {
         class: before === undefined ? "removed" : "changed",
         desired: after,
         live: before,
@@ -68,36 +75,36 @@ function differing(
 }
 
 /** Ignored paths that another manager sets and Git does not. */
-function findBeside(scene: DriftScene): readonly Drift[] {
-  const { created = {}, live, released } = scene.input;
+function findIgnoredAdditions(analysis: DriftAnalysis): readonly Drift[] {
+  const { created = {}, live, released } = analysis.input;
   const places = new Map(
-    scene.entries
-      .filter((entry) => ["other", "legacy"].includes(standingOf(entry, scene.input.rules)))
+    analysis.entries
+      .filter((entry) => ["other", "legacy"].includes(managerRoleOf(entry, analysis.input.rules)))
       .flatMap((entry) => leavesOf(entry.fields))
       .flatMap((path) => {
         const text = formatPath(path);
-        const release = findRelease(released, text);
-        const isBeside = release?.by === "ignore" && !setsPath(created, path);
-        return isBeside ? [[text, { path, rule: release.holder }] as const] : [];
+        const unmanaged = findUnmanaged(released, text);
+        const isIgnoredAddition = unmanaged?.by === "ignore" && !setsPath(created, path);
+        return isIgnoredAddition ? [[text, { path, rule: unmanaged.holder }] as const] : [];
       }),
   );
   return [...places.values()].flatMap(({ path, rule }): readonly Drift[] => {
-    const there = resolvePath(live, path);
-    if (there.kind === "missing") return [];
-    const difference = { class: "added", desired: undefined, live: there.value } as const;
-    return [{ ...describe(scene, path, difference), rule }];
+    const resolved = resolvePath(live, path);
+    if (resolved.kind === "missing") return [];
+    const difference = { class: "added", desired: undefined, live: resolved.value } as const;
+    return [{ ...describe(analysis, path, difference), rule }];
   });
 }
 
 function describe(
-  scene: DriftScene,
+  analysis: DriftAnalysis,
   path: FieldPath,
   difference: Pick<Drift, "class" | "desired" | "live">,
 ): Drift {
   return {
-    id: scene.input.id,
+    id: analysis.input.id,
     path: formatPath(path),
     ...difference,
-    ...attributeValue(ownersOf(scene, path)),
+    ...attributeValue(ownersOf(analysis, path)),
   };
 }

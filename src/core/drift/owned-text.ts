@@ -22,7 +22,7 @@ export function ownedText(live: JsonObject, ownEntry: ManagerEntry): string {
 
 /** @param here The value at `prefix`, passed down so that it is resolved only once. */
 function linesOf(here: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
-  return nodesAsTheyStand(here, set).flatMap((node) => {
+  return nodesInLiveOrder(here, set).flatMap((node) => {
     const path = prefix + formatPath([node.element]);
     const found = here === undefined ? undefined : valueIn(here, [node.element]);
     const below = linesOf(found, node.children, path);
@@ -37,15 +37,15 @@ function stateOf(found: Json | undefined, node: FieldNode): readonly Json[] {
 }
 
 /** Orders fields canonically, and list items as in the live list with missing items last. */
-function nodesAsTheyStand(here: Json | undefined, set: FieldSet): readonly FieldNode[] {
+function nodesInLiveOrder(here: Json | undefined, set: FieldSet): readonly FieldNode[] {
   const nodes = sortedNodes(set);
   if (!isJsonList(here)) return nodes;
-  const places = new Map(nodes.map((node) => [node, placeIn(here, node)]));
-  return nodes.toSorted((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
+  const positions = new Map(nodes.map((node) => [node, positionIn(here, node)]));
+  return nodes.toSorted((a, b) => (positions.get(a) ?? 0) - (positions.get(b) ?? 0));
 }
 
-function placeIn(items: readonly Json[], node: FieldNode): number {
+function positionIn(items: readonly Json[], node: FieldNode): number {
   const item = resolvePath(items, [node.element]);
-  const place = item.kind === "found" ? items.indexOf(item.value) : -1;
-  return place < 0 ? items.length : place;
+  const position = item.kind === "found" ? items.indexOf(item.value) : -1;
+  return position < 0 ? items.length : position;
 }

@@ -18,17 +18,17 @@ import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
-import { isLetGoMark } from "../ownership/release.ts";
-import { standingOf } from "../ownership/rules/allow-rules.ts";
+import { isReleaseMarker } from "../ownership/release.ts";
+import { managerRoleOf } from "../ownership/rules/allow-rules.ts";
 import type { Move } from "../ownership/transfer.ts";
-import { findReleaseInside } from "../released/released-path.ts";
+import { findUnmanagedInside } from "../released/released-path.ts";
 import { attribute } from "./attribution.ts";
 import {
-  type DriftScene,
+  type DriftAnalysis,
   type FoundDrift,
   isAllowedOwner,
-  isLeftAlone,
-  isReleased,
+  isExemptPath,
+  isUnmanaged,
 } from "./context.ts";
 import type { Drift, DriftClass } from "./drift.ts";
 
@@ -36,10 +36,10 @@ import type { Drift, DriftClass } from "./drift.ts";
  * Finds `coowned` and `legacy` drift: entries that also own Lockstep's fields, and would keep them
  * after Git removes them.
  */
-export function findOwnershipFaults(scene: DriftScene): readonly FoundDrift[] {
+export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift[] {
   return [
-    ...(isOwnLost(scene) ? [ownLost(scene)] : []),
-    ...scene.entries.flatMap((entry) => faultOf(scene, entry)),
+    ...(isOwnEntryLost(analysis) ? [describeLostEntry(analysis)] : []),
+    ...analysis.entries.flatMap((entry) => ownershipDriftOf(analysis, entry)),
   ];
 }
 
@@ -47,30 +47,35 @@ export function findOwnershipFaults(scene: DriftScene): readonly FoundDrift[] {
  * Whether an object has Lockstep's label but not its entry, because `managedFields` was reset or
  * the label was copied. It is also true for a released object that is being taken back.
  */
-export function isOwnLost(scene: DriftScene): boolean {
-  const { live } = scene.input;
+export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
+  const { live } = analysis.input;
   const isMarked =
     labelOf(live, CONTROL_KEYS.stack) !== undefined ||
     labelOf(live, CONTROL_KEYS.partOf) !== undefined;
-  return scene.own === undefined && (isMarked || scene.entries.some(isLetGoMark));
+  return analysis.own === undefined && (isMarked || analysis.entries.some(isReleaseMarker));
 }
 
 /**
  * After Lockstep's entry was lost, finds unowned fields that are not in Git, not defaults and not
  * exempt. They are claimed, so that the next apply removes them.
  */
-export function findUnowned(scene: DriftScene): readonly FoundDrift[] {
-  const { live, clean } = scene.input;
-  const { git } = scene;
-  if (clean === undefined || git === undefined || !isOwnLost(scene)) return [];
-  const sets = scene.entries.map((entry) => entry.fields);
+export function findUnowned(analysis: DriftAnalysis): readonly FoundDrift[] {
+  const { live, clean } = analysis.input;
+  const { git } = analysis;
+  if (clean === undefined || git === undefined || !isOwnEntryLost(analysis)) return [];
+  const sets = analysis.entries.map((entry) => entry.fields);
   return diffJson(live, clean, shapeOf(sets))
     .filter(({ kind, after }) => kind === "value" && after === undefined)
     .filter(({ path }) => isTracked(path) && !setsPath(git, path))
-    .filter(({ path }) => !sets.some((set) => ownsPath(set, path, scene.owned)))
-    .filter(({ path }) => !isLeftAlone(scene, formatPath(path)))
+    .filter(({ path }) => !sets.some((set) => ownsPath(set, path, analysis.owned)))
+    .filter(({ path }) => !isExemptPath(analysis, formatPath(path)))
     .map(({ path, before }) => ({
-      ...fault(scene, { class: "added", path: formatPath(path), value: before, owners: [] }),
+      ...ownershipDrift(analysis, {
+        class: "added",
+        path: formatPath(path),
+        value: before,
+        owners: [],
+      }),
       concerns: "value",
       claims: fieldSetOf([path]),
     }));
@@ -82,29 +87,33 @@ function isTracked(path: FieldPath): boolean {
   return !text.startsWith("/metadata/") || /^\/metadata\/(?:labels|annotations)(?:\/|$)/.test(text);
 }
 
-function ownLost(scene: DriftScene): FoundDrift {
-  const owners = scene.entries.filter(isLetGoMark);
+function describeLostEntry(analysis: DriftAnalysis): FoundDrift {
+  const owners = analysis.entries.filter(isReleaseMarker);
   const about = { class: "legacy", path: "", value: undefined, owners } as const;
   const moves = owners.map((entry) => ({ entry, paths: entry.fields }));
-  return { ...fault(scene, about), concerns: "lost", moves };
+  return { ...ownershipDrift(analysis, about), concerns: "lost", moves };
 }
 
-function faultOf(scene: DriftScene, entry: ManagerEntry): readonly FoundDrift[] {
+function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonly FoundDrift[] {
   if (entry.subresource !== "") return [];
-  const standing = standingOf(entry, scene.input.rules);
-  if (standing === "legacy") {
-    return asFault(scene, { class: "legacy", entry, paths: inherited(scene, entry) });
+  const role = managerRoleOf(entry, analysis.input.rules);
+  if (role === "legacy") {
+    return describeSharedPaths(analysis, {
+      class: "legacy",
+      entry,
+      paths: pathsToMigrate(analysis, entry),
+    });
   }
-  if (standing !== "other") return [];
-  const shared = intersectSets(entry.fields, scene.own?.fields ?? EMPTY_SET);
+  if (role !== "other") return [];
+  const shared = intersectSets(entry.fields, analysis.own?.fields ?? EMPTY_SET);
   const foreign = filterSet(
     shared,
     (path) =>
-      !isAllowedOwner(scene, entry, path) &&
-      !isReleased(scene, formatPath(path)) &&
-      findReleaseInside(scene.input.released, formatPath(path)) === undefined,
+      !isAllowedOwner(analysis, entry, path) &&
+      !isUnmanaged(analysis, formatPath(path)) &&
+      findUnmanagedInside(analysis.input.released, formatPath(path)) === undefined,
   );
-  return asFault(scene, { class: "coowned", entry, paths: foreign });
+  return describeSharedPaths(analysis, { class: "coowned", entry, paths: foreign });
 }
 
 /**
@@ -112,32 +121,37 @@ function faultOf(scene: DriftScene, entry: ManagerEntry): readonly FoundDrift[] 
  * is all of them. From other entries it is only what Git sets, because they also own defaults and
  * allocated values that an apply must not remove.
  */
-function inherited(scene: DriftScene, entry: ManagerEntry): FieldSet {
-  const isEarlierName = scene.input.rules.renamedFrom.includes(entry.manager);
-  const kept = filterSet(entry.fields, (path) => !isReleased(scene, formatPath(path)));
+function pathsToMigrate(analysis: DriftAnalysis, entry: ManagerEntry): FieldSet {
+  const isEarlierName = analysis.input.rules.renamedFrom.includes(entry.manager);
+  const kept = filterSet(entry.fields, (path) => !isUnmanaged(analysis, formatPath(path)));
   if (isEarlierName && entry.operation === "Apply") return kept;
-  const { git } = scene;
+  const { git } = analysis;
   return git === undefined ? EMPTY_SET : filterSet(kept, (path) => setsPath(git, path));
 }
 
 /** Reports all paths that an entry shares with Lockstep as one drift, at their common prefix. */
-function asFault(
-  scene: DriftScene,
+function describeSharedPaths(
+  analysis: DriftAnalysis,
   found: { readonly class: DriftClass; readonly entry: ManagerEntry; readonly paths: FieldSet },
 ): readonly FoundDrift[] {
   if (isEmptySet(found.paths)) return [];
   const paths = pathsOf(found.paths);
-  const path = commonStart(paths);
-  const value = paths.length === 1 ? valueIn(scene.input.live, path) : undefined;
+  const path = commonPrefix(paths);
+  const value = paths.length === 1 ? valueIn(analysis.input.live, path) : undefined;
   return [
     {
-      ...fault(scene, { class: found.class, path: formatPath(path), value, owners: [found.entry] }),
+      ...ownershipDrift(analysis, {
+        class: found.class,
+        path: formatPath(path),
+        value,
+        owners: [found.entry],
+      }),
       moves: [{ entry: found.entry, paths: found.paths }],
     },
   ];
 }
 
-function commonStart(paths: readonly FieldPath[]): FieldPath {
+function commonPrefix(paths: readonly FieldPath[]): FieldPath {
   const [first = [], ...others] = paths;
   const length = first.findIndex((_, index) => {
     const start = formatPath(first.slice(0, index + 1));
@@ -146,8 +160,8 @@ function commonStart(paths: readonly FieldPath[]): FieldPath {
   return length < 0 ? first : first.slice(0, length);
 }
 
-function fault(
-  scene: DriftScene,
+function ownershipDrift(
+  analysis: DriftAnalysis,
   about: {
     readonly class: DriftClass;
     readonly path: string;
@@ -157,14 +171,14 @@ function fault(
 ): FoundDrift {
   return {
     drift: {
-      id: scene.input.id,
+      id: analysis.input.id,
       class: about.class,
       path: about.path,
       desired: about.class === "added" ? undefined : about.value,
       live: about.value,
       ...attribute(about.owners),
     },
-    place: [],
+    location: [],
     concerns: "ownership",
     isRevertible: true,
     moves: [],
@@ -176,12 +190,12 @@ function fault(
  * Reports fields that Git removed but that remain, because allowed managers also own them. See
  * `findCoOwners`.
  */
-export function describeStays(
+export function describeRetainedPaths(
   id: ObjectId,
   live: JsonObject,
-  stays: readonly Move[],
+  retained: readonly Move[],
 ): readonly Drift[] {
-  return stays.flatMap(({ entry, paths }) =>
+  return retained.flatMap(({ entry, paths }) =>
     topPaths(paths).map((path) => ({
       id,
       class: "coowned",

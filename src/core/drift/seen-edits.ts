@@ -18,12 +18,12 @@ import {
 } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { fieldPath, formatPath } from "../ownership/fields/path.ts";
-import { isPlaceOrBelow } from "../ownership/fields/pattern.ts";
+import { isAtOrBelow } from "../ownership/fields/pattern.ts";
 import { isAttributable } from "../ownership/rules/field-managers.ts";
-import { type AtomicEdit, noteAtomicEdits } from "./atomic-edits.ts";
+import { type AtomicEdit, recordAtomicEdits } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
 
-export type SeenEdit = ValueEdit | AtomicEdit;
+export type WatchedEdit = ValueEdit | AtomicEdit;
 
 /** A removal, or a value set by another manager's apply, as seen by the watch. */
 interface ValueEdit {
@@ -41,9 +41,9 @@ interface ValueEdit {
  * The edits seen up to one resourceVersion. They do not apply to later versions, because a write
  * may have been missed.
  */
-export interface SeenHistory {
+export interface WatchedHistory {
   readonly resourceVersion: string;
-  readonly edits: readonly SeenEdit[];
+  readonly edits: readonly WatchedEdit[];
 }
 
 /** The most edits kept for one object. The oldest are dropped. */
@@ -58,11 +58,11 @@ const VALUE_CHARACTERS_MAX = 4096;
  * The two versions must be consecutive, so they must come from a watch and not from a list.
  * @returns `known` itself if no compared field changed.
  */
-export function noteEdits(
-  known: readonly SeenEdit[],
+export function recordEdits(
+  known: readonly WatchedEdit[],
   before: JsonObject,
   after: JsonObject,
-): readonly SeenEdit[] {
+): readonly WatchedEdit[] {
   const [left, right] = [comparedPart(before), comparedPart(after)];
   if (isJsonEqual(left, right)) return known;
   const [old, now] = [readManagerEntries(before), readManagerEntries(after)];
@@ -76,27 +76,27 @@ export function noteEdits(
     .filter(isValueEdit)
     .filter(({ path }) => !differences.some((each) => isRelated(path, each.path)));
   const writer = findWriter(old.entries, now.entries);
-  const noted = differences
+  const recorded = differences
     .filter(({ after: value }) => value === undefined || isForeignApply(writer))
     .filter(({ kind, ...values }) => kind === "value" && isSmall(values.after ?? values.before))
     .map((each) => ({
       path: each.path,
       before: each.before,
       after: each.after,
-      writer: nameOf(writer),
+      writer: writerOf(writer),
     }));
   const entries = now.entries.filter((each) => each.operation === "Update" || isForeignApply(each));
   const atomic = isBuiltInKind(after)
     ? []
-    : noteAtomicEdits(known.filter(isAtomicEdit), { differences: changes, after, entries });
-  return [...[...kept, ...noted].slice(-EDITS_MAX), ...atomic];
+    : recordAtomicEdits(known.filter(isAtomicEdit), { differences: changes, after, entries });
+  return [...[...kept, ...recorded].slice(-EDITS_MAX), ...atomic];
 }
 
-export function isAtomicEdit(edit: SeenEdit): edit is AtomicEdit {
+export function isAtomicEdit(edit: WatchedEdit): edit is AtomicEdit {
   return "members" in edit;
 }
 
-function isValueEdit(edit: SeenEdit): edit is ValueEdit {
+function isValueEdit(edit: WatchedEdit): edit is ValueEdit {
   return !isAtomicEdit(edit);
 }
 
@@ -112,7 +112,7 @@ function isForeignApply(writer: ManagerEntry | undefined): boolean {
 const PART_OF = fieldPath(["metadata", "labels", CONTROL_KEYS.partOf]);
 
 /** Omits the entry's field set, to save memory. */
-function nameOf(writer: ManagerEntry | undefined): SeenEdit["writer"] {
+function writerOf(writer: ManagerEntry | undefined): WatchedEdit["writer"] {
   if (writer === undefined) return undefined;
   const { manager, operation, time } = writer;
   return { manager, operation, time };
@@ -153,7 +153,7 @@ function comparedPart(object: JsonObject): JsonObject {
 
 /** Whether two paths are equal, or one contains the other. */
 function isRelated(a: string, b: string): boolean {
-  return isPlaceOrBelow(a, b) || isPlaceOrBelow(b, a);
+  return isAtOrBelow(a, b) || isAtOrBelow(b, a);
 }
 
 /**
@@ -163,40 +163,40 @@ function isRelated(a: string, b: string): boolean {
  * For a removal, that write must have removed the whole desired value. For a value that only Apply
  * entries own, it must have set exactly the live value.
  */
-export function attributeSeen(
+export function attributeFromWatch(
   drift: Drift,
-  seen: { readonly edits: readonly SeenEdit[]; readonly ownManager: string },
+  watched: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string },
 ): Drift {
-  if (!isOpen(drift)) return drift;
-  const found = seen.edits.filter(isValueEdit).findLast(({ path }) => path === drift.path);
-  if (found?.writer === undefined || !isOf(drift, found)) return drift;
+  if (!isUnattributed(drift)) return drift;
+  const found = watched.edits.filter(isValueEdit).findLast(({ path }) => path === drift.path);
+  if (found?.writer === undefined || !isCausedBy(drift, found)) return drift;
   const { manager, operation, time = "" } = found.writer;
-  if (manager === seen.ownManager && operation === "Apply") return drift;
+  if (manager === watched.ownManager && operation === "Apply") return drift;
   return { ...drift, manager, operation, at: time, attribution: "recorded", sharedWith: [] };
 }
 
-function isOpen({ class: kind, manager, operation, attribution }: Drift): boolean {
+function isUnattributed({ class: kind, manager, operation, attribution }: Drift): boolean {
   if (kind === "removed") return manager === "";
   const isValue = kind === "changed" || kind === "added";
   return isValue && attribution === "unknown" && operation === "Apply";
 }
 
-function isOf(drift: Drift, { before = null, after }: ValueEdit): boolean {
-  if (drift.class === "removed") return after === undefined && isHeldBy(drift.desired, before);
+function isCausedBy(drift: Drift, { before = null, after }: ValueEdit): boolean {
+  if (drift.class === "removed") return after === undefined && isContainedIn(drift.desired, before);
   return after !== undefined && isJsonEqual(drift.live, after);
 }
 
 /** Whether `actual` has every desired value. It may also have defaults that the server added. */
-function isHeldBy(wanted: Json | undefined, held: Json): boolean {
+function isContainedIn(wanted: Json | undefined, actual: Json): boolean {
   if (isJsonObject(wanted)) {
     return Object.keys(wanted).every((key) => {
-      const below = valueAt(held, key);
-      return below !== undefined && isHeldBy(valueAt(wanted, key), below);
+      const below = valueAt(actual, key);
+      return below !== undefined && isContainedIn(valueAt(wanted, key), below);
     });
   }
   if (isJsonList(wanted)) {
-    const isAsLong = isJsonList(held) && held.length === wanted.length;
-    return isAsLong && wanted.every((item, index) => isHeldBy(item, held[index] ?? null));
+    const isAsLong = isJsonList(actual) && actual.length === wanted.length;
+    return isAsLong && wanted.every((item, index) => isContainedIn(item, actual[index] ?? null));
   }
-  return isJsonEqual(wanted, held);
+  return isJsonEqual(wanted, actual);
 }

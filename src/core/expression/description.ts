@@ -1,6 +1,6 @@
 import { isJsonList, type Json, listAt, textAt } from "../object/json.ts";
 import { evaluateExpression } from "./evaluation.ts";
-import { type Expression, type FieldPath, fieldAt, type Operand } from "./expression.ts";
+import { type Expression, type ExpressionPath, fieldAt, type Operand } from "./expression.ts";
 
 /**
  * Limits on the fields in a description, and on the characters of a value and of an operator's
@@ -113,15 +113,15 @@ function describeOperand(operand: Operand, scope: Scope): readonly string[] {
   return operand.kind === "path" ? [describeField(operand.path, scope)] : [];
 }
 
-function describeField(path: FieldPath, { body, prefix, style }: Scope): string {
+function describeField(path: ExpressionPath, { body, prefix, style }: Scope): string {
   const name = prefix + path.text;
-  const isOfStatus = /^status(?![\w-])/.test(name);
+  const isStatusField = /^status(?![\w-])/.test(name);
   const value = fieldAt(body, path);
-  if (style === "brief" && isOfStatus) {
-    const holder = path.steps.at(-2);
-    if (holder?.kind === "item" && holder.key === "type") {
+  if (style === "brief" && isStatusField) {
+    const parent = path.steps.at(-2);
+    if (parent?.kind === "item" && parent.key === "type") {
       return describeCondition(
-        prefix + holder.value,
+        prefix + parent.value,
         fieldAt(body, { ...path, steps: path.steps.slice(0, -1) }),
       );
     }
@@ -129,14 +129,14 @@ function describeField(path: FieldPath, { body, prefix, style }: Scope): string 
       return `${name.slice("status.".length)} ${shorten(value, MESSAGE_MAX)}`;
     }
   }
-  return `${name} is ${describeValue(value, isOfStatus)}`;
+  return `${name} is ${describeValue(value, isStatusField)}`;
 }
 
-function describeValue(value: Json | undefined, isOfStatus: boolean): string {
+function describeValue(value: Json | undefined, isStatusField: boolean): string {
   if (value === undefined) return "missing";
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   if (typeof value === "string") {
-    return isOfStatus ? JSON.stringify(shorten(value, TEXT_MAX)) : "a string";
+    return isStatusField ? JSON.stringify(shorten(value, TEXT_MAX)) : "a string";
   }
   return isJsonList(value) ? `a list of length ${value.length}` : "an object";
 }

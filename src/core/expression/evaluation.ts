@@ -2,7 +2,7 @@ import { isJsonList, isJsonObject, type Json, listAt, textAt } from "../object/j
 import {
   type Comparator,
   type Expression,
-  type FieldPath,
+  type ExpressionPath,
   fieldAt,
   type Operand,
 } from "./expression.ts";
@@ -85,9 +85,9 @@ function negate(truth: Truth): Truth {
 }
 
 /** One decisive part decides the result. Otherwise, any unknown part makes it unknown. */
-function join(truths: readonly Truth[], settling: "true" | "false"): Truth {
-  if (truths.includes(settling)) return settling;
-  return truths.includes("unknown") ? "unknown" : negate(settling);
+function join(truths: readonly Truth[], decisive: "true" | "false"): Truth {
+  if (truths.includes(decisive)) return decisive;
+  return truths.includes("unknown") ? "unknown" : negate(decisive);
 }
 
 /** Strings, numbers and booleans compare only with their own type, and only numbers are ordered. */
@@ -171,13 +171,13 @@ function checkOperand(operand: Operand, body: Json, fits: TypeTest): readonly st
   return operand.kind === "path" ? checkPath(operand.path, body, fits) : [];
 }
 
-function checkPath({ text, steps }: FieldPath, body: Json, fits: TypeTest): readonly string[] {
-  let here: Json | undefined = body;
+function checkPath({ text, steps }: ExpressionPath, body: Json, fits: TypeTest): readonly string[] {
+  let current: Json | undefined = body;
   for (const step of steps) {
-    if (!(step.kind === "key" ? isJsonObject(here) : isJsonList(here))) return [text];
-    if (step.kind === "item" && !listAt(here).every(isJsonObject)) return [text];
-    here = fieldAt(here, { text, steps: [step] });
-    if (here === undefined || here === "") return [];
+    if (!(step.kind === "key" ? isJsonObject(current) : isJsonList(current))) return [text];
+    if (step.kind === "item" && !listAt(current).every(isJsonObject)) return [text];
+    current = fieldAt(current, { text, steps: [step] });
+    if (current === undefined || current === "") return [];
   }
-  return fits(here) ? [] : [text];
+  return fits(current) ? [] : [text];
 }

@@ -1,20 +1,20 @@
 import {
   COMPARATORS,
   type Expression,
-  type FieldPath,
-  type FieldStep,
+  type ExpressionPath,
+  type ExpressionPathStep,
   memberPath,
   type Operand,
 } from "./expression.ts";
 import {
   type Cursor,
   fail,
-  isSign,
+  isSymbol,
   openCursor,
   peek,
-  splitExpression,
   take,
-  takeSign,
+  takeSymbol,
+  tokenize,
 } from "./tokens.ts";
 
 /**
@@ -29,7 +29,7 @@ type ParsedText<Value> =
 const LENGTH_MAX = 1000;
 const DEPTH_MAX = 16;
 
-const NEVER: Expression = { kind: "value", operand: { kind: "literal", value: false } };
+const ALWAYS_FALSE: Expression = { kind: "value", operand: { kind: "literal", value: false } };
 
 /**
  * Parses a health expression such as `status.phase == "Ready" && status.replicas >= spec.replicas`.
@@ -39,11 +39,11 @@ const NEVER: Expression = { kind: "value", operand: { kind: "literal", value: fa
  * `FUNCTIONS`. `!` negates a whole comparison. Expressions are never run as code.
  */
 export function parseExpression(text: string): ParsedText<Expression> {
-  return parseText(text, (cursor) => readEither(cursor, 0));
+  return parseText(text, (cursor) => readOr(cursor, 0));
 }
 
 /** Parses a path on its own: `status.conditions[type=Ready].status`. */
-export function parseFieldPath(text: string): ParsedText<FieldPath> {
+export function parseFieldPath(text: string): ParsedText<ExpressionPath> {
   return parseText(text, readPath);
 }
 
@@ -52,45 +52,47 @@ function parseText<Value>(text: string, read: (cursor: Cursor) => Value): Parsed
   if (text.length > LENGTH_MAX) {
     return { ok: false, what: `is longer than ${LENGTH_MAX} characters` };
   }
-  const split = splitExpression(text);
+  const split = tokenize(text);
   if ("strangeAt" in split) {
     return { ok: false, what: `has invalid syntax at character ${split.strangeAt + 1}` };
   }
   const cursor = openCursor(text, split.tokens);
   const value = read(cursor);
-  if (isSign(peek(cursor), "=")) fail(cursor, "uses = instead of ==");
+  if (isSymbol(peek(cursor), "=")) fail(cursor, "uses = instead of ==");
   if (peek(cursor) !== undefined) fail(cursor, "has an unexpected token");
   return cursor.fault === undefined ? { ok: true, value } : { ok: false, what: cursor.fault };
 }
 
-function readEither(cursor: Cursor, depth: number): Expression {
-  return readSeries(cursor, "or", () => readAll(cursor, depth));
+function readOr(cursor: Cursor, depth: number): Expression {
+  return readSeries(cursor, "or", () => readAnd(cursor, depth));
 }
 
-function readAll(cursor: Cursor, depth: number): Expression {
-  return readSeries(cursor, "and", () => readOne(cursor, depth));
+function readAnd(cursor: Cursor, depth: number): Expression {
+  return readSeries(cursor, "and", () => readUnary(cursor, depth));
 }
 
 function readSeries(cursor: Cursor, kind: "and" | "or", next: () => Expression): Expression {
   const first = next();
   const parts = [first];
-  while (takeSign(cursor, kind === "and" ? "&&" : "||")) parts.push(next());
+  while (takeSymbol(cursor, kind === "and" ? "&&" : "||")) parts.push(next());
   return parts.length === 1 ? first : { kind, parts };
 }
 
-function readOne(cursor: Cursor, depth: number): Expression {
-  if (depth > DEPTH_MAX) return fail(cursor, "is nested too deeply", NEVER);
-  if (takeSign(cursor, "!")) return { kind: "not", inner: readOne(cursor, depth + 1) };
-  if (takeSign(cursor, "(")) {
-    const inner = readEither(cursor, depth + 1);
-    return takeSign(cursor, ")") ? inner : fail(cursor, "is missing a closing parenthesis", NEVER);
+function readUnary(cursor: Cursor, depth: number): Expression {
+  if (depth > DEPTH_MAX) return fail(cursor, "is nested too deeply", ALWAYS_FALSE);
+  if (takeSymbol(cursor, "!")) return { kind: "not", inner: readUnary(cursor, depth + 1) };
+  if (takeSymbol(cursor, "(")) {
+    const inner = readOr(cursor, depth + 1);
+    return takeSymbol(cursor, ")")
+      ? inner
+      : fail(cursor, "is missing a closing parenthesis", ALWAYS_FALSE);
   }
   return isCall(cursor) ? readCall(cursor, depth) : readComparison(cursor);
 }
 
 function isCall({ tokens, at }: Cursor): boolean {
   const [name, bracket] = tokens.slice(at, at + 2);
-  return name?.kind === "name" && isSign(bracket, "(");
+  return name?.kind === "name" && isSymbol(bracket, "(");
 }
 
 const FUNCTIONS = ["all", "any", "complete", "condition", "exists"] as const;
@@ -98,12 +100,14 @@ const FUNCTIONS = ["all", "any", "complete", "condition", "exists"] as const;
 function readCall(cursor: Cursor, depth: number): Expression {
   const name = FUNCTIONS.find((each) => each === peek(cursor)?.text);
   if (name === undefined) {
-    return fail(cursor, `calls a function other than ${FUNCTIONS.join(", ")}`, NEVER);
+    return fail(cursor, `calls a function other than ${FUNCTIONS.join(", ")}`, ALWAYS_FALSE);
   }
   take(cursor);
   take(cursor);
   const call = readArguments(cursor, name, depth);
-  return takeSign(cursor, ")") ? call : fail(cursor, "is missing a closing parenthesis", NEVER);
+  return takeSymbol(cursor, ")")
+    ? call
+    : fail(cursor, "is missing a closing parenthesis", ALWAYS_FALSE);
 }
 
 function readArguments(
@@ -114,10 +118,10 @@ function readArguments(
   if (kind === "condition") return readConditionType(cursor);
   const path = readPath(cursor);
   if (kind === "exists" || kind === "complete") return { kind, path };
-  if (!takeSign(cursor, ",")) return fail(cursor, "is missing a comma", NEVER);
+  if (!takeSymbol(cursor, ",")) return fail(cursor, "is missing a comma", ALWAYS_FALSE);
   const { isInItem } = cursor;
   cursor.isInItem = true;
-  const inner = readEither(cursor, depth + 1);
+  const inner = readOr(cursor, depth + 1);
   cursor.isInItem = isInItem;
   return { kind, path, inner };
 }
@@ -125,32 +129,32 @@ function readArguments(
 function readConditionType(cursor: Cursor): Expression {
   const token = peek(cursor);
   if (token?.kind !== "name" && token?.kind !== "text") {
-    return fail(cursor, "is missing a condition type", NEVER);
+    return fail(cursor, "is missing a condition type", ALWAYS_FALSE);
   }
   take(cursor);
   const type = token.text;
   const list = memberPath(cursor.isInItem ? ["conditions"] : ["status", "conditions"]);
-  const steps: FieldStep[] = [...list.steps, { kind: "item", key: "type", value: type }];
+  const steps: ExpressionPathStep[] = [...list.steps, { kind: "item", key: "type", value: type }];
   return { kind: "condition", type, path: { text: `${list.text}[type=${type}]`, steps } };
 }
 
 /** `a in [b, c]` is `a == b || a == c`. */
-function readAlternatives(cursor: Cursor, left: Operand): Expression {
+function readInList(cursor: Cursor, left: Operand): Expression {
   take(cursor);
-  if (!takeSign(cursor, "[")) return fail(cursor, "is missing a list", NEVER);
+  if (!takeSymbol(cursor, "[")) return fail(cursor, "is missing a list", ALWAYS_FALSE);
   const parts: Expression[] = [];
   do {
     parts.push({ kind: "comparison", operator: "==", sides: { left, right: readOperand(cursor) } });
-  } while (takeSign(cursor, ","));
-  return takeSign(cursor, "]")
+  } while (takeSymbol(cursor, ","));
+  return takeSymbol(cursor, "]")
     ? { kind: "or", parts }
-    : fail(cursor, "is missing a closing square bracket", NEVER);
+    : fail(cursor, "is missing a closing square bracket", ALWAYS_FALSE);
 }
 
 function readComparison(cursor: Cursor): Expression {
   const left = readOperand(cursor);
   const next = peek(cursor);
-  if (next?.kind === "name" && next.text === "in") return readAlternatives(cursor, left);
+  if (next?.kind === "name" && next.text === "in") return readInList(cursor, left);
   const operator = COMPARATORS.find((each) => next?.kind !== "text" && each === next?.text);
   if (operator === undefined) return { kind: "value", operand: left };
   take(cursor);
@@ -183,31 +187,31 @@ function readOperand(cursor: Cursor): Operand {
  * Reads field names joined by dots. Square brackets hold an index (`[0]`), a quoted name
  * (`["a.b/c"]`) or a list item selector (`[type=Ready]`, `[type="a.b/c"]`).
  */
-function readPath(cursor: Cursor): FieldPath {
+function readPath(cursor: Cursor): ExpressionPath {
   const from = peek(cursor)?.from ?? 0;
-  const steps: FieldStep[] = [readName(cursor)];
+  const steps: ExpressionPathStep[] = [readName(cursor)];
   for (;;) {
-    if (takeSign(cursor, ".")) steps.push(readName(cursor));
-    else if (takeSign(cursor, "[")) steps.push(readBracket(cursor));
+    if (takeSymbol(cursor, ".")) steps.push(readName(cursor));
+    else if (takeSymbol(cursor, "[")) steps.push(readBracket(cursor));
     else break;
   }
   const to = cursor.tokens[cursor.at - 1]?.to ?? from;
   return { text: cursor.text.slice(from, to), steps };
 }
 
-function readName(cursor: Cursor): FieldStep {
+function readName(cursor: Cursor): ExpressionPathStep {
   const token = peek(cursor);
   if (token?.kind !== "name") return fail(cursor, "is missing a field name", NO_STEP);
   take(cursor);
   return { kind: "key", key: token.text };
 }
 
-function readBracket(cursor: Cursor): FieldStep {
-  const step = readInner(cursor);
-  return takeSign(cursor, "]") ? step : fail(cursor, "is missing a closing square bracket", step);
+function readBracket(cursor: Cursor): ExpressionPathStep {
+  const step = readBracketContent(cursor);
+  return takeSymbol(cursor, "]") ? step : fail(cursor, "is missing a closing square bracket", step);
 }
 
-function readInner(cursor: Cursor): FieldStep {
+function readBracketContent(cursor: Cursor): ExpressionPathStep {
   const token = peek(cursor);
   if (token?.kind === "number" && /^\d{1,6}$/.test(token.text)) {
     take(cursor);
@@ -220,7 +224,7 @@ function readInner(cursor: Cursor): FieldStep {
   return readItem(cursor);
 }
 
-function readItem(cursor: Cursor): FieldStep {
+function readItem(cursor: Cursor): ExpressionPathStep {
   const [name, equals, value] = cursor.tokens.slice(cursor.at, cursor.at + 3);
   if (name?.kind !== "name" || equals?.text !== "=" || value === undefined) {
     return fail(cursor, "is missing an index, a quoted name or name=value", NO_STEP);
@@ -231,4 +235,4 @@ function readItem(cursor: Cursor): FieldStep {
   return { kind: "item", key: name.text, value: value.text };
 }
 
-const NO_STEP: FieldStep = { kind: "key", key: "" };
+const NO_STEP: ExpressionPathStep = { kind: "key", key: "" };

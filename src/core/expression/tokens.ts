@@ -16,7 +16,7 @@ const TOKEN =
  *
  * @returns The tokens, or the offset of the first invalid one.
  */
-export function splitExpression(
+export function tokenize(
   text: string,
 ): { readonly tokens: readonly Token[] } | { readonly strangeAt: number } {
   const tokens: Token[] = [];
@@ -33,12 +33,15 @@ export function splitExpression(
 
 function tokenOf(found: RegExpExecArray): Token {
   const { name, number, double, single, sign = "" } = found.groups ?? {};
-  const place = { from: found.index + leadingSpace(found[0]), to: found.index + found[0].length };
-  if (name !== undefined) return { kind: "name", text: name, ...place };
-  if (number !== undefined) return { kind: "number", text: number, ...place };
+  const position = {
+    from: found.index + leadingSpace(found[0]),
+    to: found.index + found[0].length,
+  };
+  if (name !== undefined) return { kind: "name", text: name, ...position };
+  if (number !== undefined) return { kind: "number", text: number, ...position };
   const quoted = double ?? single;
-  if (quoted !== undefined) return { kind: "text", text: quoted, ...place };
-  return { kind: "sign", text: sign, ...place };
+  if (quoted !== undefined) return { kind: "text", text: quoted, ...position };
+  return { kind: "sign", text: sign, ...position };
 }
 
 function leadingSpace(text: string): number {
@@ -69,13 +72,13 @@ export function take(cursor: Cursor): void {
   cursor.at += 1;
 }
 
-export function isSign(token: Token | undefined, sign: string): boolean {
+export function isSymbol(token: Token | undefined, sign: string): boolean {
   return token?.kind === "sign" && token.text === sign;
 }
 
 /** Consumes the next token if it is this symbol, and returns whether it did. */
-export function takeSign(cursor: Cursor, sign: string): boolean {
-  if (!isSign(peek(cursor), sign)) return false;
+export function takeSymbol(cursor: Cursor, sign: string): boolean {
+  if (!isSymbol(peek(cursor), sign)) return false;
   cursor.at += 1;
   return true;
 }
@@ -88,8 +91,8 @@ export function fail(cursor: Cursor, what: string): void;
 export function fail<Value>(cursor: Cursor, what: string, value: Value): Value;
 export function fail<Value>(cursor: Cursor, what: string, value?: Value): Value | undefined {
   const token = peek(cursor);
-  const place = token === undefined ? "at the end" : `at character ${token.from + 1}`;
-  cursor.fault ??= `${what} ${place}`;
+  const position = token === undefined ? "at the end" : `at character ${token.from + 1}`;
+  cursor.fault ??= `${what} ${position}`;
   cursor.at = cursor.tokens.length;
   return value;
 }

@@ -2,27 +2,32 @@ import { CONTROL_KEYS } from "../base/control-keys.ts";
 import { CATALOGUE } from "../catalogue/catalogue.ts";
 import { compileExpression, compilePath } from "../catalogue/schema/entries.ts";
 import { evaluateExpression } from "../expression/evaluation.ts";
-import { type Expression, type FieldPath, fieldAt, memberPath } from "../expression/expression.ts";
+import {
+  type Expression,
+  type ExpressionPath,
+  fieldAt,
+  memberPath,
+} from "../expression/expression.ts";
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../object/json.ts";
-import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";
+import { isBuiltInKind, podTemplateOrPodOf, workloadFamilyOf } from "../object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
 
 /** The fields that hold the version of a kind without a pod template. */
 export interface VersionPath {
-  readonly declared: FieldPath;
+  readonly declared: ExpressionPath;
   /** Without it, the running version is read from the object's pods. */
-  readonly running?: FieldPath | undefined;
+  readonly running?: ExpressionPath | undefined;
   /** The container whose image tag is a pod's version. Pods without it are ignored. */
   readonly container?: string | undefined;
   /** A pod label whose value is the object's name. Without it, pods are found by their owner references. */
   readonly podLabel?: string | undefined;
   /** The replica count, if it is not `spec.replicas`. */
-  readonly replicas?: FieldPath | undefined;
+  readonly replicas?: ExpressionPath | undefined;
   /** The counts of running replicas, if not `status.replicas`. */
-  readonly runningReplicas?: readonly FieldPath[] | undefined;
+  readonly runningReplicas?: readonly ExpressionPath[] | undefined;
   /** The field of a pod that holds its version, if the image tag does not. */
-  readonly podField?: FieldPath | undefined;
+  readonly podField?: ExpressionPath | undefined;
   /** While this is true the fields cannot be trusted, so the object has no version. */
   readonly unless?: Expression | undefined;
 }
@@ -31,7 +36,7 @@ export interface VersionPath {
 export type VersionPaths = ReadonlyMap<string, VersionPath>;
 
 /** Where a pod or pod template keeps its version. */
-export type VersionPlace =
+export type VersionLocation =
   | { readonly kind: "annotation" }
   | { readonly kind: "label" }
   | { readonly kind: "image"; readonly container: string };
@@ -70,9 +75,9 @@ export function declaredVersion(body: JsonObject, paths: VersionPaths): string |
     const rule = versionRuleOf(body, paths);
     return isUnversioned(body, rule) ? undefined : textOf(body, rule.declared);
   }
-  const shape = podShapeOf(body);
-  const place = shape === undefined ? undefined : findVersionPlace(shape);
-  return shape === undefined || place === undefined ? undefined : versionAtPlace(shape, place);
+  const pod = podTemplateOrPodOf(body);
+  const location = pod === undefined ? undefined : findVersionLocation(pod);
+  return pod === undefined || location === undefined ? undefined : versionAt(pod, location);
 }
 
 /** The version text that a kind without visible pods reports in its status. */
@@ -96,33 +101,33 @@ export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean 
 }
 
 /** The first location in which a pod or pod template has a version, if any. */
-export function findVersionPlace(shape: JsonObject): VersionPlace | undefined {
-  const container = mainContainerOf(shape);
-  const places: VersionPlace[] = [
+export function findVersionLocation(pod: JsonObject): VersionLocation | undefined {
+  const container = mainContainerOf(pod);
+  const locations: VersionLocation[] = [
     { kind: "annotation" },
     { kind: "label" },
     { kind: "image", container },
   ];
-  return places.find((place) => versionAtPlace(shape, place) !== undefined);
+  return locations.find((location) => versionAt(pod, location) !== undefined);
 }
 
 /**
  * Reads the version at one location. Containers are found by name, because injected sidecars may
  * come first.
  */
-export function versionAtPlace(shape: JsonObject, place: VersionPlace): string | undefined {
-  switch (place.kind) {
+export function versionAt(pod: JsonObject, location: VersionLocation): string | undefined {
+  switch (location.kind) {
     case "annotation":
-      return filled(annotationOf(shape, CONTROL_KEYS.version));
+      return nonEmpty(annotationOf(pod, CONTROL_KEYS.version));
     case "label":
-      return filled(labelOf(shape, VERSION_LABEL));
+      return nonEmpty(labelOf(pod, VERSION_LABEL));
     case "image":
-      return imageVersion(textAt(containerOf(shape, place.container), "image") ?? "");
+      return imageVersion(textAt(containerOf(pod, location.container), "image") ?? "");
   }
 }
 
 /** Whether the spec asks for zero replicas. */
-export function isScaledToNothing(body: JsonObject, paths?: VersionPaths): boolean {
+export function isScaledToZero(body: JsonObject, paths?: VersionPaths): boolean {
   const { replicas } = versionRuleOf(body, paths);
   return (
     (replicas === undefined ? numberAt(body, "spec", "replicas") : fieldAt(body, replicas)) === 0
@@ -138,17 +143,17 @@ function imageVersion(image: string): string | undefined {
   const [name = "", digest] = image.split("@");
   const lastSegment = name.slice(name.lastIndexOf("/") + 1);
   const colon = lastSegment.indexOf(":");
-  return colon < 0 ? digest : filled(lastSegment.slice(colon + 1));
+  return colon < 0 ? digest : nonEmpty(lastSegment.slice(colon + 1));
 }
 
-function mainContainerOf(shape: JsonObject): string {
-  const named = annotationOf(shape, DEFAULT_CONTAINER) ?? "";
-  if (containerOf(shape, named) !== undefined) return named;
-  return textAt(shape, "spec", "containers", 0, "name") ?? "";
+function mainContainerOf(pod: JsonObject): string {
+  const named = annotationOf(pod, DEFAULT_CONTAINER) ?? "";
+  if (containerOf(pod, named) !== undefined) return named;
+  return textAt(pod, "spec", "containers", 0, "name") ?? "";
 }
 
-function containerOf(shape: JsonObject, name: string): Json | undefined {
-  return listAt(shape, "spec", "containers").find((each) => textAt(each, "name") === name);
+function containerOf(pod: JsonObject, name: string): Json | undefined {
+  return listAt(pod, "spec", "containers").find((each) => textAt(each, "name") === name);
 }
 
 /** A configured entry keeps the catalogue's `podLabel` and replica counts unless it sets them. */
@@ -164,7 +169,7 @@ export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPa
   };
 }
 
-function textOf(body: JsonObject, path: FieldPath): string | undefined {
+function textOf(body: JsonObject, path: ExpressionPath): string | undefined {
   const found = fieldAt(body, path);
   // A number in an unknown kind's spec.version is often a schema revision, and 1.10 has lost its zero.
   if (typeof found === "number" && Number.isInteger(found) && path !== DEFAULT_PATH.declared) {
@@ -172,9 +177,9 @@ function textOf(body: JsonObject, path: FieldPath): string | undefined {
   }
   if (typeof found !== "string") return undefined;
   const isImage = found.includes(":") && !found.startsWith("sha256:");
-  return filled(isImage ? (imageVersion(found) ?? found) : found);
+  return nonEmpty(isImage ? (imageVersion(found) ?? found) : found);
 }
 
-function filled(text: string | undefined): string | undefined {
+function nonEmpty(text: string | undefined): string | undefined {
   return text === "" ? undefined : text;
 }

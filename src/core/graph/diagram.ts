@@ -35,7 +35,7 @@ function renderText({ nodes, edges }: GraphDocument, { cycles }: Graph): string 
 function linkText(link: Link, known: ReadonlySet<string>): string {
   const { to, origin, informational } = link;
   const notes = [
-    informational ? "not waited for" : gateWords(link),
+    informational ? "not waited for" : describeGate(link),
     origin,
     ...(known.has(to) ? [] : ["not in Git"]),
   ];
@@ -43,7 +43,7 @@ function linkText(link: Link, known: ReadonlySet<string>): string {
 }
 
 /** Points out a target without a version, for which `rolled-out` means the same as `ready`. */
-function gateWords({ gate, unversioned }: Link): string {
+function describeGate({ gate, unversioned }: Link): string {
   if (!unversioned) return gate;
   return gate === "rolled-out"
     ? `${gate}: no version is declared, ready is enough`
@@ -55,12 +55,14 @@ function printable(line: string): string {
   return line.replaceAll(/[\p{C}\u2028\u2029]/gu, "\uFFFD");
 }
 
-const OUTSIDE = "not in Git";
+const NOT_IN_GIT = "not in Git";
 
 function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
   const known = new Set(nodes.map(({ id }) => id));
-  const outside = [...new Set(edges.map(({ to }) => to))].filter((id) => !known.has(id)).toSorted();
-  const names = new Map([...known, ...outside].map((id, index) => [id, `n${index}`]));
+  const notInGit = [...new Set(edges.map(({ to }) => to))]
+    .filter((id) => !known.has(id))
+    .toSorted();
+  const names = new Map([...known, ...notInGit].map((id, index) => [id, `n${index}`]));
   function box(id: string, mode?: Mode): string {
     const text = mode === undefined ? id : `${id}, mode ${mode}`;
     return `    ${names.get(id)}["${escapeLabel(text)}"]`;
@@ -71,19 +73,19 @@ function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
     "  end",
   ]);
   const rest =
-    outside.length === 0
+    notInGit.length === 0
       ? []
-      : [`  subgraph outside["${OUTSIDE}"]`, ...outside.map((id) => box(id)), "  end"];
+      : [`  subgraph outside["${NOT_IN_GIT}"]`, ...notInGit.map((id) => box(id)), "  end"];
   const arrows = edges.map((link) => {
     const { from, to, informational } = link;
-    const arrow = informational ? "-.->" : `-->|"${escapeLabel(gateWords(link))}"|`;
+    const arrow = informational ? "-.->" : `-->|"${escapeLabel(describeGate(link))}"|`;
     return `  ${names.get(to)} ${arrow} ${names.get(from)}`;
   });
-  const knotted = [...new Set(cycles.flat())].map((id) => names.get(id)).join(",");
+  const cycleMembers = [...new Set(cycles.flat())].map((id) => names.get(id)).join(",");
   const styles =
-    knotted === ""
+    cycleMembers === ""
       ? []
-      : ["  classDef cycle stroke:#c00,stroke-width:3px", `  class ${knotted} cycle`];
+      : ["  classDef cycle stroke:#c00,stroke-width:3px", `  class ${cycleMembers} cycle`];
   return joinLines(["flowchart LR", ...tiers, ...rest, ...arrows, ...styles]);
 }
 

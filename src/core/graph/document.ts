@@ -1,7 +1,7 @@
 import type { Mode } from "../base/mode.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { type Graph, gateText } from "./model/edge.ts";
-import { asksForVersion } from "./unversioned.ts";
+import { needsVersion } from "./unversioned.ts";
 
 /** A graph as JSON: what `lockstep graph --output json` prints for each stack. Fields are added, never changed. */
 export interface GraphDocument {
@@ -46,7 +46,7 @@ export function describeGraph(
       gate: gateText(edge.gate),
       origin: edge.origin,
       informational: edge.informational,
-      unversioned: asksForVersion(edge) && graph.unversioned.has(objectKey(edge.target)),
+      unversioned: needsVersion(edge) && graph.unversioned.has(objectKey(edge.target)),
     })),
     cycles: graph.cycles.map(({ ids }) => ids.map(objectKey)),
   };

@@ -1,15 +1,19 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import type { Lint } from "../manifest/manifest.ts";
+import type { Warning } from "../manifest/manifest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import { findAfterEdges } from "./annotations/after.ts";
 import {
-  chooseBuiltIn,
-  chooseField,
   findUserEdges,
+  keepBuiltInEdges,
+  keepThirdPartyEdges,
   type UserEdges,
 } from "./annotations/user-edges.ts";
-import { type Association, type Catalogue, resolveCatalogue } from "./associations/catalogue.ts";
+import {
+  type Association,
+  type AssociationIndex,
+  indexAssociations,
+} from "./associations/catalogue.ts";
 import { findAssociationEdges } from "./associations/edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Edge, type Graph, mergeEdges, pairOf } from "./model/edge.ts";
@@ -22,7 +26,10 @@ import {
 import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
 
 /** Collects built-in and user-declared edges, merged to one for each dependent and target. */
-export function findEdges(set: ObjectSet, catalogue: Catalogue): Pick<Graph, "waves"> & SetEdges {
+export function findEdges(
+  set: ObjectSet,
+  catalogue: AssociationIndex,
+): Pick<Graph, "waves"> & SetEdges {
   const associations = set.objects.map((object) => ({
     object,
     ...findAssociationEdges(object, catalogue, set),
@@ -32,31 +39,35 @@ export function findEdges(set: ObjectSet, catalogue: Catalogue): Pick<Graph, "wa
     ...findStructureEdges(set),
     ...findPodSetupEdges(set),
   ];
-  const users = findUserEdges(set);
-  const overridden = new Set([...users.after, ...users.off].map(pairOf));
+  const userEdges = findUserEdges(set);
+  const overridden = new Set([...userEdges.after, ...userEdges.off].map(pairOf));
   return {
-    ...(users.waves.size === 0 ? {} : { waves: { byObject: users.waves, overridden } }),
-    edges: mergeEdges([...chooseBuiltIn(builtIn, users), ...chooseField(users), ...users.after]),
+    ...(userEdges.waves.size === 0 ? {} : { waves: { byObject: userEdges.waves, overridden } }),
+    edges: mergeEdges([
+      ...keepBuiltInEdges(builtIn, userEdges),
+      ...keepThirdPartyEdges(userEdges),
+      ...userEdges.after,
+    ]),
     problems: [
       ...associations.flatMap(({ object, problems }) =>
         problems.map((problem) => ({ object, problem })),
       ),
-      ...users.problems,
+      ...userEdges.problems,
     ],
-    lints: [...findIdleNones(set, users, builtIn), ...users.lints],
+    lints: [...findUnusedNones(set, userEdges, builtIn), ...userEdges.lints],
   };
 }
 
 /** Warns about a `@none` that disables nothing, which usually means a wrong id. */
-function findIdleNones(
+function findUnusedNones(
   set: ObjectSet,
   { off, field, waves }: UserEdges,
   builtIn: readonly Edge[],
-): readonly Lint[] {
+): readonly Warning[] {
   if (off.length === 0) return [];
-  const there = new Set([...builtIn, ...field].map(pairOf));
+  const existing = new Set([...builtIn, ...field].map(pairOf));
   return off
-    .filter((ends) => !there.has(pairOf(ends)))
+    .filter((ends) => !existing.has(pairOf(ends)))
     .filter(
       ({ dependent, target }) =>
         (waves.get(objectKey(target)) ?? Infinity) >=
@@ -82,7 +93,7 @@ export function findLiveEdges(
   live: readonly { readonly id: ObjectId; readonly body: JsonObject }[],
   input: GraphInput,
 ): readonly Edge[] {
-  const catalogue = resolveCatalogue(input.associations);
+  const catalogue = indexAssociations(input.associations);
   const referring = live.filter(({ id }) =>
     catalogue.get(kindKey(id)).some(({ gate }) => gate === "lockstep"),
   );
@@ -94,7 +105,7 @@ export function findLiveEdges(
     return findAssociationEdges(object, catalogue, set).edges;
   });
   if (found.length === 0) return [];
-  return mergeEdges(chooseBuiltIn(found, findUserEdges(set)));
+  return mergeEdges(keepBuiltInEdges(found, findUserEdges(set)));
 }
 
 /** The kinds that `lockstep.dev/after` and associations name, sorted. If Git has no such object, only the cluster knows the scope. */
@@ -102,7 +113,7 @@ export function findTargetKinds(
   objects: readonly Pick<GraphObject, "id" | "body">[],
   associations: readonly Association[],
 ): readonly string[] {
-  const catalogue = resolveCatalogue(associations);
+  const catalogue = indexAssociations(associations);
   const empty = indexObjects([]);
   const edges = objects.flatMap(({ id, body }) => {
     const object = { id, body, where: "" };

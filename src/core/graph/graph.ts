@@ -2,13 +2,13 @@ import { groupBy } from "../base/group-by.ts";
 import type { Problem } from "../base/problem.ts";
 import { findHookEdges, orderHooks } from "../hooks/order.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { findWordFaults } from "./annotations/control-values.ts";
-import { resolveCatalogue } from "./associations/catalogue.ts";
+import { findInvalidControlValues } from "./annotations/control-values.ts";
+import { indexAssociations } from "./associations/catalogue.ts";
 import { findEdges } from "./edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Cycle, type Edge, type Graph, mergeEdges } from "./model/edge.ts";
 import type { ObjectProblem, ObjectSet } from "./model/object-set.ts";
-import { findOrder, type Knot } from "./order/tiers.ts";
+import { type CyclicComponent, findOrder } from "./order/tiers.ts";
 import { isFoundByLabels } from "./structure/edges.ts";
 import { findUnversioned } from "./unversioned.ts";
 
@@ -21,16 +21,16 @@ export function buildGraph(input: GraphInput): Graph {
   const set = indexManifests(input);
   const { edges, problems, ...rest } = findAllEdges(set, input);
   const order = orderOf([...set.byKey.keys()], edges);
-  const { tiers, knots } = order;
+  const { tiers, cyclicComponents } = order;
   return {
     edges: order.edges,
     tiers,
-    cycles: knots.flatMap(({ cycles }) => cycles),
+    cycles: cyclicComponents.flatMap(({ cycles }) => cycles),
     unversioned: findUnversioned(set, order.edges, input.versionPaths),
-    refused: collectRefused(set, [
+    refused: collectRejected(set, [
       ...problems,
-      ...findWordFaults(set),
-      ...knots.flatMap((knot) => problemsOf(knot, set)),
+      ...findInvalidControlValues(set),
+      ...cyclicComponents.flatMap((component) => problemsOf(component, set)),
     ]),
     ...rest,
   };
@@ -41,7 +41,7 @@ function findAllEdges(
   set: ObjectSet,
   { manifests, associations }: GraphInput,
 ): ReturnType<typeof findEdges> & Pick<Graph, "hooks"> {
-  const catalogue = resolveCatalogue(associations);
+  const catalogue = indexAssociations(associations);
   const hookKeys = manifests
     .filter(({ hook }) => hook !== undefined)
     .map(({ id }) => objectKey(id));
@@ -69,14 +69,17 @@ function orderOf(
   edges: readonly Edge[],
 ): ReturnType<typeof findOrder> & Pick<Graph, "edges"> {
   const order = findOrder(keys, edges);
-  if (order.knots.length === 0) return { edges, ...order };
-  const knotOf = new Map(
-    order.knots.flatMap((knot) => knot.members.map((key) => [key, knot] as const)),
+  if (order.cyclicComponents.length === 0) return { edges, ...order };
+  const componentOf = new Map(
+    order.cyclicComponents.flatMap((component) =>
+      component.members.map((key) => [key, component] as const),
+    ),
   );
   const kept = edges.filter((edge) => {
-    const knot = knotOf.get(objectKey(edge.dependent));
-    const isInKnot = knot !== undefined && knot === knotOf.get(objectKey(edge.target));
-    return !(isInKnot && (edge.isOptional === true || isFoundByLabels(edge)));
+    const component = componentOf.get(objectKey(edge.dependent));
+    const isInCycle =
+      component !== undefined && component === componentOf.get(objectKey(edge.target));
+    return !(isInCycle && (edge.isOptional === true || isFoundByLabels(edge)));
   });
   return kept.length === edges.length
     ? { edges, ...order }
@@ -87,12 +90,13 @@ function orderOf(
  * One error for each reported cycle that a member is on. A member on none of them gets the
  * component's first cycle.
  */
-function problemsOf(knot: Knot, set: ObjectSet): readonly ObjectProblem[] {
-  const places = knot.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
-  const placesOf = groupBy(places, ({ id }) => objectKey(id));
-  return knot.members.flatMap((key) => {
+function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
+  const memberships = component.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
+  const membershipsOf = groupBy(memberships, ({ id }) => objectKey(id));
+  return component.members.flatMap((key) => {
     const object = set.byKey.get(key);
-    const cycles = placesOf.get(key)?.map(({ cycle }) => cycle) ?? knot.cycles.slice(0, 1);
+    const cycles =
+      membershipsOf.get(key)?.map(({ cycle }) => cycle) ?? component.cycles.slice(0, 1);
     return object === undefined
       ? []
       : cycles.map((cycle) => ({ object, problem: cycleProblem(object.where, key, cycle) }));
@@ -108,7 +112,7 @@ function cycleProblem(where: string, key: ObjectKey, cycle: Cycle): Problem {
   };
 }
 
-function collectRefused(
+function collectRejected(
   set: ObjectSet,
   found: readonly ObjectProblem[],
 ): ReadonlyMap<ObjectKey, readonly Problem[]> {

@@ -1,4 +1,4 @@
-import { type Manifest, placeText, type ScopeOf } from "../manifest/manifest.ts";
+import { formatLocation, type Manifest, type ScopeOf } from "../manifest/manifest.ts";
 import type { PodTemplates } from "../references/pod-references.ts";
 import type { Association } from "./associations/catalogue.ts";
 import type { VersionPaths } from "./declared-version.ts";
@@ -27,6 +27,10 @@ export function indexManifests({
   isPartial,
   templates,
 }: GraphInput): ObjectSet {
-  const objects = manifests.map(({ id, body, place }) => ({ id, body, where: placeText(place) }));
+  const objects = manifests.map(({ id, body, location: place }) => ({
+    id,
+    body,
+    where: formatLocation(place),
+  }));
   return indexObjects(objects, scopeOf, { isPartial: isPartial === true, templates });
 }

@@ -1,12 +1,12 @@
-import { type Manifest, placeText } from "../manifest/manifest.ts";
+import { formatLocation, type Manifest } from "../manifest/manifest.ts";
 import { valueAt } from "../object/json.ts";
 import { podTemplateOf } from "../object/live-object.ts";
 import { kindKey, objectKey } from "../object/object-id.ts";
-import { type Catalogue, resolveCatalogue } from "./associations/catalogue.ts";
+import { type AssociationIndex, indexAssociations } from "./associations/catalogue.ts";
 import { declaredVersion } from "./declared-version.ts";
 import type { GraphInput } from "./input.ts";
 import type { Graph } from "./model/edge.ts";
-import { findNeeds } from "./structure/needs.ts";
+import { findPrerequisites } from "./structure/needs.ts";
 
 /** Whether the graph built from the manifests `before` is certain to equal `buildGraph(input)`. Both lists are sorted by key. */
 export function isGraphReusable(
@@ -15,24 +15,25 @@ export function isGraphReusable(
   input: GraphInput,
 ): boolean {
   if (before.length !== input.manifests.length) return false;
-  const catalogue = resolveCatalogue(input.associations);
-  const linted = new Set(graph.lints.map(({ where }) => where));
+  const catalogue = indexAssociations(input.associations);
+  const warned = new Set(graph.lints.map(({ where }) => where));
   return input.manifests.every((manifest, index) => {
     const old = before[index];
     if (old === manifest) return true;
     if (old === undefined) return false;
     // Errors and warnings quote locations and values, which may have changed.
-    if (graph.refused.has(objectKey(old.id)) || linted.has(placeText(old.place))) return false;
-    return factsOf(old, catalogue, input) === factsOf(manifest, catalogue, input);
+    if (graph.refused.has(objectKey(old.id)) || warned.has(formatLocation(old.location)))
+      return false;
+    return graphInputsOf(old, catalogue, input) === graphInputsOf(manifest, catalogue, input);
   });
 }
 
 /**
  * Everything that `buildGraph` reads from an object. Extend this when you add a new kind of edge.
  */
-function factsOf(
+function graphInputsOf(
   { id, body, hook }: Manifest,
-  catalogue: Catalogue,
+  catalogue: AssociationIndex,
   { templates = new Map(), versionPaths = new Map() }: GraphInput,
 ): string {
   if (id.kind === "CustomResourceDefinition" || catalogue.has(kindKey(id))) {
@@ -46,7 +47,7 @@ function factsOf(
     podTemplateOf(body)?.["metadata"],
     // kapp's change groups may contain the group and names, whatever the kind.
     ["selector", "group", "names"].map((field) => valueAt(body, "spec", field)),
-    findNeeds({ id, body, where: "" }, templates),
+    findPrerequisites({ id, body, where: "" }, templates),
     declaredVersion(body, versionPaths) === undefined,
   ]);
 }

@@ -12,9 +12,9 @@ export function findUnversioned(
   edges: readonly Edge[],
   paths: VersionPaths = new Map(),
 ): ReadonlySet<ObjectKey> {
-  const asked = new Set(edges.filter(asksForVersion).map((edge) => objectKey(edge.target)));
+  const needed = new Set(edges.filter(needsVersion).map((edge) => objectKey(edge.target)));
   return new Set(
-    [...asked].filter((key) => {
+    [...needed].filter((key) => {
       const target = set.byKey.get(key);
       return target !== undefined && declaredVersion(target.body, paths) === undefined;
     }),
@@ -24,7 +24,7 @@ export function findUnversioned(
 /**
  * Whether the gate needs the target's declared version. The Secret of an external target has none.
  */
-export function asksForVersion({ gate, informational, external }: Edge): boolean {
+export function needsVersion({ gate, informational, external }: Edge): boolean {
   return !informational && external === "" && gate.kind !== "exists" && gate.kind !== "ready";
 }
 
@@ -33,7 +33,7 @@ export function findVersionGated(edges: readonly Edge[]): ReadonlySet<ObjectKey>
   const ends = edges
     .filter(
       (edge) =>
-        asksForVersion(edge) &&
+        needsVersion(edge) &&
         (edge.origin.includes("association:") || edge.origin.includes(CONTROL_KEYS.after)),
     )
     .flatMap(({ gate, dependent, target }) =>

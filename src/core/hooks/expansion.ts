@@ -7,7 +7,7 @@ import {
   isSkipHook,
   readHooks,
 } from "../manifest/hook-annotations.ts";
-import { type Lint, type Manifest, placeText } from "../manifest/manifest.ts";
+import { formatLocation, type Manifest, type Warning } from "../manifest/manifest.ts";
 import { objectAt, textAt } from "../object/json.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 
@@ -21,7 +21,7 @@ interface Expansion {
   readonly manifests: readonly Manifest[];
   /** Objects with Argo CD's `Skip`. */
   readonly skipped: ReadonlySet<ObjectKey>;
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
   readonly problems: readonly Problem[];
 }
 
@@ -39,7 +39,7 @@ export function expandHooks(written: readonly Manifest[]): Expansion {
     manifests,
     skipped: new Set(skipped.map(({ id }) => objectKey(id))),
     lints: skipped.map((each) => ({
-      where: placeText(each.place),
+      where: formatLocation(each.location),
       what: describeExclusion(each.body),
     })),
     problems: findProblems(manifests),
@@ -75,7 +75,7 @@ function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
   if (excess !== undefined) {
     return [
       {
-        where: placeText(excess.place),
+        where: formatLocation(excess.location),
         what: "the stack has too many hooks",
         expected: `at most ${HOOKS_MAX}`,
       },
@@ -84,7 +84,7 @@ function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
   return manifests
     .filter(({ hook, body }) => hook === undefined && eventsOf(body).length > 0)
     .map((each) => ({
-      where: placeText(each.place),
+      where: formatLocation(each.location),
       what: `${objectKey(each.id)}: unknown hook ${quoted(eventsOf(each.body).join(","))}`,
       expected: "a hook of Helm or Argo CD, such as pre-upgrade or PreSync",
     }));

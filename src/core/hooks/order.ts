@@ -1,6 +1,6 @@
 import { groupBy } from "../base/group-by.ts";
 import { compareText } from "../base/text.ts";
-import { type Edge, type HookOrder, makeEdge, type Slot } from "../graph/model/edge.ts";
+import { type Edge, type HookOrder, makeEdge, type RolloutPosition } from "../graph/model/edge.ts";
 import { isFoundByLabels, isPodSetup } from "../graph/structure/edges.ts";
 import { waveOf } from "../manifest/hook-annotations.ts";
 import type { Manifest } from "../manifest/manifest.ts";
@@ -19,14 +19,14 @@ export function orderHooks(manifests: readonly Manifest[], found: readonly Edge[
       !(isPodSetup(edge) && [edge.dependent, edge.target].some((id) => hooks.has(objectKey(id)))),
   );
   const edges = [...kept, ...findBindingEdges(kept, hooks)];
-  const needs = groupBy(
+  const dependencies = groupBy(
     edges.filter((edge) => !edge.informational),
     (edge) => objectKey(edge.dependent),
   );
   const unplaced = new Map(slots.map((slot) => [slot.key, slot]));
   const early = new Set<ObjectKey>();
   const placed = slots.flatMap((root) => {
-    const taken = takeWithNeeds(root, unplaced, needs);
+    const taken = takeWithDependencies(root, unplaced, dependencies);
     for (const { key, hook, stage } of taken) {
       if (root.hook !== undefined && hook === undefined && stage > root.stage) early.add(key);
     }
@@ -35,7 +35,7 @@ export function orderHooks(manifests: readonly Manifest[], found: readonly Edge[
   return { stages: [...groupBy(placed, ({ stage }) => stage).values()], early, edges };
 }
 
-function rankSlots(manifests: readonly Manifest[]): readonly Slot[] {
+function rankSlots(manifests: readonly Manifest[]): readonly RolloutPosition[] {
   const ranked = manifests
     .map(({ id, body, hook }) => ({
       slot: { key: objectKey(id), id, hook },
@@ -51,18 +51,18 @@ function rankSlots(manifests: readonly Manifest[]): readonly Slot[] {
 }
 
 /** A depth-first walk without recursion, because a chain of dependencies can be as long as the stack. */
-function takeWithNeeds(
-  root: Slot,
-  unplaced: Map<ObjectKey, Slot>,
-  needs: ReadonlyMap<ObjectKey, readonly Edge[]>,
-): readonly Slot[] {
-  const taken: Slot[] = [];
+function takeWithDependencies(
+  root: RolloutPosition,
+  unplaced: Map<ObjectKey, RolloutPosition>,
+  dependencies: ReadonlyMap<ObjectKey, readonly Edge[]>,
+): readonly RolloutPosition[] {
+  const taken: RolloutPosition[] = [];
   const work = [{ slot: root, isExpanded: false }];
   for (let next = work.pop(); next !== undefined; next = work.pop()) {
     if (next.isExpanded) taken.push(next.slot);
     if (!unplaced.delete(next.slot.key)) continue;
     work.push({ slot: next.slot, isExpanded: true });
-    for (const { target } of needs.get(next.slot.key) ?? []) {
+    for (const { target } of dependencies.get(next.slot.key) ?? []) {
       const slot = unplaced.get(objectKey(target));
       if (slot !== undefined) work.push({ slot, isExpanded: false });
     }
@@ -121,10 +121,13 @@ export function findHookEdges(
   ];
 }
 
-function chain(stages: HookOrder["stages"], isLink: (slot: Slot) => boolean): readonly Edge[] {
+function chain(
+  stages: HookOrder["stages"],
+  isLink: (slot: RolloutPosition) => boolean,
+): readonly Edge[] {
   const edges: (readonly Edge[])[] = [];
-  let last: readonly Slot[] = [];
-  let since: (readonly Slot[])[] = [];
+  let last: readonly RolloutPosition[] = [];
+  let since: (readonly RolloutPosition[])[] = [];
   for (const stage of stages) {
     const others = stage.filter((slot) => !isLink(slot));
     edges.push(last.flatMap((link) => others.map((slot) => edgeOf(slot, link))));
@@ -138,7 +141,7 @@ function chain(stages: HookOrder["stages"], isLink: (slot: Slot) => boolean): re
   return edges.flat();
 }
 
-function edgeOf(dependent: Slot, target: Slot): Edge {
+function edgeOf(dependent: RolloutPosition, target: RolloutPosition): Edge {
   const { hook } = target;
   // Helm only waits for tasks, Argo CD only between waves, and a claim may stay Pending until a pod uses it.
   const isExistenceEnough =

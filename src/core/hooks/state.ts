@@ -1,4 +1,4 @@
-import type { Occasion } from "../manifest/hook-annotations.ts";
+import type { HookOperation } from "../manifest/hook-annotations.ts";
 
 /** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
 export const RETRY_KEY = "lockstep.dev/retry-hooks";
@@ -19,7 +19,7 @@ export interface Run {
 
 /** What the state ConfigMap records about hooks. */
 export interface HookState {
-  readonly occasion: Occasion;
+  readonly occasion: HookOperation;
   /** Digest of all desired content. */
   readonly content: string;
   /** Digest of the last retry request. */

@@ -30,7 +30,7 @@ export function shortTtlMsOf(body: JsonObject): number | undefined {
   return typeof seconds === "number" && seconds < TTL_SECONDS_MIN ? seconds * 1_000 : undefined;
 }
 
-export function isOfRun(task: JsonObject | undefined, run: Run): boolean {
+export function belongsToRun(task: JsonObject | undefined, run: Run): boolean {
   return task !== undefined && (annotationOf(task, RUN_KEY) === run.id || uidOf(task) === run.id);
 }
 

@@ -1,5 +1,5 @@
 import { parseDocument, type Tags } from "yaml";
-import { plainFolder } from "../manifest/files/source-tree.ts";
+import { normalizeFolder } from "../manifest/files/source-tree.ts";
 import {
   isJsonObject,
   type Json,
@@ -64,7 +64,7 @@ function mapApplication(object: JsonObject): Mapping {
     source: {
       url: spec.text("source.repoURL") ?? "",
       ...refOf(spec.text("source.targetRevision") ?? "HEAD", notes),
-      path: plainFolder(spec.text("source.path") ?? ""),
+      path: normalizeFolder(spec.text("source.path") ?? ""),
       conventions: "argocd",
     },
     namespace: spec.text("destination.namespace"),

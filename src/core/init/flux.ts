@@ -1,4 +1,4 @@
-import { plainFolder } from "../manifest/files/source-tree.ts";
+import { normalizeFolder } from "../manifest/files/source-tree.ts";
 import { type JsonObject, listAt, objectAt } from "../object/json.ts";
 import { idOf } from "../object/live-object.ts";
 import { kindKey, objectKey } from "../object/object-id.ts";
@@ -49,8 +49,8 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
     "sourceRef",
   ]);
   if (spec.value("kubeConfig") !== undefined) return "it targets another cluster";
-  const home = idOf(object).namespace;
-  const repository = findRepository(spec, home, all);
+  const ownNamespace = idOf(object).namespace;
+  const repository = findRepository(spec, ownNamespace, all);
   if (typeof repository === "string") return repository;
   const ref = refOf(repository);
   if (ref === undefined) return "its source follows a ref that is neither a branch nor a tag";
@@ -60,16 +60,16 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
     source: {
       url: repository.text("url") ?? "",
       ...ref,
-      path: plainFolder(spec.text("path") ?? ""),
+      path: normalizeFolder(spec.text("path") ?? ""),
       conventions: "flux",
     },
     namespace: target,
-    serviceAccount: account && `${home || "default"}/${account}`,
+    serviceAccount: account && `${ownNamespace || "default"}/${account}`,
     prune: spec.value("prune") === true ? undefined : { enabled: false },
     substitute: withoutUnset({
       vars: spec.value("postBuild.substitute"),
       from: listAt(spec.value("postBuild.substituteFrom")).map((each) =>
-        withoutUnset({ ...objectAt(each), namespace: home || undefined }),
+        withoutUnset({ ...objectAt(each), namespace: ownNamespace || undefined }),
       ),
     }),
   });
@@ -87,12 +87,12 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
 
 function findRepository(
   spec: SpecReader,
-  home: string,
+  ownNamespace: string,
   all: readonly JsonObject[],
 ): SpecReader | string {
   const kind = spec.text("sourceRef.kind") ?? "none";
   if (kind !== "GitRepository") return `its source (${kind}) is not a GitRepository`;
-  const name = [spec.text("sourceRef.namespace") ?? home, spec.text("sourceRef.name")]
+  const name = [spec.text("sourceRef.namespace") ?? ownNamespace, spec.text("sourceRef.name")]
     .filter(Boolean)
     .join("/");
   const found = all.find((each) => objectKey(idOf(each)) === `${REPOSITORY}/${name}`);

@@ -49,7 +49,7 @@ export function importStacks(
       return mapping === undefined ? [] : [{ id, object, mapping: validated(mapping) }];
     })
     .toSorted((a, b) => compareText(a.object, b.object));
-  const namesakes = groupBy(
+  const byName = groupBy(
     mapped.filter(({ mapping }) => typeof mapping !== "string"),
     ({ id }) => id.name,
   );
@@ -60,8 +60,8 @@ export function importStacks(
       unmapped.push({ object, what: mapping });
       continue;
     }
-    const name = freeName(
-      namesakes.get(id.name)?.length === 1 ? id.name : `${id.namespace}-${id.name}`,
+    const name = uniqueName(
+      byName.get(id.name)?.length === 1 ? id.name : `${id.namespace}-${id.name}`,
       stacks,
     );
     stacks.set(name, {
@@ -73,7 +73,7 @@ export function importStacks(
   return { stacks: [...stacks.values()], unmapped };
 }
 
-function freeName(wanted: string, taken: ReadonlyMap<string, unknown>): string {
+function uniqueName(wanted: string, taken: ReadonlyMap<string, unknown>): string {
   let name = dnsLabelOf(wanted, NAME_LENGTH_MAX) || "stack";
   const stem = name.slice(0, NAME_LENGTH_MAX - 6);
   for (let count = 2; taken.has(name); count += 1) name = `${stem}-${count}`;

@@ -85,10 +85,10 @@ export class KnownSecrets {
       );
   }
 
-  #isNew(stack: string, source: object): boolean {
+  #isNew(stack: string, container: object): boolean {
     const added = this.#added.get(stack) ?? new WeakSet();
-    if (added.has(source)) return false;
-    this.#added.set(stack, added.add(source));
+    if (added.has(container)) return false;
+    this.#added.set(stack, added.add(container));
     return true;
   }
 
@@ -96,31 +96,31 @@ export class KnownSecrets {
     const value = whole.slice(0, VALUE_LENGTH_MAX).trim();
     if (value.length < OWN_LENGTH_MIN || /^(?:true|false|null)$/.test(value)) return;
     const encoded = value.length < SHARED_LENGTH_MIN ? [] : encodingsOf(value);
-    for (const spelling of new Set([value, ...encoded, ...credentialsIn(value)])) {
-      this.#add(stack, spelling);
+    for (const variant of new Set([value, ...encoded, ...credentialsIn(value)])) {
+      this.#add(stack, variant);
     }
   }
 
-  #add(stack: string, spelling: string): void {
-    const owners = this.#owners.get(spelling) ?? [];
-    if (!this.#owners.delete(spelling)) this.#totalLength += spelling.length;
-    this.#owners.set(spelling, owners.includes(stack) ? owners : [...owners, stack]);
-    this.#index(spelling);
+  #add(stack: string, variant: string): void {
+    const owners = this.#owners.get(variant) ?? [];
+    if (!this.#owners.delete(variant)) this.#totalLength += variant.length;
+    this.#owners.set(variant, owners.includes(stack) ? owners : [...owners, stack]);
+    this.#index(variant);
     if (this.#totalLength > TOTAL_LENGTH_MAX) this.#forgetOldest();
   }
 
-  #index(spelling: string): void {
-    const start = spelling.slice(0, OWN_LENGTH_MIN);
-    this.#lengths.set(start, (this.#lengths.get(start) ?? new Set<number>()).add(spelling.length));
+  #index(variant: string): void {
+    const start = variant.slice(0, OWN_LENGTH_MIN);
+    this.#lengths.set(start, (this.#lengths.get(start) ?? new Set<number>()).add(variant.length));
   }
 
   #forgetOldest(): void {
     this.#lengths.clear();
-    for (const spelling of this.#owners.keys()) {
-      if (this.#totalLength <= TOTAL_LENGTH_MAX * 0.75) this.#index(spelling);
+    for (const variant of this.#owners.keys()) {
+      if (this.#totalLength <= TOTAL_LENGTH_MAX * 0.75) this.#index(variant);
       else {
-        this.#owners.delete(spelling);
-        this.#totalLength -= spelling.length;
+        this.#owners.delete(variant);
+        this.#totalLength -= variant.length;
       }
     }
   }

@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Problem } from "../base/problem.ts";
 import { pathText } from "../base/text.ts";
 import { TASK_KINDS } from "../manifest/hook-annotations.ts";
-import type { Lint, Manifest, ParsedFile, WrittenManifest } from "../manifest/manifest.ts";
+import type { Manifest, ParsedFile, ParsedManifest, Warning } from "../manifest/manifest.ts";
 import { describeObject } from "../manifest/parsing/object.ts";
 import type { JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
@@ -57,7 +57,7 @@ export function markRendering(
 /** SOPS may encrypt a whole manifest, but kinds and names appear in every output. */
 export function withoutIdentities(
   secrets: readonly string[],
-  manifests: readonly WrittenManifest[],
+  manifests: readonly ParsedManifest[],
 ): readonly string[] {
   if (secrets.length === 0) return secrets;
   const rest = new Set(secrets);
@@ -69,9 +69,9 @@ export function withoutIdentities(
 
 /** The second render's object for each of the first; `undefined` when they differ in more than the names of tasks. */
 function pairUp(
-  first: readonly WrittenManifest[],
-  second: readonly WrittenManifest[],
-): readonly WrittenManifest[] | undefined {
+  first: readonly ParsedManifest[],
+  second: readonly ParsedManifest[],
+): readonly ParsedManifest[] | undefined {
   const byKey = new Map(second.map((each) => [objectKey(each.id), each]));
   const pairs = first.map(({ id }, index) => {
     const same = second[index];
@@ -98,7 +98,7 @@ function unstableNames(where: string): Problem {
  * Removes the random suffix that a chart gives a Job to rerun it. The Job then reruns only when it
  * changes.
  */
-function withStableName(manifest: WrittenManifest, other: WrittenManifest): WrittenManifest {
+function withStableName(manifest: ParsedManifest, other: ParsedManifest): ParsedManifest {
   if (manifest.id.name === other.id.name) return manifest;
   const parts = manifest.id.name.split("-");
   const otherParts = other.id.name.split("-");
@@ -114,8 +114,8 @@ function withStableName(manifest: WrittenManifest, other: WrittenManifest): Writ
     CONTROL_KEYS.recreate,
     "allowed",
   );
-  const place = { ...manifest.place, object: describeObject(body) };
-  return { ...manifest, id: { ...manifest.id, name }, body, place };
+  const place = { ...manifest.location, object: describeObject(body) };
+  return { ...manifest, id: { ...manifest.id, name }, body, location: place };
 }
 
 /**
@@ -137,7 +137,11 @@ function withDefault(body: JsonObject, annotation: string, value: string): JsonO
   );
 }
 
-export function describeGenerated({ id, place, rendering }: Manifest): readonly Lint[] {
+export function describeGenerated({
+  id,
+  location: place,
+  rendering,
+}: Manifest): readonly Warning[] {
   const paths = rendering?.generated.map(({ path }) => pathText(path)) ?? [];
   if (paths.length === 0) return [];
   return [

@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { WITHHELD } from "../base/credential-names.ts";
 import { base64Of, decodeBytes } from "../base/encoding.ts";
 import { memoize } from "../base/memoize.ts";
-import { redactAgain, withoutSetItem } from "../documents/redaction.ts";
+import { redactStored, withoutSetItem } from "../documents/redaction.ts";
 import type { DriftStatus } from "../documents/status-document.ts";
 import { isJsonList, isJsonObject, type Json } from "../object/json.ts";
 import { pointerSegments } from "../object/pointer.ts";
@@ -49,7 +49,7 @@ export class SecretValues {
     for (const secret of new Set(secrets)) {
       const trimmed = secret.trim();
       if (trimmed.length >= SUBSTRING_LENGTH_MIN) {
-        for (const spelling of spellingsOf(trimmed)) this.#add(spelling);
+        for (const encoding of encodingsOf(trimmed)) this.#add(encoding);
       } else if (trimmed !== "") this.#words.add(trimmed);
     }
   }
@@ -93,7 +93,7 @@ export class SecretValues {
    */
   maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(entry: Entry): Entry {
     if (!this.isPasted(entry.live, entry.desired)) return entry;
-    return { ...entry, path: withoutSetItem(entry.path), live: redactAgain(WITHHELD) };
+    return { ...entry, path: withoutSetItem(entry.path), live: redactStored(WITHHELD) };
   }
 
   /** Masks the secrets of all stacks in a live text. */
@@ -158,11 +158,11 @@ export class SecretValues {
     );
   }
 
-  #add(spelling: string): void {
-    const length = Math.min(spelling.length, FRAGMENT_LENGTH);
+  #add(encoding: string): void {
+    const length = Math.min(encoding.length, FRAGMENT_LENGTH);
     this.#lengths.add(length);
-    for (let start = 0; start + length <= spelling.length; start += 1) {
-      this.#fragments.add(spelling.slice(start, start + length).toLowerCase());
+    for (let start = 0; start + length <= encoding.length; start += 1) {
+      this.#fragments.add(encoding.slice(start, start + length).toLowerCase());
     }
   }
 
@@ -186,14 +186,14 @@ export function textsOf(value: Json | undefined): readonly string[] {
   return typeof value === "object" ? Object.values(value).flatMap(textsOf) : [String(value)];
 }
 
-function spellingsOf(secret: string): ReadonlySet<string> {
+function encodingsOf(secret: string): ReadonlySet<string> {
   const encoded = base64Of(secret);
   const bytes = decodeBytes(encoded) ?? "";
   const inUrl = bytes.replace(
     /[^\w.~-]/g,
     (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`,
   );
-  const spellings = [
+  const encodings = [
     secret,
     encoded,
     bytes,
@@ -202,5 +202,5 @@ function spellingsOf(secret: string): ReadonlySet<string> {
     JSON.stringify(secret).slice(1, -1),
     decodeBytes(secret) ?? "",
   ];
-  return new Set(spellings.filter(({ length }) => length >= SUBSTRING_LENGTH_MIN));
+  return new Set(encodings.filter(({ length }) => length >= SUBSTRING_LENGTH_MIN));
 }

@@ -2,13 +2,13 @@ import { maskCredentials } from "../base/masking.ts";
 import { parseTime } from "../base/time.ts";
 import type { WatchStatus } from "../documents/status-document.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../object/json.ts";
-import type { Sighting } from "../object/sighting.ts";
+import type { Observation } from "../object/sighting.ts";
 import { ownEntryOf } from "./membership.ts";
 
 /** The inputs for deciding whether a stored status is current. */
-export interface WatchSigns {
+export interface LivenessInputs {
   /** The stack's Lease (coordination.k8s.io/v1). */
-  readonly lease: Sighting;
+  readonly lease: Observation;
   /** The stack's state ConfigMap, which holds the status. */
   readonly parent: JsonObject | undefined;
   /** Lockstep's field manager. */
@@ -23,7 +23,7 @@ const SLACK_MS = 30_000;
  * Whether an agent is watching a stack, and as of when. An idle agent does not write the state
  * ConfigMap, so only its Lease renewals show that it is alive.
  */
-export function assessWatch({ lease, parent, manager, nowMs }: WatchSigns): WatchStatus {
+export function assessWatch({ lease, parent, manager, nowMs }: LivenessInputs): WatchStatus {
   const writtenAt = lastWriteOf(parent, manager);
   switch (lease.kind) {
     case "unreadable":
@@ -34,7 +34,7 @@ export function assessWatch({ lease, parent, manager, nowMs }: WatchSigns): Watc
     case "present": {
       const spec = objectAt(lease.object, "spec");
       const renewedAt = textAt(spec, "renewTime") ?? "";
-      const holder = holderNow(spec, renewedAt, nowMs);
+      const holder = currentHolder(spec, renewedAt, nowMs);
       if (holder !== "") return { state: "watched", asOf: renewedAt, holder };
       return { state: "unwatched", asOf: laterOf(renewedAt, writtenAt), holder: "" };
     }
@@ -45,7 +45,7 @@ export function assessWatch({ lease, parent, manager, nowMs }: WatchSigns): Watc
 const FIRST_PASS_MS = 120_000;
 
 /** Whether the stored status is that of an earlier leader, and the present one may not have checked it yet. */
-export function isStatusInherited({ lease, parent, manager, nowMs }: WatchSigns): boolean {
+export function isStatusInherited({ lease, parent, manager, nowMs }: LivenessInputs): boolean {
   if (lease.kind !== "present") return false;
   const acquiredMs = parseTime(textAt(lease.object, "spec", "acquireTime") ?? "") ?? -Infinity;
   return (
@@ -55,7 +55,7 @@ export function isStatusInherited({ lease, parent, manager, nowMs }: WatchSigns)
 }
 
 /** The holder of a Lease. It is empty if the Lease has no holder or has expired. */
-function holderNow(spec: JsonObject | undefined, renewedAt: string, nowMs: number): string {
+function currentHolder(spec: JsonObject | undefined, renewedAt: string, nowMs: number): string {
   const durationMs = (numberAt(spec, "leaseDurationSeconds") ?? 0) * 1_000;
   const endsMs = (parseTime(renewedAt) ?? 0) + durationMs + SLACK_MS;
   return endsMs < nowMs ? "" : maskCredentials(textAt(spec, "holderIdentity") ?? "");

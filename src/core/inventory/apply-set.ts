@@ -42,7 +42,7 @@ export function scopeOf(ids: readonly ObjectId[], parentNamespace: string): Appl
 }
 
 /** The union of two scopes, which is stored before new members are created. */
-export function uniteScopes(a: ApplySetScope, b: ApplySetScope): ApplySetScope {
+export function unionScopes(a: ApplySetScope, b: ApplySetScope): ApplySetScope {
   return {
     kinds: sortedSet([...a.kinds, ...b.kinds]),
     namespaces: sortedSet([...a.namespaces, ...b.namespaces]),

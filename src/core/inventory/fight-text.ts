@@ -29,7 +29,7 @@ const fight = z.object({
   isTaken: z.boolean(),
 });
 
-const written = z.array(
+const storedFightsSchema = z.array(
   z.object({
     id: z.string(),
     whole: fight,
@@ -37,8 +37,8 @@ const written = z.array(
   }),
 );
 
-type WrittenObject = z.output<typeof written>[number];
-type WrittenFight = z.output<typeof fight>;
+type StoredObjectFights = z.output<typeof storedFightsSchema>[number];
+type StoredFight = z.output<typeof fight>;
 
 /**
  * Serializes fights by object key for the state ConfigMap. The text is deterministic, and empty if
@@ -56,7 +56,7 @@ export function renderFights(fights: ReadonlyMap<string, ObjectFights>): string 
 
 /** Parses stored fights. Users can edit the ConfigMap, so invalid text counts as no fights. */
 export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
-  const parsed = written.safeParse(parseJsonText(text)?.value);
+  const parsed = storedFightsSchema.safeParse(parseJsonText(text)?.value);
   if (!parsed.success) return new Map();
   return new Map(
     parsed.data.slice(0, OBJECTS_MAX).map(({ id, whole, paths }) => [
@@ -69,19 +69,19 @@ export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
   );
 }
 
-function writeObject(id: string, { whole, paths }: ObjectFights): readonly WrittenObject[] {
+function writeObject(id: string, { whole, paths }: ObjectFights): readonly StoredObjectFights[] {
   if (whole === undefined) return [];
   const newest = [...paths]
     // The path of an item of a set list holds its value, which may be a credential. The object's own count remains.
     .filter(([path]) => !path.includes("/[="))
     .toSorted(([a, left], [b, right]) => right.lastMs - left.lastMs || compareText(a, b))
     .slice(0, PATHS_MAX)
-    .map(([path, each]): [string, WrittenFight] => [path, writeFight(each)]);
+    .map(([path, each]): [string, StoredFight] => [path, writeFight(each)]);
   return [{ id, whole: writeFight(whole), paths: takeFitting(newest, PATHS_BYTES_MAX) }];
 }
 
 /** `seenMs` changes in every pass, so it is not stored. `lastMs` replaces it after a restart. */
-function writeFight(known: Fight): WrittenFight {
+function writeFight(known: Fight): StoredFight {
   const { seenMs: _, slowed, managers, recentMs, ...rest } = known;
   return {
     ...rest,
@@ -91,6 +91,6 @@ function writeFight(known: Fight): WrittenFight {
   };
 }
 
-function readFight(each: WrittenFight): Fight {
+function readFight(each: StoredFight): Fight {
   return { ...each, slowed: each.slowed, seenMs: each.lastMs };
 }

@@ -19,7 +19,7 @@ export interface Verification {
    * state, so it gets no receipt.
    */
   readonly receipt?: "keyed" | "none" | undefined;
-  readonly verified: { readonly intentHash: string; readonly ownedDigest: string } | undefined;
+  readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
 }
 
 export type ReceiptCheck = (verification: Verification) => boolean;
@@ -102,7 +102,7 @@ export class Receipts {
       return undefined;
     }
     const hex = this.#digest(
-      [salt, this.#context, uid, verified.intentHash, verified.ownedDigest].join("\n"),
+      [salt, this.#context, uid, verified.desiredHash, verified.ownedDigest].join("\n"),
     );
     const bytes = hex
       .slice(0, 16)

@@ -10,7 +10,7 @@ import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./status-text.ts";
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
-export interface StackParent {
+export interface StoredState {
   readonly scope: ApplySetScope;
   /** The last good revision; empty before the first. */
   readonly revision: string;
@@ -39,12 +39,12 @@ export interface StackParent {
 }
 
 /** The state ConfigMap as read from the server, with its parsed content. */
-export interface SeenParent {
+export interface StateConfigMap {
   readonly live: JsonObject | undefined;
-  readonly content: StackParent;
+  readonly content: StoredState;
 }
 
-export const EMPTY_PARENT: StackParent = {
+export const EMPTY_STORED_STATE: StoredState = {
   scope: { kinds: [], namespaces: [] },
   revision: "",
   status: "",
@@ -63,20 +63,20 @@ export const EMPTY_PARENT: StackParent = {
 const STACK_LABEL = "lockstep.dev/parent-of";
 
 /** The state ConfigMap is in the agent's namespace. */
-export function parentId(stack: string, agentNamespace: string): ObjectId {
+export function stateConfigMapId(stack: string, agentNamespace: string): ObjectId {
   const name = stackObjectName(stack);
   return { group: "", kind: "ConfigMap", namespace: agentNamespace, name };
 }
 
 /** A stack's Lease has the same name and namespace as its state ConfigMap. */
-export function leaseRef(parent: ObjectId): ObjectRef {
+export function leaseRef(state: ObjectId): ObjectRef {
   const group = "coordination.k8s.io";
-  return { id: { ...parent, group, kind: "Lease" }, apiVersion: `${group}/v1` };
+  return { id: { ...state, group, kind: "Lease" }, apiVersion: `${group}/v1` };
 }
 
 /** Renders the state ConfigMap for a server-side apply. */
-export function renderParent(
-  parent: StackParent,
+export function renderStateConfigMap(
+  state: StoredState,
   of: {
     readonly id: ObjectId;
     readonly stack: string;
@@ -93,21 +93,21 @@ export function renderParent(
       labels: { [APPLY_SET_KEYS.id]: of.applySetId, [STACK_LABEL]: of.stack },
       annotations: {
         [APPLY_SET_KEYS.tooling]: `lockstep/${of.version}`,
-        [APPLY_SET_KEYS.kinds]: parent.scope.kinds.join(","),
-        [APPLY_SET_KEYS.namespaces]: parent.scope.namespaces.join(","),
+        [APPLY_SET_KEYS.kinds]: state.scope.kinds.join(","),
+        [APPLY_SET_KEYS.namespaces]: state.scope.namespaces.join(","),
       },
     },
-    data: withReceipts(parent.receipts, {
-      revision: parent.revision,
-      "status.json": parent.status,
-      ...(parent.confirmedPrune === "" ? {} : { confirmedPrune: parent.confirmedPrune }),
-      ...renderSuspension(parent.suspension),
-      ...(parent.endedJobs.size === 0 ? {} : { endedJobs: renderEnds(parent.endedJobs) }),
-      ...(parent.fights === "" ? {} : { fights: parent.fights }),
-      ...(parent.offers === "" ? {} : { offers: parent.offers }),
-      ...(parent.hooks === "" ? {} : { hooks: parent.hooks }),
-      ...(parent.queue === "" ? {} : { queue: parent.queue }),
-      ...(parent.restarts === "" ? {} : { restarts: parent.restarts }),
+    data: withReceipts(state.receipts, {
+      revision: state.revision,
+      "status.json": state.status,
+      ...(state.confirmedPrune === "" ? {} : { confirmedPrune: state.confirmedPrune }),
+      ...renderSuspension(state.suspension),
+      ...(state.endedJobs.size === 0 ? {} : { endedJobs: renderJobEnds(state.endedJobs) }),
+      ...(state.fights === "" ? {} : { fights: state.fights }),
+      ...(state.offers === "" ? {} : { offers: state.offers }),
+      ...(state.hooks === "" ? {} : { hooks: state.hooks }),
+      ...(state.queue === "" ? {} : { queue: state.queue }),
+      ...(state.restarts === "" ? {} : { restarts: state.restarts }),
     }),
   };
 }
@@ -126,7 +126,7 @@ function withReceipts(text: string, data: JsonObject): JsonObject {
 }
 
 /** Parses the state ConfigMap. Missing or malformed keys are read as empty. */
-export function readParent(live: JsonObject): StackParent {
+export function readStoredState(live: JsonObject): StoredState {
   function text(key: string): string {
     return textAt(live, "data", key) ?? "";
   }
@@ -139,7 +139,7 @@ export function readParent(live: JsonObject): StackParent {
     status: text("status.json"),
     confirmedPrune: text("confirmedPrune"),
     suspension: readSuspension(text),
-    endedJobs: readEnds(text("endedJobs")),
+    endedJobs: readJobEnds(text("endedJobs")),
     fights: text("fights"),
     offers: text("offers"),
     receipts: text("receipts"),
@@ -153,20 +153,20 @@ export function readParent(live: JsonObject): StackParent {
  * Whether the ConfigMap is the parent of another ApplySet or belongs to another tool. Lockstep must
  * not write it then.
  */
-export function isForeignParent(live: JsonObject, applySetId: string): boolean {
+export function isForeignApplySet(live: JsonObject, applySetId: string): boolean {
   const id = labelOf(live, APPLY_SET_KEYS.id) ?? applySetId;
   return (toolOf(live) ?? "lockstep") !== "lockstep" || id !== applySetId;
 }
 
 /** Whether Lockstep wrote this ConfigMap as the parent of one of these ApplySets. */
-export function isParentOf(live: JsonObject, applySetIds: ReadonlySet<string>): boolean {
+export function isStateConfigMapOf(live: JsonObject, applySetIds: ReadonlySet<string>): boolean {
   const id = labelOf(live, APPLY_SET_KEYS.id);
   return toolOf(live) === "lockstep" && id !== undefined && applySetIds.has(id);
 }
 
 /** The tool that manages an ApplySet, without its version. */
-export function toolOf(parent: JsonObject): string | undefined {
-  return annotationOf(parent, APPLY_SET_KEYS.tooling)?.split("/")[0];
+export function toolOf(state: JsonObject): string | undefined {
+  return annotationOf(state, APPLY_SET_KEYS.tooling)?.split("/")[0];
 }
 
 function splitList(text: string | undefined): readonly string[] {
@@ -174,28 +174,28 @@ function splitList(text: string | undefined): readonly string[] {
 }
 
 /** The most Job outcomes stored. A Job beyond the limit may run again after its TTL deletes it. */
-const ENDS_MAX = 1_000;
+const JOB_ENDS_MAX = 1_000;
 
 /** One line for each Job: `Job.batch/shop/migrate complete 0123456789abcdef`. */
-function renderEnds(ends: ReadonlyMap<string, JobEnd>): string {
+function renderJobEnds(ends: ReadonlyMap<string, JobEnd>): string {
   return [...ends]
-    .slice(0, ENDS_MAX)
-    .map(([key, { outcome, intentHash }]) => `${key} ${outcome} ${intentHash}`)
+    .slice(0, JOB_ENDS_MAX)
+    .map(([key, { outcome, desiredHash }]) => `${key} ${outcome} ${desiredHash}`)
     .toSorted()
     .join("\n");
 }
 
 /** Users can edit the ConfigMap, so invalid lines are skipped. */
-function readEnds(text: string): ReadonlyMap<string, JobEnd> {
+function readJobEnds(text: string): ReadonlyMap<string, JobEnd> {
   const ends = text.split("\n").flatMap((line): [string, JobEnd][] => {
-    const [, key = "", outcome, intentHash = ""] = LINE.exec(line) ?? [];
+    const [, key = "", outcome, desiredHash = ""] = JOB_END_LINE.exec(line) ?? [];
     if (outcome !== "complete" && outcome !== "failed") return [];
-    return [[key, { outcome, intentHash }]];
+    return [[key, { outcome, desiredHash }]];
   });
-  return new Map(ends.slice(0, ENDS_MAX));
+  return new Map(ends.slice(0, JOB_ENDS_MAX));
 }
 
-const LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
+const JOB_END_LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
 
 /** The commit trailer that confirms a prune above the limit: `Lockstep-Confirm-Prune: shop`. */
 export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
@@ -243,7 +243,7 @@ export interface Suspension {
 
 /** The suspension unless it has expired. One without a valid end time does not expire. */
 export function activeSuspension(
-  content: StackParent | undefined,
+  content: StoredState | undefined,
   nowMs: number,
 ): Suspension | undefined {
   const suspension = content?.suspension;
@@ -276,22 +276,22 @@ function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined):
 
 /** Records a revision. A prune confirmation ends with its own revision; one for another commit may be for a tip not yet fetched. */
 export function withRevision(
-  newest: StackParent,
+  newest: StoredState,
   revision: string,
-): Pick<StackParent, "revision" | "confirmedPrune"> {
+): Pick<StoredState, "revision" | "confirmedPrune"> {
   const hasEnded = newest.confirmedPrune === newest.revision && revision !== newest.revision;
   return { revision, confirmedPrune: hasEnded ? "" : newest.confirmedPrune };
 }
 
-const TEXTS = ["fights", "restarts", "offers", "queue", "hooks", "receipts"] as const;
+const TEXT_FIELDS = ["fights", "restarts", "offers", "queue", "hooks", "receipts"] as const;
 
-export function isSameParent(a: StackParent, b: StackParent): boolean {
+export function isSameStoredState(a: StoredState, b: StoredState): boolean {
   return (
     a.revision === b.revision &&
     a.confirmedPrune === b.confirmedPrune &&
     isSameSuspension(a.suspension, b.suspension) &&
     dequal(a.endedJobs, b.endedJobs) &&
-    TEXTS.every((text) => a[text] === b[text]) &&
+    TEXT_FIELDS.every((text) => a[text] === b[text]) &&
     isSameStatusText(a.status, b.status) &&
     isWithinScope(a.scope, b.scope) &&
     isWithinScope(b.scope, a.scope)

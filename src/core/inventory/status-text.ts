@@ -23,7 +23,7 @@ const OBJECT_BYTES_MIN = 140;
 export function renderStatusText(status: StackStatus): string {
   if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
     const whole = textOf(status);
-    if (isShort(whole)) return whole;
+    if (fitsLimit(whole)) return whole;
   }
   const { leftOut: _, declined: __, ...listed } = status;
   const unsettled = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
@@ -31,10 +31,10 @@ export function renderStatusText(status: StackStatus): string {
     { ...listed, objects: unsettled, lints: [] },
     { ...listed, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
   ];
-  return shorter.map(textOf).find(isShort) ?? "";
+  return shorter.map(textOf).find(fitsLimit) ?? "";
 }
 
-function isShort(text: string): boolean {
+function fitsLimit(text: string): boolean {
   return text.length <= STATUS_BYTES_MAX && utf8Size(text) <= STATUS_BYTES_MAX;
 }
 
@@ -48,11 +48,11 @@ function textOf(status: StackStatus): string {
 
 /** Compares two stored statuses, ignoring the write count, which starts at 0 in every process. */
 export function isSameStatusText(a: string, b: string): boolean {
-  return a === b || withoutCount(a) === withoutCount(b);
+  return a === b || withoutWriteCount(a) === withoutWriteCount(b);
 }
 
 /** The count precedes all free text, so the first match is the right one. */
-function withoutCount(text: string): string {
+function withoutWriteCount(text: string): string {
   return text.replace(/"writes":\d+/, "");
 }
 

@@ -2,13 +2,13 @@ import { type JsonObject, textAt } from "../object/json.ts";
 import { annotationOf, idOf } from "../object/live-object.ts";
 import { kindKey, type ObjectKey } from "../object/object-id.ts";
 
-export type Occasion = "install" | "upgrade";
+export type HookOperation = "install" | "upgrade";
 
 /** An object's hook settings for one phase. */
 export interface Hook {
   readonly tool: "helm" | "argo";
   readonly phase: "pre" | "sync" | "post";
-  readonly occasions: readonly Occasion[];
+  readonly occasions: readonly HookOperation[];
   readonly weight: number;
   /** A task runs to completion. Any other hook is a support object, such as a ServiceAccount. */
   readonly isTask: boolean;

@@ -16,7 +16,7 @@ export interface SourceFile {
 }
 
 /** Where a manifest begins. Lines and columns start at 1. */
-export interface ManifestPlace {
+export interface ManifestLocation {
   readonly file: string;
   readonly line: number;
   readonly column: number;
@@ -27,12 +27,12 @@ export interface ManifestPlace {
   readonly object?: string;
 }
 
-export function placeText({ file, line, column, object }: ManifestPlace): string {
+export function formatLocation({ file, line, column, object }: ManifestLocation): string {
   return object === undefined ? `${file}:${line}:${column}` : `${file} (${object})`;
 }
 
 /** For messages that name the object themselves. */
-export function fileAndLine({ file, line, object }: ManifestPlace): string {
+export function fileAndLine({ file, line, object }: ManifestLocation): string {
   return object === undefined ? `${file}:${line}` : file;
 }
 
@@ -56,7 +56,7 @@ export interface Manifest {
    * kinds.
    */
   readonly body: JsonObject;
-  readonly place: ManifestPlace;
+  readonly location: ManifestLocation;
   readonly hook?: Hook;
   /** Absent when the commit alone determines the manifest. */
   readonly rendering?: Rendering;
@@ -65,7 +65,7 @@ export interface Manifest {
 }
 
 /** A likely mistake that does not stop the sync. */
-export interface Lint {
+export interface Warning {
   readonly where: string;
   readonly what: string;
   /** Warnings with the same topic are counted as repeats. Defaults to `what`. */
@@ -73,7 +73,7 @@ export interface Lint {
 }
 
 /** Input from which no object was read. */
-export interface LeftOut {
+export interface SkippedInput {
   /** Its path, with the line and column of the first error if it does not parse. */
   readonly where: string;
   /** Why it was not understood, which holds pruning; `null` when it is known to define no object. */
@@ -87,21 +87,21 @@ export type ScopeOf = (kind: {
 }) => "namespaced" | "cluster" | undefined;
 
 /** One object of a file, before the rest of the revision is known. */
-export interface WrittenManifest {
+export interface ParsedManifest {
   /** The namespace is as written, and empty if the manifest has none. */
   readonly id: ObjectId;
   readonly apiVersion: string;
   /** Without the fields that `stripManifest` removes. */
   readonly body: JsonObject;
-  readonly place: ManifestPlace;
+  readonly location: ManifestLocation;
   readonly rendering?: Rendering;
 }
 
 /** The parsed content of one file. It depends only on the file's path and text. */
 interface FileContent {
-  readonly manifests: readonly WrittenManifest[];
-  readonly lints: readonly Lint[];
-  readonly leftOut: readonly LeftOut[];
+  readonly manifests: readonly ParsedManifest[];
+  readonly lints: readonly Warning[];
+  readonly leftOut: readonly SkippedInput[];
 }
 
 /** A file's content, or its validation errors. */
@@ -114,5 +114,5 @@ export type ParsedFile =
        * The manifests that could still be read. They are used to find more errors, and never
        * applied.
        */
-      readonly rest: readonly WrittenManifest[];
+      readonly rest: readonly ParsedManifest[];
     };

@@ -1,11 +1,11 @@
 import { groupBy } from "../base/group-by.ts";
-import type { Lint } from "./manifest.ts";
+import type { Warning } from "./manifest.ts";
 
 /** Locations named after the first one. */
 const OTHERS_MAX = 3;
 
 /** One warning for each topic, with the number of repeats and the first few locations. */
-export function countRepeats(warnings: readonly Lint[]): readonly Lint[] {
+export function countRepeats(warnings: readonly Warning[]): readonly Warning[] {
   const groups = groupBy(warnings, ({ topic, what }) => topic ?? what);
   return [...groups.values()].flatMap(([first, ...repeats]) => {
     if (first === undefined) return [];

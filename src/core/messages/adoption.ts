@@ -3,7 +3,7 @@ import { countText } from "../base/text.ts";
 import type { DeclinedStatus, PullRequestStatus } from "../documents/status-document.ts";
 import { readablePath } from "../object/pointer.ts";
 import { valueText } from "./drift.ts";
-import type { Naming } from "./objects.ts";
+import type { ObjectNamer } from "./objects.ts";
 
 /** Why a live value is not adopted, and what the user can do. One sentence without a full stop. */
 export function explainUnadopted(reason: UnadoptedReason): string {
@@ -68,7 +68,7 @@ export function explainPullRequest({ number, url, offered, base }: PullRequestSt
 /** Describes a declined change, and when it is proposed again. */
 export function explainDeclined(
   { id, path, live, manager, pullRequest, until }: DeclinedStatus,
-  name: Naming,
+  name: ObjectNamer,
 ): string {
   const value = live === null ? "removed" : valueText(live);
   const who = manager === "" ? "" : ` by ${manager}`;

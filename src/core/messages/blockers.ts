@@ -1,11 +1,11 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import { shortText } from "../base/masking.ts";
+import { maskedExcerpt } from "../base/masking.ts";
 import type { BlockerStatus, ObjectStatus } from "../documents/status-document.ts";
-import { spellCycle } from "../graph/order/cycles.ts";
+import { formatCycle } from "../graph/order/cycles.ts";
 import { type ObjectId, objectKey } from "../object/object-id.ts";
 import { reasonInfo } from "../rollout/reasons.ts";
 import { OWN_ORIGIN, type ReasonCode } from "../rollout/verdict.ts";
-import type { Naming } from "./objects.ts";
+import type { ObjectNamer } from "./objects.ts";
 
 /** Explains a closed gate in terms of its target: `it runs 8.19.2, 9.1.0 wanted`. */
 export function explainBlocker(blocker: BlockerStatus): string {
@@ -22,7 +22,7 @@ export function explainCause({ pod, reason, message }: NonNullable<ObjectStatus[
  * Explains what a held object waits for: `waits for Deployment/shop/db: it runs 1.4.0, 1.5.0
  * wanted`.
  */
-export function explainHeld(blocker: BlockerStatus, name: Naming): string {
+export function explainHeld(blocker: BlockerStatus, name: ObjectNamer): string {
   return heldSentence(blocker, name).join("");
 }
 
@@ -32,14 +32,14 @@ export function heldSentence<Target>(
   target: (id: string) => Target,
 ): readonly (string | Target)[] {
   const { note } = blocker;
-  const words = `${explainBlocker(blocker)}${note === undefined ? "" : `; ${note}`}`;
-  if (reasonInfo(blocker.reason).isWholeSentence === true) return [words];
-  if (blocker.origin === OWN_ORIGIN) return [`is held: ${words}`];
-  return ["waits for ", target(blocker.to), `: ${words}`];
+  const text = `${explainBlocker(blocker)}${note === undefined ? "" : `; ${note}`}`;
+  if (reasonInfo(blocker.reason).isWholeSentence === true) return [text];
+  if (blocker.origin === OWN_ORIGIN) return [`is held: ${text}`];
+  return ["waits for ", target(blocker.to), `: ${text}`];
 }
 
 /** A wait that only a write of the target ends. */
-export interface FirmWait {
+export interface PermanentWait {
   readonly dependent: ObjectId;
   readonly target: ObjectId;
   readonly gate: string;
@@ -50,47 +50,47 @@ export interface FirmWait {
    * True if the object waits for its own dependent. Removing that edge in Git does not help until
    * the dependent is written.
    */
-  readonly isOfTarget: boolean;
+  readonly isReverse: boolean;
   /** The number of other gates that hold the waiting object. */
   readonly others: number;
 }
 
 /** Lists the cycle, with the gate and origin of each wait, and suggests a fix in Git. */
-export function explainDeadlock(circle: readonly FirmWait[]): string {
-  const text = spellCycle(circle, describeWait);
-  return `these objects block each other: ${text}; ${adviceOf(circle)}`;
+export function explainDeadlock(cycle: readonly PermanentWait[]): string {
+  const text = formatCycle(cycle, describeWait);
+  return `these objects block each other: ${text}; ${suggestFix(cycle)}`;
 }
 
-function describeWait({ gate, origin }: FirmWait): string {
-  return origin === "" ? gate : `${shortText(gate)}, ${origin}`;
+function describeWait({ gate, origin }: PermanentWait): string {
+  return origin === "" ? gate : `${maskedExcerpt(gate)}, ${origin}`;
 }
 
 /**
  * Prefers to remove an ordering annotation, because the object may need a reference. If no edge can
  * be removed, suggests postponing a downgrade.
  */
-function adviceOf(circle: readonly FirmWait[]): string {
-  const [easiest] = circle
-    .filter(({ isOfTarget }) => !isOfTarget)
+function suggestFix(cycle: readonly PermanentWait[]): string {
+  const [easiest] = cycle
+    .filter(({ isReverse: isOfTarget }) => !isOfTarget)
     .toSorted((a, b) => rankOf(a) - rankOf(b) || a.others - b.others);
   if (easiest !== undefined) {
-    return `in Git, ${loosen(easiest)}, at least until all of them are applied`;
+    return `in Git, ${describeEdgeRemoval(easiest)}, at least until all of them are applied`;
   }
-  const lowered = circle
+  const downgraded = cycle
     .filter(({ reason }) => reason === "VersionAhead")
     .map(({ dependent }) => objectKey(dependent));
-  return `in Git, keep ${lowered[0] ?? "one of them"} at its running version, and downgrade it in a later commit`;
+  return `in Git, keep ${downgraded[0] ?? "one of them"} at its running version, and downgrade it in a later commit`;
 }
 
 const PREFIX = "annotation:";
 const AFTER = `${PREFIX}${CONTROL_KEYS.after}`;
 
-function rankOf({ origin }: FirmWait): number {
+function rankOf({ origin }: PermanentWait): number {
   if (origin === AFTER) return 0;
   return origin.startsWith(PREFIX) ? 1 : 2;
 }
 
-function loosen(wait: FirmWait): string {
+function describeEdgeRemoval(wait: PermanentWait): string {
   const [dependent, target] = [objectKey(wait.dependent), objectKey(wait.target)];
   const { origin } = wait;
   if (origin === AFTER) return `remove or relax ${target} in ${CONTROL_KEYS.after} of ${dependent}`;

@@ -2,10 +2,10 @@ import { maskCredentials } from "../base/masking.ts";
 import type { Problem } from "../base/problem.ts";
 import { countText, truncate } from "../base/text.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { isSettled, isTipRefused } from "../documents/status-predicates.ts";
+import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
 import { groupByTier, nameObjects } from "./objects.ts";
-import { describeState, type StateInWords } from "./stack-state.ts";
+import { describeState, type StateSummary } from "./stack-state.ts";
 
 /** A commit status for a forge. */
 export interface CommitState {
@@ -21,33 +21,39 @@ export interface CommitState {
  * @param max The length limit of a description, in UTF-16 units.
  */
 export function describeCommits(stack: StackStatus, max: number): readonly CommitState[] {
-  const refused: readonly CommitState[] = isTipRefused(stack)
-    ? [{ commit: stack.tip, state: "failure", description: cut(problemText(stack.problems), max) }]
+  const rejected: readonly CommitState[] = isTipRejected(stack)
+    ? [
+        {
+          commit: stack.tip,
+          state: "failure",
+          description: toDescription(problemText(stack.problems), max),
+        },
+      ]
     : [];
-  if (stack.revision === "") return refused;
-  return [describeInForce(stack, max), ...refused];
+  if (stack.revision === "") return rejected;
+  return [describeActiveCommit(stack, max), ...rejected];
 }
 
 /**
  * Ignores outages of the cluster, the repository and the forge, because the commit did not cause
  * them.
  */
-function describeInForce(stack: StackStatus, max: number): CommitState {
+function describeActiveCommit(stack: StackStatus, max: number): CommitState {
   const { notEnforcing: _, ...known } = stack;
   const { revision } = stack;
   const own: StackStatus = {
     ...known,
     tip: revision,
-    problems: isTipRefused(stack) ? [] : stack.problems,
+    problems: isTipRejected(stack) ? [] : stack.problems,
     refusals: stack.refusals.filter(({ id }) => id !== ""),
   };
   const { text, tone } = describeState(own);
-  const description = cut([text, ...heldTiers(own)].join("; "), max);
+  const description = toDescription([text, ...heldTiers(own)].join("; "), max);
   return { commit: revision, state: stateOf(own, tone), description };
 }
 
 /** A fully applied commit counts as a success, even if the cluster has drifted since. */
-function stateOf(own: StackStatus, tone: StateInWords["tone"]): CommitState["state"] {
+function stateOf(own: StackStatus, tone: StateSummary["tone"]): CommitState["state"] {
   if (tone === "wait") return "pending";
   const isApplied =
     own.objects.every(isSettled) && own.refusals.length === 0 && own.problems.length === 0;
@@ -73,7 +79,7 @@ function problemText(problems: readonly Problem[]): string {
   return `not applied: ${first.where}: ${first.what}${others}`;
 }
 
-function cut(text: string, max: number): string {
+function toDescription(text: string, max: number): string {
   // A validation error may quote a manifest.
   const masked = maskCredentials(text.replaceAll(/\s+/g, " "));
   // GitHub refuses a description with characters above U+FFFF.

@@ -22,9 +22,9 @@ export function describeDifferences(
   const present = preview.drift.map((drift) =>
     describe(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
   );
-  const there = new Set(preview.drift.map(driftIdentity));
+  const presentIds = new Set(preview.drift.map(driftIdentity));
   const past = (earlier?.drift ?? [])
-    .filter((drift) => drift.action === "reverted" && !there.has(driftIdentity(drift)))
+    .filter((drift) => drift.action === "reverted" && !presentIds.has(driftIdentity(drift)))
     .map((drift) => describe(drift, { state: "past", outcome: "it was reverted" }));
   const unapplied =
     preview.objects.filter(({ action, phase }) => UNAPPLIED.has(action) || phase === "Pending")
@@ -50,7 +50,7 @@ function describe(
   return {
     ...drift,
     state,
-    open: state === "present" && isStanding(drift),
+    open: state === "present" && isUnresolved(drift),
     words: {
       what: explainChange(drift),
       where: readablePath(drift.path),
@@ -61,6 +61,6 @@ function describe(
 }
 
 /** In a preview, `reverted` means that a sync would revert the drift, so it is still open. */
-function isStanding(drift: DriftStatus): boolean {
+function isUnresolved(drift: DriftStatus): boolean {
   return isOpen(drift.action === "reverted" ? { ...drift, action: "open" } : drift);
 }

@@ -5,7 +5,7 @@ import type { DriftStatus, FightStatus, ObjectStatus } from "../documents/status
 import { readablePath } from "../object/pointer.ts";
 
 /** An action that is not listed is shown as it is. */
-const DONE: ReadonlyMap<string, string> = new Map([
+const ACTION_TEXTS: ReadonlyMap<string, string> = new Map([
   ["reverted", "reverted"],
   ["observed", "left unchanged"],
   ["ignored", "ignored by a rule"],
@@ -22,7 +22,7 @@ export function explainAction({
   rollsPods,
   rule,
 }: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">): string {
-  const done = DONE.get(action) ?? action;
+  const done = ACTION_TEXTS.get(action) ?? action;
   if (rollsPods === true) return `${done}, which restarted its pods`;
   if (rule !== undefined) return `${done} (${rule})`;
   return mode === undefined ? done : `${done} (mode ${mode})`;
@@ -42,11 +42,11 @@ export function explainChange(drift: DriftStatus): string {
     case "missing":
       return `${who} deleted it`;
     case "coowned":
-      return `${ownerOf(drift)} owns ${placeOf(drift)} too`;
+      return `${ownerOf(drift)} owns ${fieldNameOf(drift)} too`;
     case "legacy":
       return drift.manager === "" && path === ""
         ? `${who} removed Lockstep's field ownership`
-        : `${ownerOf(drift)} still owns ${placeOf(drift)} from an earlier write`;
+        : `${ownerOf(drift)} still owns ${fieldNameOf(drift)} from an earlier write`;
     default:
       return `${drift.class} ${path} by ${who}`;
   }
@@ -57,7 +57,7 @@ function setterOf({ path }: DriftStatus): string {
   return isSetByAgent(path) ? "Lockstep sets it to" : "Git says";
 }
 
-function placeOf({ path }: DriftStatus): string {
+function fieldNameOf({ path }: DriftStatus): string {
   return path === "" ? "some of its fields" : readablePath(path);
 }
 
@@ -74,15 +74,15 @@ function ownerOf(drift: DriftStatus): string {
 export function explainCertainty(drift: DriftStatus): string {
   switch (drift.attribution) {
     case "recorded":
-      return `recorded: ${recordOf(drift)}`;
+      return `recorded: ${explainRecorded(drift)}`;
     case "shared":
       return "shared: several field managers own the field, and which one set it first is unknown";
     default:
-      return `unknown: ${ignoranceOf(drift)}`;
+      return `unknown: ${explainUnknown(drift)}`;
   }
 }
 
-function recordOf({ class: kind, operation }: DriftStatus): string {
+function explainRecorded({ class: kind, operation }: DriftStatus): string {
   if (kind === "coowned" || kind === "legacy") {
     return "this manager owns the field in managedFields, but may not have set the value";
   }
@@ -94,7 +94,7 @@ function recordOf({ class: kind, operation }: DriftStatus): string {
     : "managedFields records this manager as the last to change the value; manager names can be forged";
 }
 
-function ignoranceOf({ class: kind, manager, operation }: DriftStatus): string {
+function explainUnknown({ class: kind, manager, operation }: DriftStatus): string {
   if (manager !== "" && operation === "Apply") {
     return `${manager} applies this value, but another client may have set it first`;
   }
@@ -129,17 +129,17 @@ export function explainFight(
 ): string {
   const who = fight.managers.join(" and ") || "somebody";
   const what = fight.path === "" ? "the whole object" : readablePath(fight.path);
-  return `${who} changed ${what} ${countText(fight.count, "time")}: ${explainPace(fight)}`;
+  return `${who} changed ${what} ${countText(fight.count, "time")}: ${explainFightState(fight)}`;
 }
 
 /** Precedes each entry of `FightStatus.allow`. */
 export const ALLOW_HINT = "to accept these changes, add to ownership.allow: ";
 
 /** Describes whether and how reverts continue. */
-export function explainPace(
+export function explainFightState(
   fight: Pick<FightStatus, "contested" | "stopped" | "state" | "left">,
 ): string {
-  switch (fight.state ?? stateOf(fight)) {
+  switch (fight.state ?? legacyStateOf(fight)) {
     case "in-budget":
       return "reverted each time, within the budget";
     case "contested":
@@ -158,7 +158,7 @@ export function explainPace(
 }
 
 /** Earlier releases stored no `state`. */
-function stateOf({
+function legacyStateOf({
   contested,
   stopped,
 }: Pick<FightStatus, "contested" | "stopped">): "calm" | "contested" | "stopped" {
@@ -170,7 +170,7 @@ function stateOf({
 const PATHS_MAX = 5;
 
 /** Lists the paths that the sync stops managing; empty if there are none. */
-export function explainReleases({ releases = [] }: Pick<ObjectStatus, "releases">): string {
+export function explainUnmanagedPaths({ releases = [] }: Pick<ObjectStatus, "releases">): string {
   if (releases.length === 0) return "";
   const named = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
   const more = releases.length > PATHS_MAX ? ` and ${releases.length - PATHS_MAX} more` : "";

@@ -2,14 +2,14 @@ import type { ClusterErrorCode, SourceErrorCode } from "../base/errors.ts";
 import type { Problem } from "../base/problem.ts";
 import { DID_YOU_MEAN } from "../base/stored-phrases.ts";
 import { countText, shortCommit } from "../base/text.ts";
-import type { LeftOutStatus, RefusalStatus } from "../documents/status-document.ts";
-import type { Lint } from "../manifest/manifest.ts";
+import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts";
+import type { Warning } from "../manifest/manifest.ts";
 
 /**
  * Formats a validation error in a line that editors can link: `shop/web.yaml:12:5: what; expected
  * …`.
  */
-export function describeProblem({ where, what, expected }: Problem): string {
+export function describeValidationError({ where, what, expected }: Problem): string {
   return `${where === "" ? "" : `${where}: `}${what}${hint(expected)}`;
 }
 
@@ -59,14 +59,14 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
 };
 
 /** Formats an API or Git error with its code and the next step. */
-export function describeRefusal({ id, code, message }: RefusalStatus): string {
+export function describeApiError({ id, code, message }: ErrorStatus): string {
   const what = message.replace(/[.\s]+$/, "");
   const whole = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
   const advice = isKnown(code) ? ADVICE[code] : "";
   return `${whole} (${code})${advice === "" ? "" : `; ${advice}`}`;
 }
 
-const SERVICE_NAMES: Readonly<Record<NonNullable<RefusalStatus["service"]>, string>> = {
+const SERVICE_NAMES: Readonly<Record<NonNullable<ErrorStatus["service"]>, string>> = {
   cluster: "the cluster",
   repository: "the repository",
   reports: "the report branch",
@@ -74,7 +74,7 @@ const SERVICE_NAMES: Readonly<Record<NonNullable<RefusalStatus["service"]>, stri
 };
 
 /** The errors of the whole stack in a few words: `a request to the repository failed (unreachable)`. Empty if there are none. */
-export function explainFailedRequests(refusals: readonly RefusalStatus[]): string {
+export function explainFailedRequests(refusals: readonly ErrorStatus[]): string {
   const failures = refusals
     .filter(({ id }) => id === "")
     .map(({ service, code }) => {
@@ -115,7 +115,7 @@ const NAMED_MAX = 5;
  * A warning about kinds that may have members but that the agent may not list; empty if there are
  * none.
  */
-export function explainUnlistable(kinds: Iterable<string>): readonly Lint[] {
+export function explainListForbidden(kinds: Iterable<string>): readonly Warning[] {
   const all = [...kinds].toSorted();
   if (all.length === 0) return [];
   const more = all.length - NAMED_MAX;
@@ -124,16 +124,16 @@ export function explainUnlistable(kinds: Iterable<string>): readonly Lint[] {
   return [{ where: "cluster", what: `${named.join(", ")} ${what}` }];
 }
 
-type Thing = "file" | "folder";
+type PathKind = "file" | "folder";
 
 /**
  * Explains a file system error for a path that the user gave; `undefined` for other error codes.
  */
-export function explainUnreadable(code: unknown, thing: Thing): string | undefined {
+export function explainUnreadable(code: unknown, pathKind: PathKind): string | undefined {
   switch (code) {
     case "ENOENT":
     case "ENOTDIR":
-      return explainMissing(thing);
+      return explainMissing(pathKind);
     case "EISDIR":
       return "it is a folder";
     case "EACCES":
@@ -143,8 +143,8 @@ export function explainUnreadable(code: unknown, thing: Thing): string | undefin
   }
 }
 
-export function explainMissing(thing: Thing): string {
-  return `there is no such ${thing}`;
+export function explainMissing(pathKind: PathKind): string {
+  return `there is no such ${pathKind}`;
 }
 
 const LEFT_OUT_NAMED_MAX = 5;

@@ -4,13 +4,13 @@ import type { ObjectStatus, Phase, StackStatus } from "../documents/status-docum
 import { kindKey, parseKind } from "../object/object-id.ts";
 
 /** Formats an object id for display. */
-export type Naming = (id: string) => string;
+export type ObjectNamer = (id: string) => string;
 
 /**
  * Names the objects of a status without the API group (`Kibana/elastic/kb`), except for kinds that occur in more than
  * one group.
  */
-export function nameObjects(stack: StackStatus): Naming {
+export function nameObjects(stack: StackStatus): ObjectNamer {
   // Computed on first use, because most passes format no names.
   const ambiguous = once(() => findAmbiguousKinds(stack));
   return (id) => {
@@ -26,13 +26,13 @@ const findKinds = memoizeScan((objects: readonly ObjectStatus[]) => {
 
 function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
   const groups = new Map<string, Set<string>>();
-  function note(id: string): void {
+  function addKind(id: string): void {
     const { kind, group } = partsOf(id);
     groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
   }
-  for (const kind of findKinds(stack.objects)) note(kind);
-  for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) note(id);
-  for (const id of stack.cycles.flat()) note(id);
+  for (const kind of findKinds(stack.objects)) addKind(kind);
+  for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) addKind(id);
+  for (const id of stack.cycles.flat()) addKind(id);
   return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));
 }
 

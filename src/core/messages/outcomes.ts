@@ -11,7 +11,7 @@ import type {
   StackStatus,
 } from "../documents/status-document.ts";
 import { explainHeld } from "./blockers.ts";
-import { describeRefusal } from "./errors.ts";
+import { describeApiError } from "./errors.ts";
 import { nameObjects } from "./objects.ts";
 
 /** Explains what Lockstep will do about present drift, or why it will do nothing. */
@@ -31,13 +31,13 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
         ? "not reverted: a rule allows this field manager"
         : `not reverted: ignored by a rule (${drift.rule})`;
     case "observed":
-      return `not reverted: ${reasonOf(drift)}`;
+      return `not reverted: ${explainObserved(drift)}`;
     default:
-      return `not reverted yet: ${obstacleOf(drift, { stack, object })}`;
+      return `not reverted yet: ${explainPendingRevert(drift, { stack, object })}`;
   }
 }
 
-function reasonOf({ class: kind, manager, mode }: DriftStatus): string {
+function explainObserved({ class: kind, manager, mode }: DriftStatus): string {
   if (mode !== undefined) return `mode ${mode}`;
   if (kind === "coowned") {
     return "the value matches Git; Lockstep takes over the field when it is removed from Git";
@@ -49,12 +49,12 @@ function reasonOf({ class: kind, manager, mode }: DriftStatus): string {
   return "its field manager used another API version, or this stack does not manage the object";
 }
 
-function obstacleOf(
+function explainPendingRevert(
   { id }: DriftStatus,
   at: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
 ): string {
   const refusal = at.stack.refusals.find((each) => each.id === id);
-  if (refusal !== undefined) return describeRefusal(refusal);
+  if (refusal !== undefined) return describeApiError(refusal);
   const [blocker] = at.object?.blockers ?? [];
   return blocker === undefined
     ? "it waits for another write of the same sync"
@@ -66,7 +66,7 @@ export function explainOrphan(
   orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "dataLoss">,
   tense: "done" | "planned" = "done",
 ): string {
-  return `${explainFate(orphan, tense)}${explainDataLoss(orphan)}`;
+  return `${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
 }
 
 /** The warning to append to an orphan's description; empty if its deletion loses no data. */
@@ -74,7 +74,7 @@ export function explainDataLoss({ dataLoss }: Pick<OrphanStatus, "dataLoss">): s
   return dataLoss === undefined ? "" : `; this deletes data: ${dataLoss}`;
 }
 
-function explainFate(
+function explainOrphanAction(
   { action, reason, hook }: Pick<OrphanStatus, "hook" | "action" | "reason">,
   tense: "done" | "planned",
 ): string {

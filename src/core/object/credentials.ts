@@ -112,7 +112,7 @@ function scopeOfMember(scope: Scope, object: JsonObject, name: string): Scope {
   if (object["kind"] === "Secret" && (name === "data" || name === "stringData")) {
     return "credential";
   }
-  if (namesEntry(object, name)) return "reference";
+  if (isEntryReference(object, name)) return "reference";
   return enter(scope, name, textAt(object, "name") ?? textAt(object, "key"));
 }
 
@@ -120,7 +120,7 @@ function scopeOfMember(scope: Scope, object: JsonObject, name: string): Scope {
  * Whether `key` refers to an entry, as in `{name: db, key: password}`, judging by its sibling
  * fields.
  */
-function namesEntry(object: JsonObject, name: string): boolean {
+function isEntryReference(object: JsonObject, name: string): boolean {
   if (name === "secretKey") return "remoteRef" in object;
   if (name !== "key") return false;
   if (["operator", "effect", "path", "value"].some((field) => field in object)) return true;

@@ -9,7 +9,10 @@ export interface FieldValue {
 export interface FieldValues {
   readonly values: readonly FieldValue[];
   /** The paths at which the object has another type than the field path expects. */
-  readonly misfits: readonly { readonly path: string; readonly expected: "a list" | "an object" }[];
+  readonly typeMismatches: readonly {
+    readonly path: string;
+    readonly expected: "a list" | "an object";
+  }[];
 }
 
 /**
@@ -18,7 +21,7 @@ export interface FieldValues {
  * `metadata.labels["example.org/cluster"]`.
  */
 export function findFieldValues(body: Json, field: string): FieldValues {
-  let found: FieldValues = { values: [{ path: "", value: body }], misfits: [] };
+  let found: FieldValues = { values: [{ path: "", value: body }], typeMismatches: [] };
   const [dotted = "", key] = field.split(/\["|"\]/);
   for (const part of [...dotted.split("."), ...(key === undefined ? [] : [key])]) {
     const isList = part.endsWith("[]");
@@ -34,22 +37,26 @@ function combine(before: FieldValues, step: (from: FieldValue) => FieldValues): 
   const steps = before.values.map(step);
   return {
     values: steps.flatMap(({ values }) => values),
-    misfits: [...before.misfits, ...steps.flatMap(({ misfits }) => misfits)],
+    typeMismatches: [
+      ...before.typeMismatches,
+      ...steps.flatMap(({ typeMismatches: misfits }) => misfits),
+    ],
   };
 }
 
 function stepInto({ path, value }: FieldValue, name: string): FieldValues {
-  if (!isJsonObject(value)) return { values: [], misfits: [{ path, expected: "an object" }] };
+  if (!isJsonObject(value))
+    return { values: [], typeMismatches: [{ path, expected: "an object" }] };
   const inner = valueAt(value, name);
   const innerPath = path === "" ? name : `${path}.${name}`;
-  const isThere = inner !== undefined && inner !== null;
-  return { values: isThere ? [{ path: innerPath, value: inner }] : [], misfits: [] };
+  const isPresent = inner !== undefined && inner !== null;
+  return { values: isPresent ? [{ path: innerPath, value: inner }] : [], typeMismatches: [] };
 }
 
 function itemsOf(list: FieldValues): FieldValues {
   return combine(list, ({ path, value }) => {
-    if (!isJsonList(value)) return { values: [], misfits: [{ path, expected: "a list" }] };
+    if (!isJsonList(value)) return { values: [], typeMismatches: [{ path, expected: "a list" }] };
     const items = value.map((item, index) => ({ path: `${path}[${index}]`, value: item }));
-    return { values: items.filter((item) => item.value !== null), misfits: [] };
+    return { values: items.filter((item) => item.value !== null), typeMismatches: [] };
   });
 }

@@ -1,6 +1,6 @@
 /** The outcome of a finished Job. */
 export interface JobEnd {
   /** A prefix of the hash of the desired object that the Job ran with. */
-  readonly intentHash: string;
+  readonly desiredHash: string;
   readonly outcome: "complete" | "failed";
 }

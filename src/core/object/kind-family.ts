@@ -34,7 +34,7 @@ export function workloadFamilyOfKind(kind: string): WorkloadFamily | undefined {
 }
 
 /** The pod template of a workload, or the Pod itself. */
-export function podShapeOf(body: JsonObject): JsonObject | undefined {
+export function podTemplateOrPodOf(body: JsonObject): JsonObject | undefined {
   const family = workloadFamilyOf(body);
   if (family === undefined) return undefined;
   if (family === "Pod") return body;

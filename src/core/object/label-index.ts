@@ -46,11 +46,13 @@ export function isSelected(labels: Json | undefined, selector: Json): boolean {
   return (
     isJsonObject(selector) &&
     pairsOf(selector).every(([key, value]) => valueAt(labels, key) === value) &&
-    listAt(selector, "matchExpressions").every((expression) => holds(labels, expression))
+    listAt(selector, "matchExpressions").every((expression) =>
+      matchesExpression(labels, expression),
+    )
   );
 }
 
-function holds(labels: Json | undefined, expression: Json): boolean {
+function matchesExpression(labels: Json | undefined, expression: Json): boolean {
   const value = textAt(labels, textAt(expression, "key") ?? "");
   const isListed = value !== undefined && listAt(expression, "values").includes(value);
   switch (textAt(expression, "operator") ?? "") {

@@ -4,7 +4,7 @@ import type { JsonObject } from "./json.ts";
  * The result of reading one object. `unreadable` must never be treated as `absent`: it allows no
  * decision.
  */
-export type Sighting =
+export type Observation =
   | { readonly kind: "present"; readonly object: JsonObject }
   | { readonly kind: "absent" }
   | { readonly kind: "not-served" }

@@ -1,31 +1,31 @@
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
-import { showText } from "../base/masking.ts";
+import { maskedName } from "../base/masking.ts";
 import { isLastApplied, isSetByAgent } from "../documents/drift-entries.ts";
 import { redactValue, showPath, withoutSetItem } from "../documents/redaction.ts";
-import type { Drift, DriftAction, LeavingMode } from "../drift/drift.ts";
+import type { Drift, DriftAction, NonEnforcingMode } from "../drift/drift.ts";
 import { holdsCredential } from "../object/credentials.ts";
 import { canonicalText, type Json } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
 
 /** A drift that may appear in a pull request (`isReportable`), and what the pass did about it. */
-export interface OfferableDrift {
-  readonly drift: OfferedDrift;
+export interface ProposalCandidate {
+  readonly drift: ProposedDrift;
   readonly action: DriftAction;
   /** The mode that prevented a revert. */
-  readonly mode?: LeavingMode;
+  readonly mode?: NonEnforcingMode;
   readonly unadoptable?: Unadoptable;
 }
 
 /** The values are unredacted, unless they are withheld. */
-export interface OfferedDrift
+export interface ProposedDrift
   extends Pick<Drift, "id" | "class" | "path" | "desired" | "live" | "manager"> {
   /** Why its values were dropped. Such a drift is only reported, never adopted. */
   readonly withheld?: UnadoptedReason;
 }
 
 /** A change in the cluster that users can adopt into Git by merging a pull request. */
-export interface Offer {
-  readonly drift: OfferedDrift;
+export interface ProposedChange {
+  readonly drift: ProposedDrift;
   /**
    * `open`: still in the cluster. `reverted`: Lockstep reverted it, but users may still want it.
    */
@@ -47,10 +47,10 @@ export interface Offer {
 export const OPENING = -1;
 
 /** The proposed changes of a stack, oldest first. This is plain data, so that it can be stored. */
-export type OfferBook = readonly Offer[];
+export type ProposalList = readonly ProposedChange[];
 
 /** Stored facts about the pull request itself. */
-interface OfferNotes {
+interface PullRequestNotes {
   /** The last commit that Lockstep pushed to its branch; empty if unknown. */
   readonly pushed: string;
   /**
@@ -71,7 +71,7 @@ interface OfferNotes {
   readonly ownCloses: number;
 }
 
-export const NO_NOTES: OfferNotes = {
+export const NO_NOTES: PullRequestNotes = {
   pushed: "",
   newest: 0,
   isUnlabelled: false,
@@ -81,19 +81,19 @@ export const NO_NOTES: OfferNotes = {
 };
 
 /** What is stored across restarts. */
-export interface KeptOffers {
-  readonly book: OfferBook;
-  readonly notes: OfferNotes;
+export interface StoredProposals {
+  readonly book: ProposalList;
+  readonly notes: PullRequestNotes;
 }
 
 /** The most changes that one pull request proposes. The newest adoptable ones are chosen. */
-export const OFFERS_MAX = 100;
+export const PROPOSALS_MAX = 100;
 
 /** The most drifts that are tracked, adoptable or not. The newest are kept. */
-export const BOOK_MAX = 1_000;
+export const TRACKED_PROPOSALS_MAX = 1_000;
 
 /** A map key for a drift: object, path, manager and live value. */
-export function identityOf({ id, path, manager, live }: OfferedDrift): string {
+export function identityOf({ id, path, manager, live }: ProposedDrift): string {
   const value = live === undefined ? "" : canonicalText(live);
   return JSON.stringify([objectKey(id), path, manager, value]);
 }
@@ -102,48 +102,51 @@ export function identityOf({ id, path, manager, live }: OfferedDrift): string {
  * The classes in which a value differs from Git. In the others, the object is missing or only its
  * owners differ.
  */
-const CLASSES: ReadonlySet<OfferedDrift["class"]> = new Set(["changed", "added", "removed"]);
+const CLASSES: ReadonlySet<ProposedDrift["class"]> = new Set(["changed", "added", "removed"]);
 
 /**
  * Whether a drift's values may be proposed. Anything that a report would mask or truncate is
  * excluded: Secret data, credentials and values over 1 KiB.
  */
-export function isOfferable(drift: OfferedDrift): boolean {
+export function isProposable(drift: ProposedDrift): boolean {
   return (
     drift.class !== "missing" &&
     isReportable(drift) &&
-    isShown(drift, drift.live) &&
-    isShown(drift, drift.desired)
+    isUnredacted(drift, drift.live) &&
+    isUnredacted(drift, drift.desired)
   );
 }
 
 /** Whether a pull request may name a drift, if only without its values. */
-export function isReportable(drift: OfferedDrift): boolean {
+export function isReportable(drift: ProposedDrift): boolean {
   return (
     (drift.class === "missing" || (CLASSES.has(drift.class) && drift.path !== "")) &&
     !isSetByAgent(drift.path) &&
     !isLastApplied(drift.path) &&
     showPath(drift.path) === drift.path &&
-    showText(drift.manager) === drift.manager
+    maskedName(drift.manager) === drift.manager
   );
 }
 
 /** Drops values that must not reach Git, before anything stores them. */
-export function withholdValues(found: OfferableDrift, privacy?: UnadoptedReason): OfferableDrift {
-  const { drift, unadoptable } = found;
-  if (privacy === undefined && isOfferable(drift)) return found;
+export function withholdValues(
+  candidate: ProposalCandidate,
+  privacy?: UnadoptedReason,
+): ProposalCandidate {
+  const { drift, unadoptable } = candidate;
+  if (privacy === undefined && isProposable(drift)) return candidate;
   const masked = holdsCredential(drift.path, drift.live) ? "credential" : "masked";
   const withheld = drift.withheld ?? unadoptable?.reason ?? privacy ?? masked;
-  return { ...found, drift: withoutValues(drift, withheld) };
+  return { ...candidate, drift: withoutValues(drift, withheld) };
 }
 
 /** A drift that can only be reported. */
-export function withoutValues(drift: OfferedDrift, withheld: UnadoptedReason): OfferedDrift {
+export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): ProposedDrift {
   // The path of an item of a set list holds its value.
   const path = withoutSetItem(drift.path);
   return { ...drift, path, desired: undefined, live: undefined, withheld };
 }
 
-function isShown(place: OfferedDrift, value: Json | undefined): boolean {
-  return value === undefined || canonicalText(redactValue(place, value)) === canonicalText(value);
+function isUnredacted(drift: ProposedDrift, value: Json | undefined): boolean {
+  return value === undefined || canonicalText(redactValue(drift, value)) === canonicalText(value);
 }

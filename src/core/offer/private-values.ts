@@ -1,7 +1,7 @@
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
 import { findComputed } from "../adopt/eligibility.ts";
 import { followPath } from "../adopt/paths.ts";
-import { redactAgain, withoutSetItem } from "../documents/redaction.ts";
+import { redactStored, withoutSetItem } from "../documents/redaction.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { type SecretValues, textsOf } from "../inputs/secret-values.ts";
 import type { Manifest } from "../manifest/manifest.ts";
@@ -37,11 +37,13 @@ export class PrivateValues {
     if (this.#secrets.isPasted(live, desired)) return "credential";
     const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
     const computed = manifest && findComputed(manifest, path);
-    const held = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
-    if (computed !== undefined || held.length === 0) return computed;
+    const contained = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
+    if (computed !== undefined || contained.length === 0) return computed;
     const { left, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
     const inGit = left.length === 0 ? textsOf(value) : [];
-    return held.every((each) => inGit.some((text) => text.includes(each))) ? undefined : "rendered";
+    return contained.every((each) => inGit.some((text) => text.includes(each)))
+      ? undefined
+      : "rendered";
   }
 
   hideInDrift<Entry extends DriftStatus>(drift: Entry): Entry {
@@ -67,7 +69,7 @@ export class PrivateValues {
 /** Hides an entry's values, but keeps whether Git and the cluster have one. */
 export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
   const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
-    value === null || value === "(secret)" ? value : redactAgain(HIDDEN),
+    value === null || value === "(secret)" ? value : redactStored(HIDDEN),
   );
   return { ...drift, path: withoutSetItem(drift.path), desired, live };
 }

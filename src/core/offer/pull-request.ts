@@ -15,25 +15,25 @@ import {
 } from "../messages/markdown.ts";
 import { objectKey } from "../object/object-id.ts";
 import { readablePath } from "../object/pointer.ts";
-import type { Offer, OfferedDrift } from "./offer.ts";
-import { type OfferRoom, offeredText } from "./storage.ts";
+import type { ProposedChange, ProposedDrift } from "./offer.ts";
+import { largestStoredText, type ProposalBudget } from "./storage.ts";
 
 /** The texts of a pull request and of its commit. */
-export interface RenderedOffer {
+export interface RenderedPullRequest {
   readonly title: string;
   readonly body: string;
   /** The commit message. It has only names and paths, because live values are untrusted. */
   readonly message: string;
 }
 
-interface OfferToRender {
+interface PullRequestContent {
   readonly stack: string;
   readonly cluster: string;
-  readonly adoption: Adoption<OfferedDrift>;
+  readonly adoption: Adoption<ProposedDrift>;
   /** The number of changes that are deferred to a later pull request. */
   readonly later: number;
   /** Keyed by the drifts in `adoption`. */
-  readonly offers: ReadonlyMap<OfferedDrift, Offer>;
+  readonly offers: ReadonlyMap<ProposedDrift, ProposedChange>;
   /** The location of the stack's drift report. */
   readonly report: {
     readonly path: string;
@@ -49,15 +49,15 @@ interface OfferToRender {
 const ROWS: readonly number[] = [100, 25, 5, 0];
 
 /** Renders a pull request. Equal input gives equal text. */
-export function renderOffer(offer: OfferToRender): RenderedOffer {
-  const { stack, cluster, adoption } = offer;
+export function renderPullRequest(content: PullRequestContent): RenderedPullRequest {
+  const { stack, cluster, adoption } = content;
   const count = adoption.edited.length;
   const title =
     count === 0
       ? `Report ${countText(adoption.refused.length, "change")} made in ${cluster} to stack ${stack}`
       : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
-  const bodies = ROWS.map((rows) => (count === 0 ? renderReportBody : renderBody)(offer, rows));
-  const body = bodies.find((text) => text.length <= offer.bodyMax) ?? bodies.at(-1) ?? "";
+  const bodies = ROWS.map((rows) => (count === 0 ? renderReportBody : renderBody)(content, rows));
+  const body = bodies.find((text) => text.length <= content.bodyMax) ?? bodies.at(-1) ?? "";
   const lines = (count === 0 ? adoption.refused.slice(0, ROWS[0]) : adoption.edited).map(
     ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
   );
@@ -66,28 +66,28 @@ export function renderOffer(offer: OfferToRender): RenderedOffer {
 }
 
 /** Reviewers see the changes first, then how to respond to them. */
-function renderBody(offer: OfferToRender, rows: number): string {
-  const { adoption, report } = offer;
+function renderBody(content: PullRequestContent, rows: number): string {
+  const { adoption, report } = content;
   const left = adoption.refused.length;
   return `${[
-    introOf(offer),
-    ...markdownSection("Changes", limited(editedTable(offer), rows)),
-    ...laterOf(offer),
-    ...markdownSection("What to do", [answersOf(offer)]),
+    renderIntro(content),
+    ...markdownSection("Changes", renderTable(editedTable(content), rows)),
+    ...renderDeferred(content),
+    ...markdownSection("What to do", [renderChoices(content)]),
     `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
     ...markdownSection(
       `Not included: ${countText(left, "more difference")}`,
-      limited(refusedTable(adoption), rows),
+      renderTable(unadoptedTable(adoption), rows),
     ),
   ].join("\n\n")}\n`;
 }
 
-function renderReportBody(offer: OfferToRender, rows: number): string {
-  const { adoption, report, stack, cluster } = offer;
+function renderReportBody(content: PullRequestContent, rows: number): string {
+  const { adoption, report, stack, cluster } = content;
   return `${[
     `Stack ${markdownCode(stack)} was changed in cluster ${markdownCode(cluster)}, and Lockstep has no edit to propose. This pull request holds only the drift report.`,
-    ...markdownSection("Changes", limited(refusedTable(adoption), rows)),
-    ...laterOf(offer),
+    ...markdownSection("Changes", renderTable(unadoptedTable(adoption), rows)),
+    ...renderDeferred(content),
     ...markdownSection("What to do", [
       "- To keep a change, commit it yourself.\n- **Close** or **merge** to acknowledge the report. Neither changes the cluster, and the same changes open no new pull request.",
     ]),
@@ -95,14 +95,14 @@ function renderReportBody(offer: OfferToRender, rows: number): string {
   ].join("\n\n")}\n`;
 }
 
-function linkTo({ path, page }: OfferToRender["report"]): string {
+function linkTo({ path, page }: PullRequestContent["report"]): string {
   return page === undefined ? markdownCode(path) : `[${markdownCode(path)}](${page})`;
 }
 
-function introOf(offer: OfferToRender): string {
-  const { adoption, stack, cluster } = offer;
+function renderIntro(content: PullRequestContent): string {
+  const { adoption, stack, cluster } = content;
   const count = adoption.edited.length;
-  const reverted = countReverted(offer);
+  const reverted = countReverted(content);
   const [was, it] = count === 1 ? ["was", "it"] : ["were", "they"];
   const open = count - reverted;
   const what = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
@@ -111,7 +111,7 @@ function introOf(offer: OfferToRender): string {
   return `${what}: ${reverted} reverted, ${open} still in the cluster.`;
 }
 
-function laterOf({ later }: OfferToRender): readonly string[] {
+function renderDeferred({ later }: PullRequestContent): readonly string[] {
   if (later === 0) return [];
   const [is, them] = later === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
   return [
@@ -119,10 +119,10 @@ function laterOf({ later }: OfferToRender): readonly string[] {
   ];
 }
 
-function answersOf(offer: OfferToRender): string {
-  const reverted = countReverted(offer);
+function renderChoices(content: PullRequestContent): string {
+  const reverted = countReverted(content);
   const applied = reverted === 0 ? "" : " Lockstep then reapplies the values that it reverted.";
-  const isOpen = reverted < offer.adoption.edited.length;
+  const isOpen = reverted < content.adoption.edited.length;
   const left = isOpen ? " Values that were not reverted remain as drift." : "";
   return [
     `- **Merge** to adopt the cluster's values into Git.${applied}`,
@@ -132,12 +132,12 @@ function answersOf(offer: OfferToRender): string {
   ].join("\n");
 }
 
-function countReverted({ adoption, offers }: OfferToRender): number {
+function countReverted({ adoption, offers }: PullRequestContent): number {
   return adoption.edited.filter(({ drift }) => offers.get(drift)?.state === "reverted").length;
 }
 
 /** Field paths do not wrap, so a fourth column would be cut off. */
-function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
+function editedTable({ adoption, offers }: PullRequestContent): MarkdownTable {
   const rows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
       [
@@ -153,23 +153,25 @@ function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
   return { columns: ["Difference: Git → cluster", "Changed by", "State"], rows };
 }
 
-function placeText({ id, path }: OfferedDrift): string {
+function fieldText({ id, path }: ProposedDrift): string {
   if (path === "") return markdownCode(objectKey(id));
   return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
 }
 
-function refusedTable({ refused }: Adoption<OfferedDrift>): MarkdownTable {
-  const rows = refused.map((each) => markdownRow([placeText(each.drift), whyNot(each)]));
+function unadoptedTable({ refused }: Adoption<ProposedDrift>): MarkdownTable {
+  const rows = refused.map((each) =>
+    markdownRow([fieldText(each.drift), renderUnadoptedReason(each)]),
+  );
   return { columns: ["Difference", "Reason"], rows };
 }
 
-function whyNot({ reason, file, line }: UnadoptedDrift<OfferedDrift>): string {
+function renderUnadoptedReason({ reason, file, line }: UnadoptedDrift<ProposedDrift>): string {
   const where =
     file === undefined ? "" : ` (${markdownCode(line === undefined ? file : `${file}:${line}`)})`;
   return `${explainUnadopted(reason)}${where}`;
 }
 
-function limited(table: MarkdownTable, rows: number): readonly string[] {
+function renderTable(table: MarkdownTable, rows: number): readonly string[] {
   return markdownTable(table, rows, (more) =>
     more === 0
       ? []
@@ -179,19 +181,20 @@ function limited(table: MarkdownTable, rows: number): readonly string[] {
 
 /** The edits that fit into one pull request. */
 export interface NewestAdoption {
-  readonly adoption: Adoption<OfferedDrift>;
+  readonly adoption: Adoption<ProposedDrift>;
   /** The number of adoptable changes that exceed the limit. */
   readonly later: number;
 }
 
 /** Plans the edit of the newest drifts that can be adopted. @param drifts - The oldest first. */
 export function planNewest(
-  request: AdoptionRequest<OfferedDrift>,
-  { offers, bytes }: OfferRoom,
+  request: AdoptionRequest<ProposedDrift>,
+  { offers, bytes }: ProposalBudget,
 ): NewestAdoption {
   const all = planAdoption(request);
   const newest = all.edited.map(({ drift }) => drift).toReversed();
-  const later = all.edited.length - takeFitting(newest.slice(0, offers), bytes, offeredText).length;
+  const later =
+    all.edited.length - takeFitting(newest.slice(0, offers), bytes, largestStoredText).length;
   if (later === 0) return { adoption: all, later };
   const chosen = new Set(all.edited.slice(later).map(({ drift }) => drift));
   const drifts = request.drifts.filter((drift) => chosen.has(drift));

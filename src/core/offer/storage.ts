@@ -4,16 +4,16 @@ import { unadoptedReason } from "../documents/published-schemas.ts";
 import { canonicalText, type Json, parseJsonText } from "../object/json.ts";
 import { objectKey, parseObjectId } from "../object/object-id.ts";
 import {
-  BOOK_MAX,
-  isOfferable,
+  isProposable,
   isReportable,
-  type KeptOffers,
   NO_NOTES,
-  OFFERS_MAX,
-  type Offer,
-  type OfferBook,
-  type OfferedDrift,
   OPENING,
+  PROPOSALS_MAX,
+  type ProposalList,
+  type ProposedChange,
+  type ProposedDrift,
+  type StoredProposals,
+  TRACKED_PROPOSALS_MAX,
 } from "./offer.ts";
 
 /**
@@ -34,7 +34,7 @@ const jsonText = z.string().max(6_200).exactOptional();
 /** The maximum leaves room to add `reports.offer` and still get a valid `Date`. */
 const timeMs = z.number().min(0).max(8.6e15);
 
-const writtenOffer = z.object({
+const storedProposal = z.object({
   id: z.string(),
   class: z.enum(CLASSES),
   path: z.string(),
@@ -49,7 +49,7 @@ const writtenOffer = z.object({
   reportedIn: z.int().min(1).exactOptional(),
 });
 
-const written = z.object({
+const storedProposals = z.object({
   notes: z.object({
     pushed: z.string().max(64),
     newest: z.int().min(0),
@@ -69,22 +69,25 @@ const NOTES_MAX = 500;
  * declined ones are kept first, then those in a pull request (which may yet be declined), then the
  * newest.
  */
-export function renderOffers({ book, notes }: KeptOffers): string {
-  if (book.length === 0 && JSON.stringify(notes) === JSON.stringify(NO_NOTES)) return "";
-  const newest = book.toReversed();
+export function serializeProposals({ book: proposals, notes }: StoredProposals): string {
+  if (proposals.length === 0 && JSON.stringify(notes) === JSON.stringify(NO_NOTES)) return "";
+  const newest = proposals.toReversed();
   const ranked = newest.toSorted((a, b) => rankOf(b) - rankOf(a));
-  const room = TEXT_MAX - JSON.stringify({ notes, offers: [] }).length;
-  const kept = new Set(takeFitting(ranked, room, offerText));
-  return JSON.stringify({ notes, offers: book.filter((each) => kept.has(each)).map(writeOffer) });
+  const budget = TEXT_MAX - JSON.stringify({ notes, offers: [] }).length;
+  const kept = new Set(takeFitting(ranked, budget, proposalText));
+  return JSON.stringify({
+    notes,
+    offers: proposals.filter((each) => kept.has(each)).map(toStoredProposal),
+  });
 }
 
-function rankOf({ isDeclined, pullRequest }: Offer): number {
+function rankOf({ isDeclined, pullRequest }: ProposedChange): number {
   if (isDeclined) return 2;
   return pullRequest === 0 ? 0 : 1;
 }
 
 /** How much more one pull request may propose. */
-export interface OfferRoom {
+export interface ProposalBudget {
   readonly offers: number;
   /** Measured with `largestStoredText`. */
   readonly bytes: number;
@@ -94,48 +97,48 @@ export interface OfferRoom {
  * The budget that declined changes leave. Everything in a pull request must fit into the state,
  * since it may be declined too.
  */
-export function findOfferRoom(book: OfferBook): OfferRoom {
-  const declined = book.filter(({ isDeclined }) => isDeclined).map(offerText);
-  return { offers: OFFERS_MAX, bytes: TEXT_MAX - NOTES_MAX - utf8Size(declined.join("")) };
+export function findProposalBudget(proposals: ProposalList): ProposalBudget {
+  const declined = proposals.filter(({ isDeclined }) => isDeclined).map(proposalText);
+  return { offers: PROPOSALS_MAX, bytes: TEXT_MAX - NOTES_MAX - utf8Size(declined.join("")) };
 }
 
-export function takeOfferRoom(
-  { offers, bytes }: OfferRoom,
-  taken: readonly OfferedDrift[],
-): OfferRoom {
+export function spendProposalBudget(
+  { offers, bytes }: ProposalBudget,
+  taken: readonly ProposedDrift[],
+): ProposalBudget {
   return {
     offers: offers - taken.length,
-    bytes: bytes - utf8Size(taken.map(offeredText).join("")),
+    bytes: bytes - utf8Size(taken.map(largestStoredText).join("")),
   };
 }
 
 /** The stored form of a drift, with the longest possible metadata. */
-export function offeredText(drift: OfferedDrift): string {
+export function largestStoredText(drift: ProposedDrift): string {
   const longest = {
     state: "reverted",
     foundAtMs: 8.6e15,
     pullRequest: Number.MAX_SAFE_INTEGER,
   } as const;
-  return offerText({ drift, ...longest, isDeclined: false });
+  return proposalText({ drift, ...longest, isDeclined: false });
 }
 
-function offerText(offer: Offer): string {
-  return `${JSON.stringify(writeOffer(offer))},`;
+function proposalText(proposal: ProposedChange): string {
+  return `${JSON.stringify(toStoredProposal(proposal))},`;
 }
 
 /**
  * Parses the stored text. Users can edit the ConfigMap, so malformed entries and values that may
  * not be proposed are dropped.
  */
-export function readOffers(text: string): KeptOffers {
+export function parseProposals(text: string): StoredProposals {
   const isShort = text !== "" && text.length <= TEXT_MAX;
-  const parsed = written.safeParse(isShort ? parseJsonText(text)?.value : undefined);
+  const parsed = storedProposals.safeParse(isShort ? parseJsonText(text)?.value : undefined);
   if (!parsed.success) return { book: [], notes: NO_NOTES };
   const { notes, offers } = parsed.data;
-  return { book: offers.flatMap(readOffer).slice(-BOOK_MAX), notes };
+  return { book: offers.flatMap(parseProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
 }
 
-function writeOffer({ drift, ...rest }: Offer): z.input<typeof writtenOffer> {
+function toStoredProposal({ drift, ...rest }: ProposedChange): z.input<typeof storedProposal> {
   const { id, class: kind, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
@@ -153,8 +156,8 @@ function readValue(text: string | undefined): Json | undefined {
   return text === undefined ? undefined : parseJsonText(text)?.value;
 }
 
-function readOffer(text: unknown): readonly Offer[] {
-  const { data: each } = writtenOffer.safeParse(text);
+function parseProposal(text: unknown): readonly ProposedChange[] {
+  const { data: each } = storedProposal.safeParse(text);
   const id = each === undefined ? undefined : parseObjectId(each.id);
   if (each === undefined || id === undefined) return [];
   const { id: _, class: kind, path, manager, withheld, ...others } = each;
@@ -164,7 +167,7 @@ function readOffer(text: unknown): readonly Offer[] {
   if ((live === undefined) !== (liveText === undefined)) return [];
   const drift = { id, class: kind, path, desired, live, manager };
   if (withheld !== undefined && isReportable(drift)) {
-    const bare: OfferedDrift = {
+    const bare: ProposedDrift = {
       ...drift,
       class: path === "" ? "missing" : "changed",
       desired: undefined,
@@ -173,5 +176,5 @@ function readOffer(text: unknown): readonly Offer[] {
     };
     return [{ drift: bare, ...rest }];
   }
-  return isOfferable(drift) ? [{ drift, ...rest }] : [];
+  return isProposable(drift) ? [{ drift, ...rest }] : [];
 }

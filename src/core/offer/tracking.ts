@@ -4,17 +4,17 @@ import { isJsonEqual } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
 import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
 import {
-  BOOK_MAX,
   identityOf,
-  type Offer,
-  type OfferableDrift,
-  type OfferBook,
   OPENING,
+  type ProposalCandidate,
+  type ProposalList,
+  type ProposedChange,
+  TRACKED_PROPOSALS_MAX,
 } from "./offer.ts";
 
 /** The drift that one pass found. */
-export interface OfferLook {
-  readonly found: readonly OfferableDrift[];
+export interface DriftScan {
+  readonly found: readonly ProposalCandidate[];
   /** The keys of the objects that were checked. All of their drift is in `found`. */
   readonly judged: Pick<ReadonlySet<string>, "has">;
   /** Epoch milliseconds. */
@@ -22,9 +22,9 @@ export interface OfferLook {
 }
 
 /** `reports.people`, and `reports.offer` in milliseconds. */
-export interface OfferRules {
+export interface ProposalRules {
   readonly people: readonly ManagerPattern[];
-  readonly offerMs: number;
+  readonly proposalMs: number;
 }
 
 /**
@@ -32,22 +32,26 @@ export interface OfferRules {
  * after a user's change was reverted. Each field keeps only its newest drift. A drift with the same
  * identity keeps its pull request and stays declined.
  */
-export function noteOffers(book: OfferBook, look: OfferLook, rules: OfferRules): OfferBook {
-  const known = new Map(book.map((offer) => [identityOf(offer.drift), offer]));
-  const found = look.found.flatMap((each) => offerOf(each, known, { look, rules }));
-  const taken = new Set(found.map(placeOf));
-  const kept = book.filter(
-    (offer) => !taken.has(placeOf(offer)) && isStillOffered(offer, look, rules),
+export function updateProposals(
+  proposals: ProposalList,
+  scan: DriftScan,
+  rules: ProposalRules,
+): ProposalList {
+  const known = new Map(proposals.map((proposal) => [identityOf(proposal.drift), proposal]));
+  const found = scan.found.flatMap((each) => toProposal(each, known, { snapshot: scan, rules }));
+  const taken = new Set(found.map(fieldKey));
+  const kept = proposals.filter(
+    (proposal) => !taken.has(fieldKey(proposal)) && isStillProposed(proposal, scan, rules),
   );
-  const next = [...kept, ...found].slice(-BOOK_MAX);
-  return isSameBook(book, next) ? book : next;
+  const next = [...kept, ...found].slice(-TRACKED_PROPOSALS_MAX);
+  return isSameList(proposals, next) ? proposals : next;
 }
 
-function offerOf(
-  { drift, action, mode }: OfferableDrift,
-  book: ReadonlyMap<string, Offer>,
-  { look, rules }: { readonly look: OfferLook; readonly rules: OfferRules },
-): readonly Offer[] {
+function toProposal(
+  { drift, action, mode }: ProposalCandidate,
+  proposals: ReadonlyMap<string, ProposedChange>,
+  { snapshot: scan, rules }: { readonly snapshot: DriftScan; readonly rules: ProposalRules },
+): readonly ProposedChange[] {
   const state = stateOf(action, mode);
   if (state === undefined) return [];
   // Reverted changes of controllers are not proposed. Only a user may have meant the change to
@@ -55,7 +59,7 @@ function offerOf(
   const isPerson = isPersonLike(drift.manager, rules.people);
   if ((state === "reverted" || action === "contested") && !isPerson) return [];
   const { id, path, desired, live, manager, withheld } = drift;
-  const known = book.get(identityOf(drift));
+  const known = proposals.get(identityOf(drift));
   return [
     {
       drift: {
@@ -68,7 +72,7 @@ function offerOf(
         ...(withheld && { withheld }),
       },
       state,
-      foundAtMs: look.nowMs,
+      foundAtMs: scan.nowMs,
       pullRequest: known?.pullRequest ?? 0,
       isDeclined: known?.isDeclined ?? false,
       ...(known?.reportedIn === undefined ? {} : { reportedIn: known.reportedIn }),
@@ -78,9 +82,9 @@ function offerOf(
 
 /** Drift that is ignored, skipped or allowed by `create-only` is not proposed. */
 function stateOf(
-  action: OfferableDrift["action"],
-  mode: OfferableDrift["mode"],
-): Offer["state"] | undefined {
+  action: ProposalCandidate["action"],
+  mode: ProposalCandidate["mode"],
+): ProposedChange["state"] | undefined {
   switch (action) {
     case "reverted":
       return "reverted";
@@ -96,39 +100,39 @@ function stateOf(
   }
 }
 
-function isStillOffered(offer: Offer, look: OfferLook, rules: OfferRules): boolean {
-  if (offer.state === "open") return !look.judged.has(objectKey(offer.drift.id));
+function isStillProposed(proposal: ProposedChange, scan: DriftScan, rules: ProposalRules): boolean {
+  if (proposal.state === "open") return !scan.judged.has(objectKey(proposal.drift.id));
   // The time may be in the future, after a clock error or an edit of the state ConfigMap.
-  return Math.abs(look.nowMs - offer.foundAtMs) < rules.offerMs;
+  return Math.abs(scan.nowMs - proposal.foundAtMs) < rules.proposalMs;
 }
 
-function placeOf({ drift }: Offer): string {
+function fieldKey({ drift }: ProposedChange): string {
   return `${objectKey(drift.id)} ${drift.path}`;
 }
 
 /** Ignores `foundAtMs` of open drift, which changes on every pass. */
-function isSameBook(book: OfferBook, next: OfferBook): boolean {
+function isSameList(proposals: ProposalList, next: ProposalList): boolean {
   return (
-    book.length === next.length &&
-    book.every((offer, index) => {
+    proposals.length === next.length &&
+    proposals.every((proposal, index) => {
       const other = next[index];
-      return other !== undefined && isSameOffer(offer, other);
+      return other !== undefined && isSameProposal(proposal, other);
     })
   );
 }
 
-function isSameOffer(offer: Offer, other: Offer): boolean {
+function isSameProposal(proposal: ProposedChange, other: ProposedChange): boolean {
   return (
-    offer.state === other.state &&
-    (offer.state === "open" || offer.foundAtMs === other.foundAtMs) &&
-    identityOf(offer.drift) === identityOf(other.drift) &&
-    offer.drift.withheld === other.drift.withheld &&
-    isJsonEqual(offer.drift.desired, other.drift.desired)
+    proposal.state === other.state &&
+    (proposal.state === "open" || proposal.foundAtMs === other.foundAtMs) &&
+    identityOf(proposal.drift) === identityOf(other.drift) &&
+    proposal.drift.withheld === other.drift.withheld &&
+    isJsonEqual(proposal.drift.desired, other.drift.desired)
   );
 }
 
 /** The stack's pull request as the forge shows it. */
-interface SeenPullRequest {
+interface ObservedPullRequest {
   readonly number: number;
   readonly state: "open" | "merged" | "closed";
   /** The target branch. */
@@ -141,24 +145,24 @@ interface SeenPullRequest {
  *
  * @param synced The synced branch. Changes that were merged into another branch count as declined.
  */
-export function answerOffers(
-  book: OfferBook,
-  seen: SeenPullRequest | undefined,
+export function applyPullRequestState(
+  proposals: ProposalList,
+  seen: ObservedPullRequest | undefined,
   synced: string,
-): OfferBook {
-  if (seen === undefined || (seen.state === "merged" && seen.base === synced)) return book;
+): ProposalList {
+  if (seen === undefined || (seen.state === "merged" && seen.base === synced)) return proposals;
   const isDeclined = seen.state !== "open";
-  return mapChanged(book, (offer) =>
-    offer.pullRequest === seen.number && offer.isDeclined !== isDeclined
-      ? { ...offer, isDeclined }
-      : offer,
+  return mapChanged(proposals, (proposal) =>
+    proposal.pullRequest === seen.number && proposal.isDeclined !== isDeclined
+      ? { ...proposal, isDeclined }
+      : proposal,
   );
 }
 
 /** Replaces `OPENING` with the number of the new pull request. */
-export function nameOpened(book: OfferBook, number: number): OfferBook {
-  return mapChanged(book, (offer) =>
-    offer.pullRequest === OPENING ? { ...offer, pullRequest: number } : offer,
+export function setOpenedNumber(proposals: ProposalList, number: number): ProposalList {
+  return mapChanged(proposals, (proposal) =>
+    proposal.pullRequest === OPENING ? { ...proposal, pullRequest: number } : proposal,
   );
 }
 
@@ -167,47 +171,55 @@ export function nameOpened(book: OfferBook, number: number): OfferBook {
  *
  * @param proposed The `identityOf` each change. Changes that it contained before are unassigned.
  */
-export function enterPullRequest(
-  book: OfferBook,
+export function assignPullRequest(
+  proposals: ProposalList,
   number: number,
-  offered: ReadonlySet<string>,
-): OfferBook {
-  return mapChanged(book, (offer) => {
-    const isDropped = offer.pullRequest === number || offer.pullRequest === OPENING;
-    const others = isDropped ? 0 : offer.pullRequest;
-    const next = offered.has(identityOf(offer.drift)) ? number : others;
-    return next === offer.pullRequest ? offer : { ...offer, pullRequest: next };
+  proposed: ReadonlySet<string>,
+): ProposalList {
+  return mapChanged(proposals, (proposal) => {
+    const isDropped = proposal.pullRequest === number || proposal.pullRequest === OPENING;
+    const others = isDropped ? 0 : proposal.pullRequest;
+    const next = proposed.has(identityOf(proposal.drift)) ? number : others;
+    return next === proposal.pullRequest ? proposal : { ...proposal, pullRequest: next };
   });
 }
 
 /** Notes which pull request listed drifts that have no edit. @param reported `identityOf` each. */
 export function markReported(
-  book: OfferBook,
+  proposals: ProposalList,
   number: number,
   reported: ReadonlySet<string>,
-): OfferBook {
-  return mapChanged(book, (offer) =>
-    offer.reportedIn === undefined && reported.has(identityOf(offer.drift))
-      ? { ...offer, reportedIn: number }
-      : offer,
+): ProposalList {
+  return mapChanged(proposals, (proposal) =>
+    proposal.reportedIn === undefined && reported.has(identityOf(proposal.drift))
+      ? { ...proposal, reportedIn: number }
+      : proposal,
   );
 }
 
-export function dropOffers(book: OfferBook, dropped: ReadonlySet<string>): OfferBook {
-  return dropped.size === 0 ? book : book.filter(({ drift }) => !dropped.has(identityOf(drift)));
+export function dropProposals(proposals: ProposalList, dropped: ReadonlySet<string>): ProposalList {
+  return dropped.size === 0
+    ? proposals
+    : proposals.filter(({ drift }) => !dropped.has(identityOf(drift)));
 }
 
-function mapChanged(book: OfferBook, change: (offer: Offer) => Offer): OfferBook {
-  const next = book.map(change);
-  return next.every((offer, index) => offer === book[index]) ? book : next;
+function mapChanged(
+  proposals: ProposalList,
+  change: (proposal: ProposedChange) => ProposedChange,
+): ProposalList {
+  const next = proposals.map(change);
+  return next.every((proposal, index) => proposal === proposals[index]) ? proposals : next;
 }
 
 /** The declined changes, for the status. */
 export function describeDeclined(
-  book: OfferBook,
-  { offerMs, timeText }: { readonly offerMs: number; readonly timeText: (ms: number) => string },
+  proposals: ProposalList,
+  {
+    proposalMs: offerMs,
+    timeText,
+  }: { readonly proposalMs: number; readonly timeText: (ms: number) => string },
 ): readonly DeclinedStatus[] {
-  return book
+  return proposals
     .filter(({ isDeclined }) => isDeclined)
     .map(({ drift, state, foundAtMs, pullRequest }) => ({
       id: objectKey(drift.id),

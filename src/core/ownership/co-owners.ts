@@ -12,7 +12,12 @@ import {
 } from "./fields/field-set.ts";
 import type { ManagerEntry } from "./fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./fields/path.ts";
-import { inferAllowance, isAllowed, type OwnershipRules, standingOf } from "./rules/allow-rules.ts";
+import {
+  inferAllowance,
+  isAllowed,
+  managerRoleOf,
+  type OwnershipRules,
+} from "./rules/allow-rules.ts";
 import type { ManagedObject } from "./rules/controller-fields.ts";
 import type { Move } from "./transfer.ts";
 
@@ -37,7 +42,7 @@ interface Removal {
   readonly id: ObjectId;
   readonly entries: readonly ManagerEntry[];
   readonly removed: FieldSet;
-  readonly husks: FieldSet;
+  readonly emptyContainers: FieldSet;
   readonly rules: OwnershipRules;
   readonly object?: ManagedObject;
 }
@@ -51,26 +56,29 @@ interface Removal {
  * allowed manager owns the item itself.
  */
 export function findCoOwners(input: Removal): CoOwners {
-  const { removed, husks, rules } = input;
-  if (isEmptySet(removed) && isEmptySet(husks)) return NOBODY;
+  const { removed, emptyContainers, rules } = input;
+  if (isEmptySet(removed) && isEmptySet(emptyContainers)) return NO_CO_OWNERS;
   const within = input.entries
-    .filter((entry) => standingOf(entry, rules) !== "own")
+    .filter((entry) => managerRoleOf(entry, rules) !== "own")
     .map((entry) => ({
       entry,
-      paths: filterSet(entry.fields, (path) => isWithin(removed, path) || hasPath(husks, path)),
+      paths: filterSet(
+        entry.fields,
+        (path) => isWithin(removed, path) || hasPath(emptyContainers, path),
+      ),
     }));
-  const staying = unionAll(
+  const retained = unionAll(
     input.entries
-      .filter((entry) => standingOf(entry, rules) === "other")
-      .map((entry) => filterSet(entry.fields, (path) => mayStay(entry, path, input))),
+      .filter((entry) => managerRoleOf(entry, rules) === "other")
+      .map((entry) => filterSet(entry.fields, (path) => mayKeepPath(entry, path, input))),
   );
   const moves = within.map(({ entry, paths }) => ({
     entry,
     paths: filterSet(
       paths,
       (path) =>
-        !isSharedPlace(staying, path) &&
-        (isHusk(entry, husks, path) || !mayStay(entry, path, input)),
+        !isSharedContainer(retained, path) &&
+        (ownsOnlyContainer(entry, emptyContainers, path) || !mayKeepPath(entry, path, input)),
     ),
   }));
   const held = within.map((each, index) =>
@@ -83,25 +91,25 @@ export function findCoOwners(input: Removal): CoOwners {
     entry,
     paths: filterSet(
       held[index] ?? EMPTY_SET,
-      (path) => !goesWithItem({ removed, heldByAny }, path),
+      (path) => !isRemovedWithItem({ removed, heldByAny }, path),
     ),
   }));
-  const releases = filterSet(removed, (path) => isSharedPlace(staying, path));
-  return { moves: moves.filter(isFilled), stays: stays.filter(isFilled), releases };
+  const releases = filterSet(removed, (path) => isSharedContainer(retained, path));
+  return { moves: moves.filter(hasPaths), stays: stays.filter(hasPaths), releases };
 }
 
-const NOBODY: CoOwners = { moves: [], stays: [], releases: EMPTY_SET };
+const NO_CO_OWNERS: CoOwners = { moves: [], stays: [], releases: EMPTY_SET };
 
-function isFilled(move: Move): boolean {
+function hasPaths(move: Move): boolean {
   return !isEmptySet(move.paths);
 }
 
-function mayStay(
+function mayKeepPath(
   entry: ManagerEntry,
   path: FieldPath,
   { id, rules, removed, object }: Removal,
 ): boolean {
-  if (standingOf(entry, rules) === "apart" || isScaledByAutoscaler(entry)) return true;
+  if (managerRoleOf(entry, rules) === "apart" || isScaledByAutoscaler(entry)) return true;
   if (isAllowed(entry, { id, path: formatPath(path), git: object?.git }, rules)) return true;
   // A controller keeps what it added, but not what Git had set and now drops.
   if (object === undefined || hasPath(removed, path)) return false;
@@ -117,15 +125,19 @@ function isScaledByAutoscaler({ manager, subresource }: ManagerEntry): boolean {
 }
 
 /** Whether a map or list must remain, because an allowed manager owns something inside it. */
-function isSharedPlace(staying: FieldSet, path: FieldPath): boolean {
-  const node = path.at(-1)?.kind === "field" ? nodeAt(staying, path) : undefined;
+function isSharedContainer(retained: FieldSet, path: FieldPath): boolean {
+  const node = path.at(-1)?.kind === "field" ? nodeAt(retained, path) : undefined;
   return node !== undefined && !isEmptySet(node.children);
 }
 
 /** Whether the entry owns an emptied container but nothing inside it. */
-function isHusk(entry: ManagerEntry, husks: FieldSet, path: FieldPath): boolean {
+function ownsOnlyContainer(
+  entry: ManagerEntry,
+  emptyContainers: FieldSet,
+  path: FieldPath,
+): boolean {
   const node = nodeAt(entry.fields, path);
-  return node !== undefined && isLeaf(node) && hasPath(husks, path);
+  return node !== undefined && isLeaf(node) && hasPath(emptyContainers, path);
 }
 
 /** Whether the set has the path or one of its ancestors. */
@@ -134,14 +146,14 @@ function isWithin(set: FieldSet, path: FieldPath): boolean {
 }
 
 /** Whether the path is inside a removed list item that no allowed manager owns. */
-function goesWithItem(
+function isRemovedWithItem(
   sets: { readonly removed: FieldSet; readonly heldByAny: FieldSet },
   path: FieldPath,
 ): boolean {
   return path.some((element, index) => {
-    const place = path.slice(0, index + 1);
+    const prefix = path.slice(0, index + 1);
     return (
-      element.kind === "key" && hasPath(sets.removed, place) && !hasPath(sets.heldByAny, place)
+      element.kind === "key" && hasPath(sets.removed, prefix) && !hasPath(sets.heldByAny, prefix)
     );
   });
 }

@@ -15,16 +15,16 @@ import { resolvePath, setsPath } from "./fields/resolution.ts";
  * The paths that Lockstep owns and the desired object no longer sets. An apply removes them unless
  * they have a co-owner.
  */
-export function findRemovedPaths(owned: FieldSet, intent: JsonObject): FieldSet {
-  return filterSet(owned, (path) => !setsPath(intent, path));
+export function findRemovedPaths(owned: FieldSet, desired: JsonObject): FieldSet {
+  return filterSet(owned, (path) => !setsPath(desired, path));
 }
 
 /**
  * The maps and lists whose contents Lockstep owns and that the desired object no longer sets. A
  * co-owner of the container would keep it as an empty map, or as a null that a CRD schema rejects.
  */
-export function findHusks(owned: FieldSet, intent: JsonObject): FieldSet {
-  return fieldSetOf(containersOf(owned, []).filter((path) => !setsPath(intent, path)));
+export function findEmptiedContainers(owned: FieldSet, desired: JsonObject): FieldSet {
+  return fieldSetOf(containersOf(owned, []).filter((path) => !setsPath(desired, path)));
 }
 
 function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
@@ -59,15 +59,15 @@ export function isInDroppedSection(
  * replicas that Git omits are left to others.
  * @param isExempt Whether a path must never be taken from its owner.
  */
-export function findTakenPaths(
+export function findPathsOwnedByOthers(
   entries: readonly ManagerEntry[],
-  intent: JsonObject,
-  isLeftAlone: (path: FieldPath) => boolean,
+  desired: JsonObject,
+  isExempt: (path: FieldPath) => boolean,
 ): FieldSet {
   const others = entries.filter(({ subresource }) => subresource === "");
   return unionAll(
     others.map(({ fields }) =>
-      filterSet(fields, (path) => resolvePath(intent, path).kind === "found" && !isLeftAlone(path)),
+      filterSet(fields, (path) => resolvePath(desired, path).kind === "found" && !isExempt(path)),
     ),
   );
 }

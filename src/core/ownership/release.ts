@@ -7,7 +7,7 @@ import { hasPath } from "./fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
 import { fieldPath } from "./fields/path.ts";
 
-interface LetGoInput {
+interface ReleaseInput {
   readonly live: JsonObject;
   /** Lockstep's field manager, and its earlier names. */
   readonly managers: readonly string[];
@@ -22,19 +22,19 @@ interface LetGoInput {
  * @returns A JSON patch guarded by the resourceVersion. It is empty if the object has nothing of
  * Lockstep's.
  */
-export function planLetGo(input: LetGoInput): readonly Operation[] {
+export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
   const { live } = input;
-  const operations = [...removeMarks(live), ...leaveEntries(input)];
+  const operations = [...removeControlKeys(live), ...removeOwnEntries(input)];
   if (operations.length === 0) return [];
   const value = resourceVersionOf(live);
   return [...operations, { op: "replace", path: "/metadata/resourceVersion", value }];
 }
 
 /** Annotations on the pod template are kept, because removing them would restart the pods. */
-function removeMarks(live: JsonObject): readonly Operation[] {
+function removeControlKeys(live: JsonObject): readonly Operation[] {
   return [
-    ...keysOf(live, "labels").filter(isOurLabel).map(markAt("labels")),
-    ...keysOf(live, "annotations").filter(isOurAnnotation).map(markAt("annotations")),
+    ...keysOf(live, "labels").filter(isOurLabel).map(metadataPointer("labels")),
+    ...keysOf(live, "annotations").filter(isOurAnnotation).map(metadataPointer("annotations")),
   ].map((path) => ({ op: "remove", path }));
 }
 
@@ -55,7 +55,7 @@ function isOurAnnotation(key: string): boolean {
   );
 }
 
-function markAt(field: "labels" | "annotations"): (key: string) => string {
+function metadataPointer(field: "labels" | "annotations"): (key: string) => string {
   return (key) => pointerOf(["metadata", field, key]);
 }
 
@@ -63,15 +63,15 @@ function markAt(field: "labels" | "annotations"): (key: string) => string {
  * Works on the raw entries, so that Lockstep's entry is removed even if its fields cannot be
  * parsed.
  */
-function leaveEntries({ live, managers, time }: LetGoInput): readonly Operation[] {
+function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
   const list = listAt(live, "metadata", "managedFields");
   const own = list.filter((raw) => isOwn(raw, managers));
   if (own.length === 0) return [];
-  const marks = readManagerEntries(live).entries.filter(isLetGoMark);
+  const markers = readManagerEntries(live).entries.filter(isReleaseMarker);
   const others = list.filter(
-    (raw) => !own.includes(raw) && !marks.some((mark) => mark.raw === raw),
+    (raw) => !own.includes(raw) && !markers.some((marker) => marker.raw === raw),
   );
-  const mark = renderLetGoMark(textAt(own[0], "apiVersion") ?? "", time);
+  const mark = renderReleaseMarker(textAt(own[0], "apiVersion") ?? "", time);
   return [{ op: "replace", path: "/metadata/managedFields", value: [...others, mark] }];
 }
 
@@ -99,7 +99,7 @@ const PATH = fieldPath(["metadata", "annotations", KEY]);
  * also shows that the unowned fields were its own.
  * @param time RFC 3339 in whole seconds.
  */
-function renderLetGoMark(apiVersion: string, time: string): JsonObject {
+function renderReleaseMarker(apiVersion: string, time: string): JsonObject {
   return {
     manager: MANAGER,
     operation: "Update",
@@ -110,12 +110,17 @@ function renderLetGoMark(apiVersion: string, time: string): JsonObject {
   };
 }
 
-export function isLetGoMark({ manager, operation, subresource, fields }: ManagerEntry): boolean {
-  const isMarks = manager === MANAGER && operation === "Update" && subresource === "";
-  return isMarks && hasPath(fields, PATH);
+export function isReleaseMarker({
+  manager,
+  operation,
+  subresource,
+  fields,
+}: ManagerEntry): boolean {
+  const isMarkerEntry = manager === MANAGER && operation === "Update" && subresource === "";
+  return isMarkerEntry && hasPath(fields, PATH);
 }
 
 /** Whether Lockstep managed the object and released it. */
-export function isLetGo(live: JsonObject): boolean {
-  return readManagerEntries(live).entries.some(isLetGoMark);
+export function wasReleased(live: JsonObject): boolean {
+  return readManagerEntries(live).entries.some(isReleaseMarker);
 }

@@ -47,7 +47,7 @@ interface TransferInput {
   /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
   readonly releases?: FieldSet;
   /** The object at each entry's API version. Without it, entries of other versions are skipped. */
-  readonly readings?: VersionReadings;
+  readonly readings?: ObjectByVersion;
 }
 
 /** One operation of the JSON patch that transfers ownership. */
@@ -74,7 +74,7 @@ export interface TransferPlan {
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, undecodable } = readManagerEntries(input.live);
   const own = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const [doable, left] = divideMoves(input, entries);
+  const [doable, left] = partitionMoves(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const isBlocked = entries.length === 0 || (own === undefined && undecodable > 0);
   if (isBlocked) return { patch: [], left: input.moves };
@@ -88,7 +88,7 @@ export function planTransfer(input: TransferInput): TransferPlan {
 }
 
 /** Splits the moves into those that are possible on this object and those that are not. */
-function divideMoves(
+function partitionMoves(
   input: TransferInput,
   entries: readonly ManagerEntry[],
 ): readonly [readonly Move[], readonly Move[]] {
@@ -96,15 +96,16 @@ function divideMoves(
   const { readings = new Map() } = input;
   const to = { apiVersion: versionOfOwn(own, input), readings };
   const present = new Set(entries.map(identityOf));
-  const judged = input.moves.map((move) => {
+  const rebased = input.moves.map((move) => {
     const { entry } = move;
-    const isPart = !isOfMainResource(entry);
-    const isThere = !isPart && !isOwnEntry(entry, input.manager) && present.has(identityOf(entry));
-    return { move, paths: isThere ? rebasePaths(entry, move.paths, to) : EMPTY_SET };
+    const isSubresource = !isOfMainResource(entry);
+    const isMovable =
+      !isSubresource && !isOwnEntry(entry, input.manager) && present.has(identityOf(entry));
+    return { move, paths: isMovable ? rebasePaths(entry, move.paths, to) : EMPTY_SET };
   });
   return [
-    judged.map(({ move, paths }) => ({ entry: move.entry, paths })),
-    judged
+    rebased.map(({ move, paths }) => ({ entry: move.entry, paths })),
+    rebased
       .filter(({ move, paths }) => !isEmptySet(differenceSets(move.paths, paths)))
       .map(({ move }) => move),
   ];
@@ -146,18 +147,18 @@ function changeOwn(
 }
 
 /** An entry before and after the transfer. `changed` is `undefined` if the entry is removed. */
-interface Change {
+interface EntryChange {
   readonly raw: JsonObject | undefined;
   readonly changed: JsonObject | undefined;
 }
 
 function remaindersOf(
   entries: readonly ManagerEntry[],
-  leaving: ReadonlyMap<string, FieldSet>,
+  movedByIdentity: ReadonlyMap<string, FieldSet>,
   live: JsonObject,
-): readonly (Change & { readonly gained: FieldSet })[] {
+): readonly (EntryChange & { readonly gained: FieldSet })[] {
   return entries.flatMap((entry) => {
-    const gained = intersectSets(entry.fields, leaving.get(identityOf(entry)) ?? EMPTY_SET);
+    const gained = intersectSets(entry.fields, movedByIdentity.get(identityOf(entry)) ?? EMPTY_SET);
     if (isEmptySet(gained)) return [];
     const kept = differenceSets(entry.fields, gained);
     const isDropped = isEmptySet(kept) || (isDeployTool(entry) && !ownsValue(kept, live));
@@ -179,7 +180,7 @@ function ownsValue(set: FieldSet, live: JsonObject): boolean {
 }
 
 /** Replaces the changed entries in the raw list, which also keeps unparsable entries. */
-function replaceEntries(live: JsonObject, changes: readonly Change[]): readonly Json[] {
+function replaceEntries(live: JsonObject, changes: readonly EntryChange[]): readonly Json[] {
   return listAt(live, "metadata", "managedFields").flatMap((raw) => {
     const change = changes.find((each) => each.raw === raw);
     if (change === undefined) return [raw];
@@ -207,7 +208,7 @@ function pathsByIdentity(moves: readonly Move[]): ReadonlyMap<string, FieldSet> 
 }
 
 /** One state of an object, read at several API versions. */
-export type VersionReadings = ReadonlyMap<string, JsonObject>;
+export type ObjectByVersion = ReadonlyMap<string, JsonObject>;
 
 /**
  * The paths of an entry that exist with an equal value at another API version. Other paths may mean
@@ -216,14 +217,14 @@ export type VersionReadings = ReadonlyMap<string, JsonObject>;
 export function rebasePaths(
   entry: ManagerEntry,
   paths: FieldSet,
-  to: { readonly apiVersion: string; readonly readings: VersionReadings },
+  to: { readonly apiVersion: string; readonly readings: ObjectByVersion },
 ): FieldSet {
   if (entry.apiVersion === to.apiVersion) return paths;
-  const here = to.readings.get(entry.apiVersion);
-  const there = to.readings.get(to.apiVersion);
-  if (here === undefined || there === undefined) return EMPTY_SET;
+  const source = to.readings.get(entry.apiVersion);
+  const target = to.readings.get(to.apiVersion);
+  if (source === undefined || target === undefined) return EMPTY_SET;
   return filterSet(paths, (path) => {
-    const [left, right] = [resolvePath(here, path), resolvePath(there, path)];
+    const [left, right] = [resolvePath(source, path), resolvePath(target, path)];
     if (left.kind === "missing" || right.kind === "missing") return false;
     const node = nodeAt(entry.fields, path);
     // A container need only exist, because its children are checked separately.

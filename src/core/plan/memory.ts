@@ -1,23 +1,23 @@
 import { groupBy } from "../base/group-by.ts";
 import { haveSameItems } from "../base/memoize.ts";
-import { noteTransferred } from "../drift/attribution.ts";
-import { noteReverts } from "../drift/fights/history.ts";
+import { recordTransferredAdditions } from "../drift/attribution.ts";
+import { recordReverts } from "../drift/fights/history.ts";
 import type { Edge } from "../graph/model/edge.ts";
 import { appliedDigestOf } from "../inputs/render-digest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { uidOf } from "../object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
-import { noteRestart, paceRules } from "../restart/rate-limit.ts";
+import { rateLimitRules, recordRestart } from "../restart/rate-limit.ts";
 import { expectReaction } from "../rollout/owned/reaction.ts";
 import type { StepResult } from "../status/summary.ts";
 import { ownedDigest } from "./drift/detection.ts";
 import {
   isOrphanGone,
-  isSameMemory,
-  type Look,
-  NO_MEMORY,
-  type ObjectMemory,
-  type WriteRefusal,
+  isSameHistory,
+  NO_HISTORY,
+  type ObjectHistory,
+  type Snapshot,
+  type WriteError,
 } from "./model/look.ts";
 import { DELETE_HASH, type ObjectPlan, type OrphanPlan, type Plan } from "./model/plan.ts";
 import { isWebhookConfiguration } from "./webhooks/rejections.ts";
@@ -36,11 +36,11 @@ const LAG_MS = 2_000;
 type Outcome = StepResult & { readonly object?: JsonObject };
 
 /** The entries of `look.memory` that a pass changes; `undefined` removes one. */
-export function learnChanges(
+export function findHistoryUpdates(
   plan: Plan,
   outcomes: ReadonlyMap<ObjectKey, Outcome>,
-  look: Look,
-): ReadonlyMap<ObjectKey, ObjectMemory | undefined> {
+  snapshot: Snapshot,
+): ReadonlyMap<ObjectKey, ObjectHistory | undefined> {
   const orphans = plan.orphans
     .filter(({ action }) => action !== "keep")
     .map(({ ref }) => objectKey(ref.id));
@@ -51,86 +51,96 @@ export function learnChanges(
   );
   const objects = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
-    const memory = noteOrphans(learnOutcome(each, outcomes.get(key), look), orphans);
-    if (memory.refused === undefined) return [key, memory] as const;
-    if (hasWebhookChanged && memory.refused.refusal.code === "webhook-failed") {
+    const history = recordOrphans(recordOutcome(each, outcomes.get(key), snapshot), orphans);
+    if (history.refused === undefined) return [key, history] as const;
+    if (hasWebhookChanged && history.refused.refusal.code === "webhook-failed") {
       // The API server takes a moment to load the new configuration.
-      const retry = { attempts: 0, retryAtMs: look.nowMs + LAG_MS, isOutdated: true } as const;
-      return [key, { ...memory, refused: { ...memory.refused, ...retry } }] as const;
+      const retry = { attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS, isOutdated: true } as const;
+      return [key, { ...history, refused: { ...history.refused, ...retry } }] as const;
     }
-    const targets = look.memos.call(indexEdges, look.desired.graph.edges).get(key) ?? [];
+    const targets = snapshot.memos.call(indexEdges, snapshot.desired.graph.edges).get(key) ?? [];
     const isUnblocked = targets.some(
       ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
     );
-    return [key, isUnblocked ? withoutBackOff(memory) : memory] as const;
+    return [key, isUnblocked ? withoutBackOff(history) : history] as const;
   });
-  const learned = new Map([
+  const updated = new Map([
     ...objects,
-    ...plan.orphans.flatMap((each) => learnDelete(each, outcomes, look)),
+    ...plan.orphans.flatMap((each) => recordDelete(each, outcomes, snapshot)),
   ]);
   return new Map([
-    ...[...learned].filter(([key, memory]) => !isSameMemory(look.memory.get(key), memory)),
+    ...[...updated].filter(([key, history]) => !isSameHistory(snapshot.memory.get(key), history)),
     ...plan.forgotten.map((key) => [key, undefined] as const),
   ]);
 }
 
-function noteOrphans(memory: ObjectMemory, orphans: readonly ObjectKey[]): ObjectMemory {
-  const { refused } = memory;
-  if (refused === undefined || haveSameItems(refused.orphans ?? [], orphans)) return memory;
-  return { ...memory, refused: { ...refused, orphans } };
+function recordOrphans(history: ObjectHistory, orphans: readonly ObjectKey[]): ObjectHistory {
+  const { refused } = history;
+  if (refused === undefined || haveSameItems(refused.orphans ?? [], orphans)) return history;
+  return { ...history, refused: { ...refused, orphans } };
 }
 
 /** Of an orphan a refused delete is remembered, until its time to be tried again has come, and the mode that Git gave it. */
-function learnDelete(
+function recordDelete(
   { ref, step }: OrphanPlan,
   outcomes: ReadonlyMap<ObjectKey, StepResult>,
-  look: Look,
-): readonly (readonly [ObjectKey, ObjectMemory])[] {
+  snapshot: Snapshot,
+): readonly (readonly [ObjectKey, ObjectHistory])[] {
   const key = objectKey(ref.id);
-  const before = look.memory.get(key);
+  const before = snapshot.memory.get(key);
   const outcome = outcomes.get(key);
   if (outcome?.kind === "refused") {
-    const refused = { intentHash: DELETE_HASH, refusal: outcome.refusal };
-    return [[key, { ...withLasting(before), ...backOff(ref, refused, look) }]];
+    const refused = { desiredHash: DELETE_HASH, refusal: outcome.refusal };
+    return [[key, { ...keepAcrossDelete(before), ...backOff(ref, refused, snapshot) }]];
   }
   const isWaiting = step === undefined || outcome?.kind === "skipped";
   if (before === undefined) return [];
-  return [[key, isWaiting ? before : withLasting(before)]];
+  return [[key, isWaiting ? before : keepAcrossDelete(before)]];
 }
 
 /** What outlives a delete until the object is gone: its mode, and who fought for it. */
-function withLasting(before: ObjectMemory | undefined): ObjectMemory {
-  const { ownMode, fights } = before ?? NO_MEMORY;
-  return { ...NO_MEMORY, ownMode, fights };
+function keepAcrossDelete(before: ObjectHistory | undefined): ObjectHistory {
+  const { ownMode, fights } = before ?? NO_HISTORY;
+  return { ...NO_HISTORY, ownMode, fights };
 }
 
-function learnOutcome(plan: ObjectPlan, outcome: Outcome | undefined, look: Look): ObjectMemory {
-  const lostRaces = countLostRaces(plan, outcome);
-  const fights = countReverts(plan, outcome, look);
-  const transferred = learnTransferred(plan, outcome);
-  const restarts = countRestarts(plan, outcome, look);
-  return { ...learnResult(plan, outcome, look), lostRaces, fights, restarts, transferred };
+function recordOutcome(
+  plan: ObjectPlan,
+  outcome: Outcome | undefined,
+  snapshot: Snapshot,
+): ObjectHistory {
+  const lostRaces = countConflicts(plan, outcome);
+  const fights = countReverts(plan, outcome, snapshot);
+  const transferred = recordTransferred(plan, outcome);
+  const restarts = countRestarts(plan, outcome, snapshot);
+  return {
+    ...recordResult(plan, outcome, snapshot),
+    conflictCount: lostRaces,
+    fights,
+    restarts,
+    transferred,
+  };
 }
 
 /** What Git changes takes contents along: that is no restart for a source's sake. */
 function countRestarts(
-  { learned, step }: ObjectPlan,
+  { nextHistory: updated, step }: ObjectPlan,
   outcome: StepResult | undefined,
-  { rules, nowMs }: Look,
-): ObjectMemory["restarts"] {
-  if (outcome?.kind !== "written" || step?.why !== "restart") return learned.restarts;
-  const at = { rules: paceRules(rules.restarts, rules.fights), nowMs };
-  return noteRestart(learned.restarts, step.restartsFor, at);
+  { rules, nowMs }: Snapshot,
+): ObjectHistory["restarts"] {
+  if (outcome?.kind !== "written" || step?.why !== "restart") return updated.restarts;
+  const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  return recordRestart(updated.restarts, step.restartsFor, at);
 }
 
-function learnTransferred(
-  { learned, drifts }: ObjectPlan,
+function recordTransferred(
+  { nextHistory: updated, drifts }: ObjectPlan,
   outcome: StepResult | undefined,
-): ObjectMemory["transferred"] {
-  if (outcome?.kind === "written" || outcome?.kind === "deleted") return NO_MEMORY.transferred;
-  if (!isHalfDone(outcome)) return learned.transferred;
+): ObjectHistory["transferred"] {
+  if (outcome?.kind === "written" || outcome?.kind === "deleted") return NO_HISTORY.transferred;
+  if (!isHalfDone(outcome)) return updated.transferred;
   const reverted = drifts.filter(({ action }) => action === "reverted");
-  return noteTransferred(reverted.map(({ drift }) => drift));
+  return recordTransferredAdditions(reverted.map(({ drift }) => drift));
 }
 
 /** Ownership was transferred, and the apply did not come to pass. */
@@ -141,106 +151,110 @@ function isHalfDone(outcome: StepResult | undefined): boolean {
 
 /** A transfer without its apply took something from somebody, too: who answers each of them fights. */
 function countReverts(
-  { learned, takesBack }: ObjectPlan,
+  { nextHistory: updated, revertedChanges: takesBack }: ObjectPlan,
   outcome: StepResult | undefined,
-  { rules, nowMs }: Look,
-): ObjectMemory["fights"] {
+  { rules, nowMs }: Snapshot,
+): ObjectHistory["fights"] {
   const hasWritten = outcome?.kind === "written" || isHalfDone(outcome);
-  if (!hasWritten) return learned.fights;
-  return noteReverts(learned.fights, takesBack, { rules: rules.fights, nowMs });
+  if (!hasWritten) return updated.fights;
+  return recordReverts(updated.fights, takesBack, { rules: rules.fights, nowMs });
 }
 
-function countLostRaces(plan: ObjectPlan, outcome: StepResult | undefined): number {
-  const { lostRaces } = plan.learned;
+function countConflicts(plan: ObjectPlan, outcome: StepResult | undefined): number {
+  const { conflictCount: lostRaces } = plan.nextHistory;
   if (outcome?.kind === "skipped") return lostRaces;
-  return plan.isUnsettled || outcome?.kind === "conflict" ? lostRaces + 1 : 0;
+  return plan.isDriftUnknown || outcome?.kind === "conflict" ? lostRaces + 1 : 0;
 }
 
-function learnResult(plan: ObjectPlan, outcome: Outcome | undefined, look: Look): ObjectMemory {
+function recordResult(
+  plan: ObjectPlan,
+  outcome: Outcome | undefined,
+  snapshot: Snapshot,
+): ObjectHistory {
   // What is made anew is no revert of what was, and what refused the change is gone.
-  if (outcome?.kind === "deleted") return withLasting(plan.learned);
-  const { learned } = plan;
-  const after = learnStep(plan, outcome, look);
+  if (outcome?.kind === "deleted") return keepAcrossDelete(plan.nextHistory);
+  const { nextHistory: updated } = plan;
+  const after = recordStep(plan, outcome, snapshot);
   // A refused change leaves room for a revert in the same pass: what that one taught is kept, too.
-  const preflighted = freshPreflightRefusal(plan, look);
-  if (preflighted !== undefined) return { ...after, ...backOff(plan.ref, preflighted, look) };
+  const preflighted = findNewDryRunError(plan, snapshot);
+  if (preflighted !== undefined) return { ...after, ...backOff(plan.ref, preflighted, snapshot) };
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
   if (!isRefused) return after;
-  const { intentHash } = plan.step;
-  return { ...learned, ...backOff(plan.ref, { intentHash, refusal: outcome.refusal }, look) };
+  const { desiredHash } = plan.step;
+  return { ...updated, ...backOff(plan.ref, { desiredHash, refusal: outcome.refusal }, snapshot) };
 }
 
-function learnStep(
-  { learned, step }: ObjectPlan,
+function recordStep(
+  { nextHistory: updated, step }: ObjectPlan,
   outcome: Outcome | undefined,
-  look: Look,
-): ObjectMemory {
-  if (step === undefined || outcome === undefined) return learned;
-  if (outcome.kind !== "written" || outcome.object === undefined) return learned;
+  snapshot: Snapshot,
+): ObjectHistory {
+  if (step === undefined || outcome === undefined) return updated;
+  if (outcome.kind !== "written" || outcome.object === undefined) return updated;
   // Values are as they were, and what is owned is not: it is verified at the next look.
-  if (step.why === "release") return { ...learned, verified: undefined };
-  const reaction = expectReaction(look.readings.get(objectKey(step.ref.id)), outcome.object);
+  if (step.why === "release") return { ...updated, verified: undefined };
+  const reaction = expectReaction(snapshot.readings.get(objectKey(step.ref.id)), outcome.object);
   return {
-    ...learned,
+    ...updated,
     verified:
       step.isPartial === true
         ? undefined
-        : { intentHash: step.intentHash, ownedDigest: ownedDigest(outcome.object, look) },
+        : { desiredHash: step.desiredHash, ownedDigest: ownedDigest(outcome.object, snapshot) },
     uid: uidOf(outcome.object),
     appliedRevision: step.revision,
-    appliedDigest: appliedDigestOf(step.intent),
+    appliedDigest: appliedDigestOf(step.desired),
     refused: undefined,
-    progress: reaction && { fingerprint: "", sinceMs: look.nowMs, reaction },
-    sourcesChangedAtMs: step.restartsFor.length > 0 ? undefined : learned.sourcesChangedAtMs,
+    progress: reaction && { fingerprint: "", sinceMs: snapshot.nowMs, reaction },
+    sourcesChangedAtMs: step.restartsFor.length > 0 ? undefined : updated.sourcesChangedAtMs,
   };
 }
 
-interface Refused {
-  readonly intentHash: string;
-  readonly refusal: WriteRefusal;
+interface FailedWrite {
+  readonly desiredHash: string;
+  readonly refusal: WriteError;
 }
 
 /** A dry run that this very pass asked and the server refused: it waits like a refused write. */
-function freshPreflightRefusal(
-  { learned, ref, refusal, step }: ObjectPlan,
-  look: Look,
-): Refused | undefined {
+function findNewDryRunError(
+  { nextHistory: updated, ref, refusal, step }: ObjectPlan,
+  snapshot: Snapshot,
+): FailedWrite | undefined {
   // There it is the delete for a new one that may have to wait.
   if (step?.why === "recreate") return undefined;
-  const { preflight } = learned;
-  const isFresh = preflight !== look.memory.get(objectKey(ref.id))?.preflight;
+  const { preflight } = updated;
+  const isFresh = preflight !== snapshot.memory.get(objectKey(ref.id))?.preflight;
   if (preflight === undefined || !isFresh) return undefined;
   if (typeof preflight.outcome === "string") return undefined;
-  const isKept = refusal?.keepsOld === true;
-  return { intentHash: preflight.intentHash, refusal: isKept ? refusal : preflight.outcome };
+  const isKept = refusal?.isReplacementRejected === true;
+  return { desiredHash: preflight.desiredHash, refusal: isKept ? refusal : preflight.outcome };
 }
 
 function backOff(
   { id }: ObjectRef,
-  { intentHash, refusal }: Refused,
-  look: Look,
-): Pick<ObjectMemory, "refused"> {
-  const before = look.memory.get(objectKey(id))?.refused;
+  { desiredHash, refusal }: FailedWrite,
+  snapshot: Snapshot,
+): Pick<ObjectHistory, "refused"> {
+  const before = snapshot.memory.get(objectKey(id))?.refused;
   // A sync waits for attempt 0. After a webhook's first failure, that gives it a pass to repair the webhook or report a deadlock.
   const isNewOutage =
     refusal.code === "webhook-failed" &&
     (before?.refusal.code !== refusal.code || before.isOutdated === true);
-  if (isNewOutage || (before !== undefined && isOrphanGone(before, look))) {
+  if (isNewOutage || (before !== undefined && isOrphanGone(before, snapshot))) {
     return {
-      refused: { intentHash, refusal, attempts: 0, retryAtMs: look.nowMs + LAG_MS },
+      refused: { desiredHash, refusal, attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS },
     };
   }
-  const attempts = before?.intentHash === intentHash ? before.attempts + 1 : 1;
+  const attempts = before?.desiredHash === desiredHash ? before.attempts + 1 : 1;
   const { firstMs, longestMs } = BACK_OFF[refusal.retry];
   const waitMs = Math.min(firstMs * 2 ** (attempts - 1), longestMs);
-  const retryAtMs = look.nowMs + waitMs;
-  return { refused: { intentHash, refusal, attempts, retryAtMs } };
+  const retryAtMs = snapshot.nowMs + waitMs;
+  return { refused: { desiredHash, refusal, attempts, retryAtMs } };
 }
 
 /** A refusal may have had its cause in what was written now: it is tried again at once. */
-function withoutBackOff(memory: ObjectMemory): ObjectMemory {
-  const { refused } = memory;
-  return refused === undefined ? memory : { ...memory, refused: { ...refused, retryAtMs: 0 } };
+function withoutBackOff(history: ObjectHistory): ObjectHistory {
+  const { refused } = history;
+  return refused === undefined ? history : { ...history, refused: { ...refused, retryAtMs: 0 } };
 }
 
 function indexEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {

@@ -1,29 +1,23 @@
-import type { Lint } from "../manifest/manifest.ts";
+import type { Warning } from "../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { describeUnlisted } from "../released/lints.ts";
+import { warnOfUnlistedAutoscalers } from "../released/lints.ts";
 import {
-  describeLeftOut,
-  describeOtherAgents,
-  describeUnseenSources,
+  warnOfOtherAgents,
+  warnOfSourceLimit,
+  warnOfUnwatchedSources,
 } from "../restart/source-report.ts";
-import { requestQueries, selectOrphan, type World } from "./context/world.ts";
+import { type PlanContext, requestQueries, selectOrphan } from "./context/world.ts";
 import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
 import { PlanState } from "./incremental/state.ts";
-import { findLive, type Look } from "./model/look.ts";
-import {
-  earliest,
-  type ObjectPlan,
-  type OrphanPlan,
-  type Plan,
-  type Question,
-} from "./model/plan.ts";
+import { findLive, type Snapshot } from "./model/look.ts";
+import { earliest, type ObjectPlan, type OrphanPlan, type Plan, type Query } from "./model/plan.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
-import { findIdleRules } from "./result/idle-rules.ts";
+import { findUnmatchedRules } from "./result/idle-rules.ts";
 
 /** One rule can produce a lint for every object. */
-const LINTS_MAX = 200;
+const WARNINGS_MAX = 200;
 
 /**
  * Plans one stack, pass after pass. It keeps each object's plan with the inputs that it read, and replans only those whose inputs
@@ -36,43 +30,45 @@ export class Planner {
    * While the plan has questions, the caller adds their answers to the snapshot and calls again. Yields after each object, so
    * that the caller can let other work run.
    *
-   * @param look Its maps and sets may be changed in place between calls, but not their values, `rules` or `desired`.
+   * @param snapshot Its maps and sets may be changed in place between calls, but not their values, `rules` or `desired`.
    * @param changed Every object for which an entry of the snapshot was added, replaced or removed since the previous call.
    */
-  *planInSteps(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
+  *planInSteps(snapshot: Snapshot, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
     let state = this.#state;
     // An exception must not leave half-updated state behind.
     this.#state = undefined;
-    if (state === undefined || changed === "all" || state.isOutdatedBy(look)) {
-      state = new PlanState(look);
-      yield* state.observe(look, []);
-    } else yield* state.observe(look, changed);
-    const questions = state.findCaseQuestions();
-    if (questions.length === 0) yield* state.decide();
-    const plan = state.world.run(Infinity, undefined, () =>
-      assemblePlan(state, look, questions),
+    if (state === undefined || changed === "all" || state.isOutdatedBy(snapshot)) {
+      state = new PlanState(snapshot);
+      yield* state.observe(snapshot, []);
+    } else yield* state.observe(snapshot, changed);
+    const queries = state.findStateQueries();
+    if (queries.length === 0) yield* state.decide();
+    const plan = state.context.run(Infinity, undefined, () =>
+      assemblePlan(state, snapshot, queries),
     ).value;
     this.#state = state;
     return plan;
   }
 }
 
-function assemblePlan(state: PlanState, look: Look, questions: readonly Question[]): Plan {
-  const { world } = state;
-  requestQueries(world, questions);
-  const decided = world.questions.size === 0 ? decideAll(state) : UNDECIDED;
+function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Query[]): Plan {
+  const { context } = state;
+  requestQueries(context, queries);
+  const decided = context.queries.size === 0 ? decideAll(state) : UNDECIDED;
   const times = [
-    ...[...decided.active, ...decided.orphans].map((each) => each.lookAgainAtMs),
-    ...look.rules.ignore.map(({ untilMs = 0 }) => (untilMs > look.nowMs ? untilMs : undefined)),
+    ...[...decided.active, ...decided.orphans].map((each) => each.requeueAtMs),
+    ...snapshot.rules.ignore.map(({ untilMs = 0 }) =>
+      untilMs > snapshot.nowMs ? untilMs : undefined,
+    ),
   ];
   return {
-    revision: look.desired.revision,
-    questions: [...world.questions.values()],
+    revision: snapshot.desired.revision,
+    queries: [...context.queries.values()],
     ...decided,
     hookState: state.hookState,
-    outside: [...world.outside.values()],
-    lints: findLints(world, look),
-    lookAgainAtMs: earliest(times),
+    outside: [...context.outside.values()],
+    lints: findWarnings(context, snapshot),
+    requeueAtMs: earliest(times),
   };
 }
 
@@ -81,14 +77,14 @@ type Decided = Pick<Plan, "objects" | "active" | "orphans" | "forgotten">;
 const UNDECIDED: Decided = { objects: [], active: [], orphans: [], forgotten: [] };
 
 function decideAll(state: PlanState): Decided {
-  const { world } = state;
+  const { context } = state;
   const { objects, active } = state.readDecisions();
-  const orphans = [...decidePrune(world), ...planHookDeletes(world)].map((each) =>
-    withDataLoss(each, world),
+  const orphans = [...decidePrune(context), ...planHookDeletes(context)].map((each) =>
+    withDataLoss(each, context),
   );
   const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
-  const forgotten = [...world.select(selectLeftoverMemory).keys()].filter((key) => !kept.has(key));
-  const deadlocks = findDeadlocks(world, orphans);
+  const forgotten = [...context.select(selectStaleHistory).keys()].filter((key) => !kept.has(key));
+  const deadlocks = findDeadlocks(context, orphans);
   const crowded = new Map(
     orphans.flatMap(({ deadlock }) =>
       deadlock ? [[deadlock.with, deadlock.message] as const] : [],
@@ -104,11 +100,13 @@ function decideAll(state: PlanState): Decided {
 }
 
 /** Says which data is deleted with an orphan, also while its deletion waits. */
-function withDataLoss(orphan: OrphanPlan, world: World): OrphanPlan {
+function withDataLoss(orphan: OrphanPlan, context: PlanContext): OrphanPlan {
   if (orphan.action === "keep") return orphan;
   const key = objectKey(orphan.ref.id);
-  const live = orphan.hook ? findLive(key, world.look) : world.select(selectOrphan).get(key);
-  const dataLoss = live && findDataLoss(live, world.look.rules);
+  const live = orphan.hook
+    ? findLive(key, context.snapshot)
+    : context.select(selectOrphan).get(key);
+  const dataLoss = live && findDataLoss(live, context.snapshot.rules);
   return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
 }
 
@@ -125,40 +123,43 @@ function orphanWithDeadlock(plan: OrphanPlan, deadlocks: Deadlocks): OrphanPlan 
   return message === undefined ? plan : { ...plan, reason: `${plan.reason}; ${message}` };
 }
 
-function findLints(world: World, look: Look): readonly Lint[] {
+function findWarnings(context: PlanContext, snapshot: Snapshot): readonly Warning[] {
   return [
-    ...describeUnlisted(look.autoscalers.unlisted),
-    ...describeUnseenSources(look.sources),
-    ...look.memos.call(firstLints, world.select(selectManifestLints)),
-    ...findIdleRules(world),
-    ...look.memos.call(firstLints, world.select(selectReleaseLints)),
-  ].slice(0, LINTS_MAX);
+    ...warnOfUnlistedAutoscalers(snapshot.autoscalers.unlisted),
+    ...warnOfUnwatchedSources(snapshot.sources),
+    ...snapshot.memos.call(firstWarnings, context.select(selectManifestWarnings)),
+    ...findUnmatchedRules(context),
+    ...snapshot.memos.call(firstWarnings, context.select(selectUnmanagedPathWarnings)),
+  ].slice(0, WARNINGS_MAX);
 }
 
-function firstLints(lints: ReadonlyMap<ObjectKey, readonly Lint[]>): readonly Lint[] {
-  return [...lints.values()].flat().slice(0, LINTS_MAX);
+function firstWarnings(warnings: ReadonlyMap<ObjectKey, readonly Warning[]>): readonly Warning[] {
+  return [...warnings.values()].flat().slice(0, WARNINGS_MAX);
 }
 
-function selectManifestLints(
+function selectManifestWarnings(
   key: ObjectKey,
-  { cases, look: { rules } }: World,
-): readonly Lint[] | undefined {
-  const manifest = cases.get(key)?.manifest;
+  { states, snapshot: { rules } }: PlanContext,
+): readonly Warning[] | undefined {
+  const manifest = states.get(key)?.manifest;
   return (
     manifest &&
     unlessEmpty([
-      ...describeOtherAgents([manifest], rules.manager),
-      ...describeLeftOut([manifest], rules.restarts),
+      ...warnOfOtherAgents([manifest], rules.manager),
+      ...warnOfSourceLimit([manifest], rules.restarts),
     ])
   );
 }
 
-function selectReleaseLints(key: ObjectKey, { cases }: World): readonly Lint[] | undefined {
-  return unlessEmpty(cases.get(key)?.lints);
+function selectUnmanagedPathWarnings(
+  key: ObjectKey,
+  { states }: PlanContext,
+): readonly Warning[] | undefined {
+  return unlessEmpty(states.get(key)?.lints);
 }
 
-function selectLeftoverMemory(key: ObjectKey, { cases, look }: World): true | undefined {
-  return !cases.has(key) && look.memory.has(key) ? true : undefined;
+function selectStaleHistory(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
+  return !states.has(key) && snapshot.memory.has(key) ? true : undefined;
 }
 
 function unlessEmpty<Item>(items: readonly Item[] | undefined): readonly Item[] | undefined {

@@ -2,7 +2,7 @@ import { setField, withoutGeneratedValues } from "../inputs/generated/generated-
 import { type Manifest } from "../manifest/manifest.ts";
 import { isJsonEqual, type JsonObject, textAt } from "../object/json.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { type Desired } from "../plan/model/look.ts";
+import { type DesiredState } from "../plan/model/look.ts";
 
 /** Compares a pull request with the active revision. Both are rendered with placeholders for secrets. */
 export class Comparison {
@@ -50,17 +50,21 @@ export class Comparison {
   }
 
   /** What to plan. An untouched object keeps its merged manifest, so that a placeholder does not count as a change. */
-  toPlan(desired: Desired): Desired {
+  toPlan(desired: DesiredState): DesiredState {
     const manifests = desired.manifests.map((each) => {
       const key = objectKey(each.id);
       return this.changed.has(key) ? each : (this.#active.get(key) ?? each);
     });
     // These objects are missing from both renders, because their names or their existence depend on
     // a secret.
-    const unseen = [...this.#active.values()]
+    const secretDependent = [...this.#active.values()]
       .map(({ id }) => objectKey(id))
       .filter((key) => !this.before.has(key) && !this.after.has(key));
-    return { ...desired, manifests, skipped: new Set([...(desired.skipped ?? []), ...unseen]) };
+    return {
+      ...desired,
+      manifests,
+      skipped: new Set([...(desired.skipped ?? []), ...secretDependent]),
+    };
   }
 }
 

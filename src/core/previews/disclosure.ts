@@ -8,7 +8,7 @@ import type { SecretValues } from "../inputs/secret-values.ts";
 import { markdownCode } from "../messages/markdown.ts";
 import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import { podTemplateOf } from "../object/live-object.ts";
-import { type Look } from "../plan/model/look.ts";
+import { type Snapshot } from "../plan/model/look.ts";
 import { replacesPods } from "../plan/result/pod-replacement.ts";
 import { reasonInfo } from "../rollout/reasons.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
@@ -25,10 +25,10 @@ const PUBLIC_CODES: ReadonlySet<string> = new Set(["refused-component", "prune-l
 
 const NAMES_MAX = 5;
 
-interface Findings {
+interface PreviewInput {
   /** The plan of the merge, with diffs. */
   readonly planned: StackStatus;
-  readonly look: Pick<Look, "sightings" | "members">;
+  readonly snapshot: Pick<Snapshot, "observations" | "members">;
   /** The status of the running stack. */
   readonly current: StackStatus;
   readonly comparison: Comparison;
@@ -39,19 +39,21 @@ interface Findings {
  * The part of a plan that a pull request causes, and that its readers may see. Nothing is masked by comparing it with real
  * secrets: the author could use that to test guesses.
  */
-export function reviewPullRequest(findings: Findings): Review {
-  const { planned, current, comparison, look } = findings;
+export function reviewPullRequest(input: PreviewInput): Review {
+  const { planned, current, comparison, snapshot } = input;
   const { changed } = comparison;
   const live = new Map<string, JsonObject>();
-  const outside = new Set<string>();
-  for (const [key, seen] of look.sightings) {
+  const nonMembers = new Set<string>();
+  for (const [key, seen] of snapshot.observations) {
     if (seen.kind !== "present") continue;
     live.set(key, seen.object);
-    if (!look.members.has(key)) outside.add(key);
+    if (!snapshot.members.has(key)) nonMembers.add(key);
   }
   function isPrivate(id: string): boolean {
     return (
-      outside.has(id) || comparison.holdsSecrets(id) || isSensitive(appliedDigestOf(live.get(id)))
+      nonMembers.has(id) ||
+      comparison.holdsSecrets(id) ||
+      isSensitive(appliedDigestOf(live.get(id)))
     );
   }
   const objects = planned.objects.map((each) => ({
@@ -67,7 +69,7 @@ export function reviewPullRequest(findings: Findings): Review {
     reason: each.reason.replace(new RegExp(`${CONFIRM_COMMAND}.*`), " to the merge commit"),
   }));
   const review = reviewPlan({ ...planned, objects, orphans: pruned });
-  const { failures, notes } = sortFailures(review, findings, isPrivate);
+  const { failures, notes } = filterFailures(review, input, isPrivate);
   const before = indexStatuses(current.objects);
   const orphans = new Map(planned.orphans.map((each) => [each.id, each]));
   return {
@@ -80,7 +82,7 @@ export function reviewPullRequest(findings: Findings): Review {
       )
       .map((each) =>
         isPrivate(each.id) || each.diff?.source !== "server"
-          ? withGitDiff(each, live.get(each.id), findings)
+          ? withGitDiff(each, live.get(each.id), input)
           : each,
       ),
     orphans: [...changed]
@@ -99,9 +101,9 @@ export function reviewPullRequest(findings: Findings): Review {
  * Drops failures that also occur without the pull request, and those that a placeholder may have
  * caused.
  */
-function sortFailures(
+function filterFailures(
   review: Review,
-  { current, comparison, placeholders }: Findings,
+  { current, comparison, placeholders }: PreviewInput,
   isPrivate: (id: string) => boolean,
 ): Pick<Review, "failures" | "notes"> {
   const known = new Set(reviewPlan(current).failures.map(({ where, code }) => `${where} ${code}`));
@@ -130,7 +132,7 @@ function sortFailures(
 function withGitDiff(
   planned: ObjectStatus,
   live: JsonObject | undefined,
-  { comparison, placeholders }: Findings,
+  { comparison, placeholders }: PreviewInput,
 ): ObjectStatus {
   const { diff: _, restartsPods, ...object } = planned;
   const [old, manifest] = [comparison.before.get(object.id), comparison.after.get(object.id)];
@@ -149,7 +151,7 @@ function withGitDiff(
     live !== undefined &&
     before !== undefined &&
     !isJsonEqual(podTemplateOf(before), podTemplateOf(after)) &&
-    replacesPods(id, { live, intent: after, takenBack: [] }) === true;
+    replacesPods(id, { live, desired: after, takenBack: [] }) === true;
   return {
     ...object,
     diff: { source: "git", fields, ...(isNew ? { isNew } : {}) },

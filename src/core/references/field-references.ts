@@ -7,7 +7,7 @@ import { type ObjectId } from "../object/object-id.ts";
 export interface FieldReference {
   readonly id: ObjectId & { readonly kind: "Secret" | "ConfigMap" };
   /** The field: `spec.customPolicies[0].secretRef`. */
-  readonly place: string;
+  readonly location: string;
 }
 
 /** One field of an entry of `secrets.references`. */
@@ -28,18 +28,18 @@ const OBJECT_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
  */
 export function findFieldReferences(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
-  { field, target, namespace: usual = id.namespace }: ReferenceField,
+  { field, target, namespace: defaultNamespace = id.namespace }: ReferenceField,
 ): readonly FieldReference[] {
   const kind = target === "ConfigMap" ? "ConfigMap" : "Secret";
   const steps = field.replaceAll("[]", "").split(".");
   return findMatches({ path: "", value: body }, steps).flatMap(({ path, value }) => {
     const name = textAt(value) ?? textAt(value, "name") ?? textAt(value, "secretName") ?? "";
     const written = textAt(value, "namespace") ?? "";
-    const namespace = written === "" ? usual : written;
+    const namespace = written === "" ? defaultNamespace : written;
     const type = ["Secret", "ConfigMap"].find((each) => each === textAt(value, "type"));
     const isOfKind = (textAt(value, "kind") ?? type ?? kind) === kind;
     return isOfKind && namespace !== "" && OBJECT_NAME.test(name)
-      ? [{ id: { group: "", kind, namespace, name }, place: path.slice(1) }]
+      ? [{ id: { group: "", kind, namespace, name }, location: path.slice(1) }]
       : [];
   });
 }

@@ -8,7 +8,7 @@ import {
   textAt,
 } from "../object/json.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";
-import { findSourceReferences } from "./source-reference.ts";
+import { findConfigReferences } from "./source-reference.ts";
 
 /** The configured pod template paths of custom kinds, by `Kind.group`. */
 export type PodTemplates = ReadonlyMap<string, readonly string[]>;
@@ -23,21 +23,22 @@ export function findPodSpecs(
 ): readonly JsonObject[] {
   const usual =
     id.group === "" && id.kind === "Pod" ? [objectAt(body, "spec")] : findUsualSpecs(body);
-  const place = templates.get(kindKey(id));
-  const specs = place === undefined ? usual : [...usual, objectAt(body, ...place, "spec")];
+  const templatePath = templates.get(kindKey(id));
+  const specs =
+    templatePath === undefined ? usual : [...usual, objectAt(body, ...templatePath, "spec")];
   return [...new Set(specs.filter(isJsonObject))];
 }
 
 function findUsualSpecs(body: JsonObject): readonly (JsonObject | undefined)[] {
   return [
-    ...TEMPLATE_PLACES.map((place) => objectAt(body, "spec", ...place, "spec")),
+    ...TEMPLATE_PATHS.map((templatePath) => objectAt(body, "spec", ...templatePath, "spec")),
     ...Object.values(objectAt(body, "spec") ?? {})
       .flatMap((each) => (isJsonList(each) ? each : [each]))
       .map((part) => objectAt(part, "podTemplate", "spec")),
   ];
 }
 
-const TEMPLATE_PLACES = [
+const TEMPLATE_PATHS = [
   ["template"],
   ["jobTemplate", "spec", "template"],
   ["podTemplate"],
@@ -58,7 +59,7 @@ export interface PodReference {
  */
 export function findPodReferences(spec: JsonObject): readonly PodReference[] {
   return [
-    ...findSourceReferences(spec).map(({ kind, name }) => namespaced(kind, name)),
+    ...findConfigReferences(spec).map(({ kind, name }) => namespaced(kind, name)),
     ...listAt(spec, "volumes").flatMap(ofVolume),
     // A pod that names no account runs as its namespace's `default`; `serviceAccount` is the deprecated spelling.
     namespaced(

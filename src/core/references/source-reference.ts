@@ -8,7 +8,7 @@ import {
 } from "../object/json.ts";
 
 /** A Secret or ConfigMap whose content reaches the containers of a pod. */
-export interface SourceReference {
+export interface ConfigReference {
   readonly kind: "Secret" | "ConfigMap";
   readonly name: string;
   /** The pod can start without it. */
@@ -19,21 +19,21 @@ export interface SourceReference {
    * Describes the reference for messages, such as `env DB_PASSWORD of container web` or `volume
    * config`.
    */
-  readonly place: string;
+  readonly location: string;
 }
 
 /**
  * Every Secret and ConfigMap that a pod spec references, possibly with duplicates.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/
  */
-export function findSourceReferences(spec: JsonObject): readonly SourceReference[] {
+export function findConfigReferences(spec: JsonObject): readonly ConfigReference[] {
   return [
     ...CONTAINER_LISTS.flatMap(({ list, word }) =>
       listAt(spec, list).flatMap((container) => ofContainer(container, word)),
     ),
     ...listAt(spec, "volumes").flatMap(ofVolume),
     ...listAt(spec, "imagePullSecrets").map((item) => ({
-      ...named("Secret", textAt(item, "name"), "imagePullSecrets"),
+      ...fromName("Secret", textAt(item, "name"), "imagePullSecrets"),
       pullsImages: true,
     })),
   ].filter(({ name }) => name !== "");
@@ -45,52 +45,55 @@ const CONTAINER_LISTS = [
   { list: "ephemeralContainers", word: "ephemeral container" },
 ] as const;
 
-function ofContainer(container: Json, word: string): readonly SourceReference[] {
+function ofContainer(container: Json, word: string): readonly ConfigReference[] {
   const owner = `${word} ${textAt(container, "name") ?? "?"}`;
   return [
     ...listAt(container, "env").flatMap((variable) => {
       const place = `env ${textAt(variable, "name") ?? "?"} of ${owner}`;
       return [
-        inner("Secret", valueAt(variable, "valueFrom", "secretKeyRef"), place),
-        inner("ConfigMap", valueAt(variable, "valueFrom", "configMapKeyRef"), place),
+        fromReference("Secret", valueAt(variable, "valueFrom", "secretKeyRef"), place),
+        fromReference("ConfigMap", valueAt(variable, "valueFrom", "configMapKeyRef"), place),
       ];
     }),
     ...listAt(container, "envFrom").flatMap((source) => [
-      inner("Secret", valueAt(source, "secretRef"), `envFrom of ${owner}`),
-      inner("ConfigMap", valueAt(source, "configMapRef"), `envFrom of ${owner}`),
+      fromReference("Secret", valueAt(source, "secretRef"), `envFrom of ${owner}`),
+      fromReference("ConfigMap", valueAt(source, "configMapRef"), `envFrom of ${owner}`),
     ]),
   ];
 }
 
-function ofVolume(volume: Json): readonly SourceReference[] {
+function ofVolume(volume: Json): readonly ConfigReference[] {
   const place = `volume ${textAt(volume, "name") ?? "?"}`;
   const drivers = isJsonObject(volume) ? Object.values(volume).filter(isJsonObject) : [];
   return [
-    inner("ConfigMap", valueAt(volume, "configMap"), place),
+    fromReference("ConfigMap", valueAt(volume, "configMap"), place),
     ...listAt(volume, "projected", "sources").flatMap((source) => [
-      inner("Secret", valueAt(source, "secret"), place),
-      inner("ConfigMap", valueAt(source, "configMap"), place),
+      fromReference("Secret", valueAt(source, "secret"), place),
+      fromReference("ConfigMap", valueAt(source, "configMap"), place),
     ]),
     // Volume types reference Secrets by three field names: `secret` and `azureFile` by the first,
     // storage drivers by the second, and CSI by the third.
     ...drivers.flatMap((driver) => [
-      { ...named("Secret", textAt(driver, "secretName"), place), isOptional: isOptional(driver) },
-      inner("Secret", valueAt(driver, "secretRef"), place),
-      inner("Secret", valueAt(driver, "nodePublishSecretRef"), place),
+      {
+        ...fromName("Secret", textAt(driver, "secretName"), place),
+        isOptional: isOptional(driver),
+      },
+      fromReference("Secret", valueAt(driver, "secretRef"), place),
+      fromReference("Secret", valueAt(driver, "nodePublishSecretRef"), place),
     ]),
   ];
 }
 
-function inner(
-  kind: SourceReference["kind"],
+function fromReference(
+  kind: ConfigReference["kind"],
   reference: Json | undefined,
   place: string,
-): SourceReference {
-  return { ...named(kind, textAt(reference, "name"), place), isOptional: isOptional(reference) };
+): ConfigReference {
+  return { ...fromName(kind, textAt(reference, "name"), place), isOptional: isOptional(reference) };
 }
 
-function named(kind: SourceReference["kind"], name = "", place = ""): SourceReference {
-  return { kind, name, isOptional: false, pullsImages: false, place };
+function fromName(kind: ConfigReference["kind"], name = "", place = ""): ConfigReference {
+  return { kind, name, isOptional: false, pullsImages: false, location: place };
 }
 
 function isOptional(reference: Json | undefined): boolean {

@@ -73,10 +73,10 @@ export function isAutoscaler(id: ObjectId, configured?: readonly AutoscalerEntry
   return usesScale(id) || autoscalerEntries(configured).some(({ kind }) => kind === kindKey(id));
 }
 
-const SCALE_USERS = Object.values(AUTOSCALERS);
+const SCALE_SUBRESOURCE_KINDS = Object.values(AUTOSCALERS);
 
 function usesScale(id: ObjectId): boolean {
-  return SCALE_USERS.some(({ group, kind }) => kind === id.kind && group === id.group);
+  return SCALE_SUBRESOURCE_KINDS.some(({ group, kind }) => kind === id.kind && group === id.group);
 }
 
 /** Indexes autoscalers by the key of their target. Other objects are skipped. */
@@ -151,7 +151,7 @@ function readPolicies(autoscaler: JsonObject, entry: AutoscalerEntry): ScalingPo
  * @param targets The target in Git and in the cluster. The live one may still have items that Git
  * has removed.
  */
-export function findGovernedPaths(
+export function findAutoscaledPaths(
   { entry, policies }: ScalingPolicies,
   targets: readonly JsonObject[],
 ): readonly string[] {
@@ -159,8 +159,8 @@ export function findGovernedPaths(
     .flatMap((target) => itemsOf(target, entry))
     .flatMap(({ item, prefix }) =>
       policies
-        .filter((policy) => governs(policy, item, entry))
-        .flatMap((policy) => governedFields(policy, entry).map((path) => `${prefix}${path}`)),
+        .filter((policy) => appliesTo(policy, item, entry))
+        .flatMap((policy) => autoscaledFields(policy, entry).map((path) => `${prefix}${path}`)),
     );
   return [...new Set(paths)];
 }
@@ -178,7 +178,7 @@ function itemsOf(
 }
 
 /** An item without the field matches every policy, because assuming that it is scaled cannot remove replicas. */
-function governs(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
+function appliesTo(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
   if (match === undefined) return true;
   const value = match.item.map((field) => read(item, field)).find((each) => each !== undefined);
   return value === undefined || setText(value) === setText(read(policy, match.policy));
@@ -189,7 +189,7 @@ function setText(value: Json | undefined): string {
   return canonicalText(names.map((name) => name.trim()).toSorted());
 }
 
-function governedFields(policy: Json, { fields }: AutoscalerEntry): readonly string[] {
+function autoscaledFields(policy: Json, { fields }: AutoscalerEntry): readonly string[] {
   return fields.flatMap(({ paths, when }) => {
     const condition = compileExpression(when);
     return condition === undefined || evaluateExpression(condition, policy) === "true" ? paths : [];

@@ -4,8 +4,8 @@ import { nodeAt, sortedNodes } from "../ownership/fields/field-set.ts";
 import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { fieldPath, formatPath } from "../ownership/fields/path.ts";
 import { setsPath } from "../ownership/fields/resolution.ts";
-import type { FilledObject } from "./placeholders.ts";
-import type { ReleasedPath } from "./released-path.ts";
+import type { PlaceholderSubject } from "./placeholders.ts";
+import type { UnmanagedPath } from "./released-path.ts";
 
 const PORTS = fieldPath(["spec", "ports"]);
 
@@ -17,8 +17,8 @@ const PORTS = fieldPath(["spec", "ports"]);
  */
 export function findReplacedPorts(
   id: ObjectId,
-  { body, live }: FilledObject,
-): readonly ReleasedPath[] {
+  { body, live }: PlaceholderSubject,
+): readonly UnmanagedPath[] {
   if (live === undefined || kindKey(id) !== "Service") return [];
   const numbers = new Set(listAt(live, "spec", "ports").map((each) => valueAt(each, "port")));
   if (listAt(body, "spec", "ports").every((each) => numbers.has(valueAt(each, "port")))) return [];

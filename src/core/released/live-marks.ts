@@ -1,11 +1,11 @@
-import { findMarks, type Mark } from "../catalogue/marks/matching.ts";
+import { findProtections, type ProtectionMark } from "../catalogue/marks/matching.ts";
 import type { JsonObject } from "../object/json.ts";
 import { hasPath } from "../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import type { OwnershipRules } from "../ownership/rules/allow-rules.ts";
-import type { ReleasedPath } from "./released-path.ts";
+import type { UnmanagedPath } from "./released-path.ts";
 
 type Managers = Pick<OwnershipRules, "manager" | "renamedFrom">;
 
@@ -13,14 +13,14 @@ type Managers = Pick<OwnershipRules, "manager" | "renamedFrom">;
  * The protections that were set on the live object and do not come from Git. One that Lockstep applied is left out, so
  * that a commit can remove it again.
  */
-export function findLiveMarks(
+export function findLiveProtections(
   live: JsonObject,
   git: JsonObject,
   { manager, renamedFrom }: Managers,
-): readonly Mark[] {
-  const marks = findMarks(live);
+): readonly ProtectionMark[] {
+  const marks = findProtections(live);
   if (marks.length === 0) return marks;
-  const inGit = findMarks(git);
+  const inGit = findProtections(git);
   const own = readManagerEntries(live).entries.filter((entry) =>
     [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),
   );
@@ -35,12 +35,12 @@ export function findLiveMarks(
  * Treats live protections as unmanaged, so that no revert, commit or takeover removes them, even if
  * Git sets another value.
  */
-export function findMarkedPaths(
+export function findProtectedPaths(
   { body, live }: { readonly body: JsonObject; readonly live: JsonObject | undefined },
   rules: OwnershipRules | undefined,
-): readonly ReleasedPath[] {
+): readonly UnmanagedPath[] {
   if (live === undefined || rules === undefined) return [];
-  return findLiveMarks(live, body, rules).flatMap((mark): readonly ReleasedPath[] => {
+  return findLiveProtections(live, body, rules).flatMap((mark): readonly UnmanagedPath[] => {
     const path = formatPath(pathOf(mark));
     if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
     const holder = `a protection on the live object`;
@@ -49,10 +49,10 @@ export function findMarkedPaths(
   });
 }
 
-function isSameMark(a: Mark, b: Mark): boolean {
+function isSameMark(a: ProtectionMark, b: ProtectionMark): boolean {
   return a.field === b.field && a.key === b.key && a.value === b.value;
 }
 
-function pathOf({ field, key }: Mark): FieldPath {
+function pathOf({ field, key }: ProtectionMark): FieldPath {
   return fieldPath(["metadata", field, key]);
 }

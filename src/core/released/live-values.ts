@@ -3,7 +3,7 @@ import { escapedSegments } from "../object/pointer.ts";
 import { itemsByName, namedItem } from "../ownership/fields/atomic-values.ts";
 import { formatPath, type PathElement } from "../ownership/fields/path.ts";
 import { matchesSegment } from "../ownership/fields/pattern.ts";
-import type { ReleasedPath } from "./released-path.ts";
+import type { UnmanagedPath } from "./released-path.ts";
 
 /** The segments of each path pattern that are still to be matched. */
 type Patterns = readonly (readonly string[])[];
@@ -25,21 +25,21 @@ interface Walk {
 export function withLiveValues(
   body: JsonObject,
   live: JsonObject,
-  released: readonly ReleasedPath[],
+  unmanaged: readonly UnmanagedPath[],
 ): JsonObject {
-  return copyFields(body, live, startWalk(released, false)) ?? body;
+  return copyFields(body, live, startWalk(unmanaged, false)) ?? body;
 }
 
 /** The body without its `copied` paths, for a hash that does not change with their values. */
 export function withoutCopiedValues(
   body: JsonObject,
-  released: readonly ReleasedPath[],
+  unmanaged: readonly UnmanagedPath[],
 ): JsonObject {
-  return copyFields(body, undefined, startWalk(released, true)) ?? body;
+  return copyFields(body, undefined, startWalk(unmanaged, true)) ?? body;
 }
 
-function startWalk(released: readonly ReleasedPath[], isRemoving: boolean): Walk {
-  const copied = released.filter(({ kind }) => kind === "copied");
+function startWalk(unmanaged: readonly UnmanagedPath[], isRemoving: boolean): Walk {
+  const copied = unmanaged.filter(({ kind }) => kind === "copied");
   const patterns = copied.map(({ path }) => escapedSegments(path));
   return { patterns, isInItem: false, isRemoving };
 }

@@ -7,16 +7,20 @@ import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 import { mayInfer, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
-import { givesNoData, isPlaceholder, readFillers } from "../ownership/rules/controller-fields.ts";
-import { BUNDLES } from "../ownership/rules/never-touched.ts";
-import type { ReleasedPath } from "./released-path.ts";
+import {
+  declaresNoData,
+  isPlaceholder,
+  readDataWriters,
+} from "../ownership/rules/controller-fields.ts";
+import { CA_BUNDLE_PATHS } from "../ownership/rules/never-touched.ts";
+import type { UnmanagedPath } from "./released-path.ts";
 
-export interface FilledObject {
+export interface PlaceholderSubject {
   /** The desired object. */
   readonly body: JsonObject;
   readonly live: JsonObject | undefined;
   /** The programs that filled it before Git gave it data. By default, those that the live object records. */
-  readonly fillers?: readonly string[];
+  readonly dataWriters?: readonly string[];
 }
 
 /**
@@ -24,21 +28,21 @@ export interface FilledObject {
  * Secret that has or had no data in Git.
  */
 export function findFilledPlaceholders(
-  { body, live, fillers = readFillers(live) }: FilledObject,
+  { body, live, dataWriters = readDataWriters(live) }: PlaceholderSubject,
   rules: OwnershipRules | undefined,
-): readonly ReleasedPath[] {
+): readonly UnmanagedPath[] {
   const kind = kindKey(idOf(body));
-  const isShared = kind === "Secret" && fillers.length > 0 && !givesNoData(body);
-  const pattern = isShared || givesNoData(body) ? "/data/*" : BUNDLES.get(kind);
+  const isShared = kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
+  const pattern = isShared || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
   if (pattern === undefined || live === undefined || rules === undefined) return [];
   const entries = readManagerEntries(live).entries.filter(
-    ({ manager }) => !isShared || fillers.includes(manager),
+    ({ manager }) => !isShared || dataWriters.includes(manager),
   );
   return entries.flatMap((entry) =>
-    leavesOf(entry.fields).flatMap((place): readonly ReleasedPath[] => {
-      const path = formatPath(place);
+    leavesOf(entry.fields).flatMap((leaf): readonly UnmanagedPath[] => {
+      const path = formatPath(leaf);
       if (!matchesPattern(pattern, path) || !mayInfer(entry, path, rules)) return [];
-      const wanted = resolvePath(body, place);
+      const wanted = resolvePath(body, leaf);
       if (wanted.kind === "missing" || !isPlaceholder(wanted.value)) return [];
       return [{ kind: "place", path, by: "controller", holder: "a program", isPlaceholder: true }];
     }),
@@ -50,16 +54,19 @@ export function findFilledPlaceholders(
  * placeholder bundle, and reverting to it would make the webhook unreachable.
  * @see https://cert-manager.io/docs/concepts/ca-injector/
  */
-const ASKING: readonly string[] = [
+const INJECT_ANNOTATIONS: readonly string[] = [
   "cert-manager.io/inject-apiserver-ca",
   "cert-manager.io/inject-ca-from",
   "cert-manager.io/inject-ca-from-secret",
 ];
 
 /** The path that the CA injector sets, if the manifest requests injection. */
-export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly ReleasedPath[] {
-  const path = BUNDLES.get(kindKey(id));
-  if (path === undefined || ASKING.every((key) => annotationOf(body, key) === undefined)) {
+export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly UnmanagedPath[] {
+  const path = CA_BUNDLE_PATHS.get(kindKey(id));
+  if (
+    path === undefined ||
+    INJECT_ANNOTATIONS.every((key) => annotationOf(body, key) === undefined)
+  ) {
     return [];
   }
   return [{ kind: "pattern", path, by: "controller", holder: "the CA injector of cert-manager" }];

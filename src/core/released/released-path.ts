@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import { EMPTY_SET, type FieldSet, filterSet } from "../ownership/fields/field-set.ts";
 import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
-import { isPlaceOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
+import { isAtOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
 import { nameManagers } from "../ownership/rules/allow-rules.ts";
 import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 
@@ -9,7 +9,7 @@ import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
  * A path that Lockstep does not manage on one object. It is sent only on create, and never counts
  * as drift.
  */
-export interface ReleasedPath {
+export interface UnmanagedPath {
   /**
    * - `pattern`: a pattern for `matchesPattern`.
    * - `place`: an exact path from `formatPath`, with everything below it.
@@ -34,21 +34,21 @@ export interface ReleasedPath {
 }
 
 /** The unmanaged path that covers a path from `formatPath`, if any. */
-export function findRelease(
-  released: readonly ReleasedPath[],
+export function findUnmanaged(
+  unmanaged: readonly UnmanagedPath[],
   pathText: string,
-): ReleasedPath | undefined {
+): UnmanagedPath | undefined {
   if (CONTROL_PATHS.has(pathText)) return undefined;
-  return released.find((each) => covers(each, pathText));
+  return unmanaged.find((each) => covers(each, pathText));
 }
 
 /** The unmanaged path inside the atomic list at this path, if any. */
-export function findReleaseInside(
-  released: readonly ReleasedPath[],
+export function findUnmanagedInside(
+  unmanaged: readonly UnmanagedPath[],
   pathText: string,
-): ReleasedPath | undefined {
+): UnmanagedPath | undefined {
   const depth = pathText.split("/").length;
-  return released.find(
+  return unmanaged.find(
     ({ kind, path }) =>
       kind === "copied" && matchesPattern(path.split("/", depth).join("/"), pathText),
   );
@@ -61,26 +61,26 @@ const CONTROL_PATHS: ReadonlySet<string> = new Set(
   ),
 );
 
-function covers({ kind, path }: ReleasedPath, text: string): boolean {
+function covers({ kind, path }: UnmanagedPath, text: string): boolean {
   if (kind === "pattern" || kind === "copied") return matchesPattern(path, text);
-  return kind === "place" ? isPlaceOrBelow(path, text) : text === path;
+  return kind === "place" ? isAtOrBelow(path, text) : text === path;
 }
 
 /** Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. */
-export function explainRelease({ by, holder }: ReleasedPath): string {
+export function explainUnmanaged({ by, holder }: UnmanagedPath): string {
   return by === "ignore" ? `released by a rule (${holder})` : `released: ${holder} sets it`;
 }
 
 /** The unmanaged paths of a set. A list item that stays managed keeps its merge keys. */
-export function findOwnedReleases(set: FieldSet, released: readonly ReleasedPath[]): FieldSet {
-  const givenUp = released.filter(({ kind }) => kind !== "member" && kind !== "copied");
-  if (givenUp.length === 0) return EMPTY_SET;
-  return filterSet(set, (path) => isGivenUp(path, givenUp));
+export function filterUnmanaged(set: FieldSet, unmanaged: readonly UnmanagedPath[]): FieldSet {
+  const omitted = unmanaged.filter(({ kind }) => kind !== "member" && kind !== "copied");
+  if (omitted.length === 0) return EMPTY_SET;
+  return filterSet(set, (path) => isOmitted(path, omitted));
 }
 
-function isGivenUp(path: FieldPath, released: readonly ReleasedPath[]): boolean {
-  const isReleased = findRelease(released, formatPath(path)) !== undefined;
-  return isReleased && (!isItemKey(path) || isGivenUp(path.slice(0, -1), released));
+function isOmitted(path: FieldPath, unmanaged: readonly UnmanagedPath[]): boolean {
+  const isUnmanaged = findUnmanaged(unmanaged, formatPath(path)) !== undefined;
+  return isUnmanaged && (!isItemKey(path) || isOmitted(path.slice(0, -1), unmanaged));
 }
 
 function isItemKey(path: FieldPath): boolean {

@@ -16,14 +16,18 @@ import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
-import { findGovernedPaths, type Scaler } from "./autoscalers.ts";
+import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
 import { findReplacedPorts } from "./flagger-ports.ts";
-import { findMarkedPaths } from "./live-marks.ts";
-import { type FilledObject, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
-import { type IgnoreRule, nameIgnoreRule, type ReleasedPath } from "./released-path.ts";
+import { findProtectedPaths } from "./live-marks.ts";
+import {
+  findFilledPlaceholders,
+  findInjectedPaths,
+  type PlaceholderSubject,
+} from "./placeholders.ts";
+import { type IgnoreRule, nameIgnoreRule, type UnmanagedPath } from "./released-path.ts";
 
 /** The inputs that decide which paths are unmanaged. */
-export interface ReleaseGrounds {
+export interface UnmanagedPathInputs {
   /** The autoscalers in Git and in the cluster, by target. See `indexAutoscalers`. */
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
@@ -39,10 +43,10 @@ export interface ReleaseGrounds {
  * An atomic field that contains the path of an ignore rule, so that the path cannot be omitted from
  * an apply.
  */
-interface AtomicPlace {
+interface AtomicAncestor {
   readonly rule: string;
   /** From `formatPath`. */
-  readonly place: string;
+  readonly location: string;
   /**
    * The field is a list whose items can be matched by name, so the live value can be copied
    * instead.
@@ -50,21 +54,21 @@ interface AtomicPlace {
   readonly hasNamedItems: boolean;
 }
 
-export interface Released {
-  readonly paths: readonly ReleasedPath[];
-  readonly atomic: readonly AtomicPlace[];
+export interface UnmanagedPaths {
+  readonly paths: readonly UnmanagedPath[];
+  readonly atomic: readonly AtomicAncestor[];
   /** Autoscaled paths that `ownership.strict` reverts. */
-  readonly overruled?: readonly ReleasedPath[];
+  readonly overruled?: readonly UnmanagedPath[];
 }
 
-const NOTHING_RELEASED: Released = { paths: [], atomic: [] };
+const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomic: [] };
 
 const REPLICAS = "/spec/replicas";
 
 /** The field manager of the HorizontalPodAutoscaler controller. */
-const SCALER = "kube-controller-manager";
+const HPA_MANAGER = "kube-controller-manager";
 
-interface ReleasingObject extends FilledObject {
+interface UnmanagedSubject extends PlaceholderSubject {
   readonly id: ObjectId;
 }
 
@@ -72,7 +76,7 @@ interface ReleasingObject extends FilledObject {
 interface Causes {
   readonly rules: readonly IgnoreRule[];
   readonly scalers: readonly Scaler[];
-  readonly injected: readonly ReleasedPath[];
+  readonly injected: readonly UnmanagedPath[];
   readonly isUnlisted: boolean;
   readonly isStrict: boolean;
   readonly replicasPath: string | undefined;
@@ -81,31 +85,34 @@ interface Causes {
 /**
  * Finds the paths of one object that controllers or ignore rules take out of Lockstep's management.
  */
-export function findReleased(object: ReleasingObject, grounds: ReleaseGrounds): Released {
-  const rules = grounds.ignore.filter((rule) => isFor(rule, object.id, grounds.nowMs));
-  const scalers = grounds.autoscalers.get(objectKey(object.id)) ?? [];
-  const isUnlisted = grounds.unlisted.has(object.id.namespace);
+export function findUnmanagedPaths(
+  object: UnmanagedSubject,
+  inputs: UnmanagedPathInputs,
+): UnmanagedPaths {
+  const rules = inputs.ignore.filter((rule) => appliesTo(rule, object.id, inputs.nowMs));
+  const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
+  const isUnlisted = inputs.unlisted.has(object.id.namespace);
   const injected = [
     ...findInjectedPaths(object.id, object.body),
-    ...findFilledPlaceholders(object, grounds.ownership),
-    ...findMarkedPaths(object, grounds.ownership),
-    ...(grounds.ownership?.isStrict === true ? [] : findReplacedPorts(object.id, object)),
+    ...findFilledPlaceholders(object, inputs.ownership),
+    ...findProtectedPaths(object, inputs.ownership),
+    ...(inputs.ownership?.isStrict === true ? [] : findReplacedPorts(object.id, object)),
   ];
-  const isNothing = [rules, scalers, injected].every((each) => each.length === 0);
-  if (isNothing && !isUnlisted) return NOTHING_RELEASED;
-  const replicasPath = grounds.replicasPaths?.get(kindKey(object.id));
-  const isStrict = grounds.ownership?.isStrict === true;
+  const hasNoCause = [rules, scalers, injected].every((each) => each.length === 0);
+  if (hasNoCause && !isUnlisted) return NO_UNMANAGED_PATHS;
+  const replicasPath = inputs.replicasPaths?.get(kindKey(object.id));
+  const isStrict = inputs.ownership?.isStrict === true;
   const causes = { rules, scalers, injected, isUnlisted, isStrict, replicasPath };
-  return releasedBy(object, causes);
+  return unmanagedPathsOf(object, causes);
 }
 
-function releasedBy(object: ReleasingObject, causes: Causes): Released {
+function unmanagedPathsOf(object: UnmanagedSubject, causes: Causes): UnmanagedPaths {
   const { rules, injected } = causes;
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
   const ignored = rules.flatMap((rule) => ignoredBy(rule, entries));
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
   const atomic = ignored.flatMap((each) => findAtomic(each, { owned, body: object.body }));
-  const usable = ignored.flatMap((each): readonly ReleasedPath[] => {
+  const usable = ignored.flatMap((each): readonly UnmanagedPath[] => {
     const above = atomic.filter(({ rule }) => rule === each.path);
     if (above.length === 0) return [each];
     return above.every(({ hasNamedItems }) => hasNamedItems) ? [{ ...each, kind: "copied" }] : [];
@@ -122,7 +129,7 @@ function releasedBy(object: ReleasingObject, causes: Causes): Released {
   };
 }
 
-function isFor({ kinds, names, untilMs }: IgnoreRule, id: ObjectId, nowMs: number): boolean {
+function appliesTo({ kinds, names, untilMs }: IgnoreRule, id: ObjectId, nowMs: number): boolean {
   return (
     (kinds.length === 0 || kinds.includes(kindKey(id))) &&
     (names.length === 0 || names.some((name) => matchesSegment(name, id.name))) &&
@@ -131,23 +138,23 @@ function isFor({ kinds, names, untilMs }: IgnoreRule, id: ObjectId, nowMs: numbe
 }
 
 function findScaled(
-  { body, live = {} }: ReleasingObject,
+  { body, live = {} }: UnmanagedSubject,
   { scalers, isUnlisted, replicasPath }: Causes,
   entries: readonly ManagerEntry[],
-): readonly ReleasedPath[] {
+): readonly UnmanagedPath[] {
   const scales = entries.filter(({ subresource }) => subresource === "scale");
   const [written = REPLICAS] = scales.flatMap(({ fields }) => leavesOf(fields).map(formatPath));
   // If the CRD is unreadable, only a scale entry shows the path. The server records none for a field without an owner.
   const kind = replicasPath === undefined && written !== REPLICAS ? "copied" : "place";
   const replicas = { kind, path: replicasPath ?? written, by: "controller" } as const;
   // If autoscalers cannot be listed, a write by their controller shows that there is one.
-  if (isUnlisted && scalers.length === 0 && scales.some(({ manager }) => manager === SCALER)) {
+  if (isUnlisted && scalers.length === 0 && scales.some(({ manager }) => manager === HPA_MANAGER)) {
     return [{ ...replicas, holder: "an autoscaler" }];
   }
-  return scalers.flatMap((scaler): readonly ReleasedPath[] =>
+  return scalers.flatMap((scaler): readonly UnmanagedPath[] =>
     typeof scaler === "string"
       ? [{ ...replicas, holder: scaler }]
-      : findGovernedPaths(scaler, [body, live]).map((path) => ({
+      : findAutoscaledPaths(scaler, [body, live]).map((path) => ({
           kind: "copied",
           path,
           by: "controller",
@@ -160,7 +167,7 @@ function findScaled(
  * A rule with a manager covers only the exact paths that the manager owns. Other matching paths
  * stay managed.
  */
-function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly ReleasedPath[] {
+function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly UnmanagedPath[] {
   const { path, manager } = rule;
   const by = { by: "ignore", holder: nameIgnoreRule(rule) } as const;
   if (manager === undefined) return [{ kind: "pattern", path, ...by }];
@@ -168,7 +175,7 @@ function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly
     .filter(isOfMainResource)
     .filter((entry) => matchesManager(manager, entry.manager))
     .flatMap(({ fields }) =>
-      pathsOf(fields).flatMap((each): readonly ReleasedPath[] => {
+      pathsOf(fields).flatMap((each): readonly UnmanagedPath[] => {
         const text = formatPath(each);
         if (!matchesPattern(path, text)) return [];
         const node = nodeAt(fields, each);
@@ -183,9 +190,9 @@ function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly
  * at all.
  */
 function findAtomic(
-  { kind, path }: ReleasedPath,
+  { kind, path }: UnmanagedPath,
   at: { readonly owned: FieldSet; readonly body: JsonObject },
-): readonly AtomicPlace[] {
+): readonly AtomicAncestor[] {
   const wanted = path.split("/");
   if (kind !== "pattern" || wanted.length < 3) return [];
   return leavesOf(at.owned).flatMap((leaf) => {
@@ -194,15 +201,15 @@ function findAtomic(
       place.split("/").length < wanted.length &&
       place.split("/").every((segment, index) => matchesSegment(wanted[index] ?? "", segment));
     const found = isAbove ? resolvePath(at.body, leaf) : undefined;
-    if (found?.kind !== "found" || !isFilled(found.value)) return [];
+    if (found?.kind !== "found" || !isNonEmptyContainer(found.value)) return [];
     const isByName = /^(?:\*$|\[name=)/.test(wanted[leaf.length + 1] ?? "");
     const hasNamedItems =
       isByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
-    return [{ rule: path, place, hasNamedItems }];
+    return [{ rule: path, location: place, hasNamedItems }];
   });
 }
 
-function isFilled(value: Json): boolean {
+function isNonEmptyContainer(value: Json): boolean {
   return isJsonList(value)
     ? value.length > 0
     : isJsonObject(value) && Object.keys(value).length > 0;

@@ -5,17 +5,17 @@ import { elementOf } from "../ownership/fields/diff.ts";
 import type { MergeShape } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath, type PathElement } from "../ownership/fields/path.ts";
 import { matchesSegment } from "../ownership/fields/pattern.ts";
-import { findRelease, type ReleasedPath } from "./released-path.ts";
+import { findUnmanaged, type UnmanagedPath } from "./released-path.ts";
 
 /** A value that a body sets at an unmanaged path. */
-export interface ReleasedPlace {
+export interface UnmanagedValue {
   readonly path: FieldPath;
   readonly value: Json;
-  readonly by: ReleasedPath;
+  readonly by: UnmanagedPath;
 }
 
 export interface Replacement {
-  readonly released: readonly ReleasedPath[];
+  readonly released: readonly UnmanagedPath[];
   /** The object's merge shape, which provides the keys of its list items. */
   readonly shape: MergeShape | undefined;
   /** Returns the replacement for an unmanaged value, or `undefined` to omit it. */
@@ -26,18 +26,18 @@ export interface Replacement {
  * Replaces or omits each unmanaged value in a body. A map or list that becomes empty is omitted
  * too. A list item that remains keeps its merge keys.
  */
-export function replaceReleased(
+export function replaceUnmanaged(
   body: JsonObject,
   { released, shape, choose }: Replacement,
-): { readonly body: JsonObject; readonly places: readonly ReleasedPlace[] } {
+): { readonly body: JsonObject; readonly places: readonly UnmanagedValue[] } {
   const trails = released
     .filter(({ kind }) => kind !== "member")
     .map((by) => ({ by, rest: escapedSegments(by.path) }));
-  const places: ReleasedPlace[] = [];
+  const places: UnmanagedValue[] = [];
   // Without a schema, the server removes a map that an apply omits together with other managers' fields in it.
-  function keepsEmpty(spot: Spot): boolean {
-    const isLive = shape === undefined || spot.shape !== undefined;
-    return isLive && !isBuiltInKind(body) && formatPath(spot.path.slice(0, 1)) !== "/metadata";
+  function keepsEmpty(cursor: Cursor): boolean {
+    const isLive = shape === undefined || cursor.shape !== undefined;
+    return isLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata";
   }
   const walk: Walk = { places, choose, released, keepsEmpty };
   const replaced = replaceFields(body, { path: [], trails, shape, keys: NO_KEYS }, walk);
@@ -45,21 +45,21 @@ export function replaceReleased(
 }
 
 interface Walk {
-  readonly keepsEmpty: (spot: Spot) => boolean;
-  readonly places: ReleasedPlace[];
+  readonly keepsEmpty: (cursor: Cursor) => boolean;
+  readonly places: UnmanagedValue[];
   readonly choose: Replacement["choose"];
-  readonly released: readonly ReleasedPath[];
+  readonly released: readonly UnmanagedPath[];
 }
 
 /** An unmanaged path, with the segments that are still to be matched. */
-interface Trail {
-  readonly by: ReleasedPath;
+interface PartialMatch {
+  readonly by: UnmanagedPath;
   readonly rest: readonly string[];
 }
 
-interface Spot {
+interface Cursor {
   readonly path: FieldPath;
-  readonly trails: readonly Trail[];
+  readonly trails: readonly PartialMatch[];
   readonly shape: MergeShape | undefined;
   /** The merge keys of the current list item. */
   readonly keys: ReadonlyMap<string, Json>;
@@ -67,62 +67,66 @@ interface Spot {
 
 const NO_KEYS: ReadonlyMap<string, Json> = new Map();
 
-function replaceAt(value: Json, spot: Spot, walk: Walk): Json | undefined {
-  if (spot.trails.length === 0) return value;
-  const isHere = spot.trails.some(({ rest }) => rest.length === 0);
-  const by = isHere ? findRelease(walk.released, formatPath(spot.path)) : undefined;
+function replaceAt(value: Json, cursor: Cursor, walk: Walk): Json | undefined {
+  if (cursor.trails.length === 0) return value;
+  const isHere = cursor.trails.some(({ rest }) => rest.length === 0);
+  const by = isHere ? findUnmanaged(walk.released, formatPath(cursor.path)) : undefined;
   if (by !== undefined) {
-    walk.places.push({ path: spot.path, value, by });
-    return walk.choose(spot.path);
+    walk.places.push({ path: cursor.path, value, by });
+    return walk.choose(cursor.path);
   }
-  if (isJsonObject(value)) return replaceFields(value, spot, walk);
-  return isJsonList(value) ? replaceItems(value, spot, walk) : value;
+  if (isJsonObject(value)) return replaceFields(value, cursor, walk);
+  return isJsonList(value) ? replaceItems(value, cursor, walk) : value;
 }
 
-function replaceFields(value: JsonObject, spot: Spot, walk: Walk): JsonObject | undefined {
+function replaceFields(value: JsonObject, cursor: Cursor, walk: Walk): JsonObject | undefined {
   const names = Object.keys(value);
   const kept = names.flatMap((name): readonly (readonly [string, Json])[] => {
     const below = valueAt(value, name) ?? null;
     const element: PathElement = { kind: "field", name };
-    const next = spot.keys.has(name) ? undefined : stepInto(spot, element);
+    const next = cursor.keys.has(name) ? undefined : stepInto(cursor, element);
     const changed = next === undefined ? below : replaceAt(below, next, walk);
     return changed === undefined ? [] : [[name, changed]];
   });
   const isEmptied = kept.length === 0 && names.length > 0;
-  return isEmptied && !walk.keepsEmpty(spot) ? undefined : Object.fromEntries(kept);
+  return isEmptied && !walk.keepsEmpty(cursor) ? undefined : Object.fromEntries(kept);
 }
 
-function replaceItems(list: readonly Json[], spot: Spot, walk: Walk): readonly Json[] | undefined {
+function replaceItems(
+  list: readonly Json[],
+  cursor: Cursor,
+  walk: Walk,
+): readonly Json[] | undefined {
   const kept = list.flatMap((item) => {
-    const element = nameItem(item, spot);
-    const changed = element === undefined ? item : replaceAt(item, stepInto(spot, element), walk);
+    const element = nameItem(item, cursor);
+    const changed = element === undefined ? item : replaceAt(item, stepInto(cursor, element), walk);
     return changed === undefined ? [] : [changed];
   });
   return kept.length === 0 && list.length > 0 ? undefined : kept;
 }
 
-function stepInto(spot: Spot, element: PathElement): Spot {
+function stepInto(cursor: Cursor, element: PathElement): Cursor {
   const segment = formatPath([element]).slice(1);
   return {
-    path: [...spot.path, element],
-    trails: spot.trails.flatMap((trail) => follow(trail, segment)),
-    shape: element.kind === "field" ? spot.shape?.fields.get(element.name) : spot.shape?.item,
+    path: [...cursor.path, element],
+    trails: cursor.trails.flatMap((match) => advance(match, segment)),
+    shape: element.kind === "field" ? cursor.shape?.fields.get(element.name) : cursor.shape?.item,
     keys: element.kind === "key" ? element.keys : NO_KEYS,
   };
 }
 
-function follow({ by, rest }: Trail, segment: string): readonly Trail[] {
+function advance({ by, rest }: PartialMatch, segment: string): readonly PartialMatch[] {
   const [first, ...others] = rest;
   if (first === undefined) return [];
-  const isOnWay = by.kind === "place" ? first === segment : matchesSegment(first, segment);
-  return isOnWay ? [{ by, rest: others }] : [];
+  const isMatch = by.kind === "place" ? first === segment : matchesSegment(first, segment);
+  return isMatch ? [{ by, rest: others }] : [];
 }
 
 /**
  * The path element of a list item. It uses the server's merge keys if they are known, and otherwise
  * the keys in the unmanaged paths.
  */
-function nameItem(item: Json, { shape, trails }: Spot): PathElement | undefined {
+function nameItem(item: Json, { shape, trails }: Cursor): PathElement | undefined {
   const known = shape === undefined ? undefined : elementOf(item, shape);
   if (known !== undefined) return known;
   const names = trails.flatMap(({ by, rest }) =>

@@ -7,7 +7,7 @@ import { isJsonList, isJsonObject } from "../object/json.ts";
  * are escaped, because people read this file too.
  */
 export function renderReportJson(report: DriftReport): string {
-  return `${spaciousText(report)}\n`;
+  return `${prettyJson(report)}\n`;
 }
 
 /**
@@ -15,10 +15,10 @@ export function renderReportJson(report: DriftReport): string {
  * report.
  */
 export function renderReportItem(item: unknown): string {
-  return spaciousText({ list: [item] });
+  return prettyJson({ list: [item] });
 }
 
-function spaciousText(value: unknown): string {
+function prettyJson(value: unknown): string {
   const text = JSON.stringify(value, undefined, 2);
   return text.replaceAll(/[\p{Cf}\p{Co}\u007f-\u009f\u2028\u2029]/gu, escapeUnits);
 }

@@ -5,7 +5,7 @@ import { compareNewest, findDriftTime, isSetByAgent } from "../documents/drift-e
 import type { DriftReport, HeldObject, ReportEntry } from "../documents/drift-report.ts";
 import type { DriftStatus, FightStatus, RestartStatus } from "../documents/status-document.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
-import { ALLOW_HINT, explainPace } from "../messages/drift.ts";
+import { ALLOW_HINT, explainFightState } from "../messages/drift.ts";
 import {
   codeOfValue,
   codeOrUnknown,
@@ -32,10 +32,10 @@ const BYTES_MAX = 400_000;
  *
  * @param diagram The graph as Mermaid text; empty for none.
  */
-export function renderReportMarkdown(report: DriftReport, picture: string): string {
+export function renderReportMarkdown(report: DriftReport, diagram: string): string {
   const sections = reportSections(report);
   for (let rowsMax = ROWS_MAX; ; rowsMax = Math.floor(rowsMax / 2)) {
-    const text = renderParts(report, sections, picture, rowsMax);
+    const text = renderParts(report, sections, diagram, rowsMax);
     if (utf8Size(text) <= BYTES_MAX || rowsMax === 0) return text;
   }
 }
@@ -43,14 +43,14 @@ export function renderReportMarkdown(report: DriftReport, picture: string): stri
 function renderParts(
   report: DriftReport,
   sections: readonly ReportSection[],
-  picture: string,
+  diagram: string,
   rowsMax: number,
 ): string {
   const parts = [
     `# Drift of ${report.stack} on ${report.cluster}`,
     summaryOf(report),
     ...sections.flatMap((each) => markdownSection(each.title, linesOf(each, rowsMax))),
-    ...markdownSection("Order", picture === "" ? [] : ["```mermaid", picture.trimEnd(), "```"]),
+    ...markdownSection("Order", diagram === "" ? [] : ["```mermaid", diagram.trimEnd(), "```"]),
   ];
   return `${parts.join("\n\n")}\n`;
 }
@@ -77,13 +77,13 @@ function countAll(report: DriftReport, list: "held" | "ignored"): number {
 }
 
 /** With more entries than this, the summary names their managers. */
-const GLANCE_MAX = 10;
+const UNSUMMARIZED_ROWS_MAX = 10;
 /** Names in the summary. */
 const NAMES_MAX = 4;
 
 /** Counts the objects, and names the managers with the most changes first. */
 function originText({ entries }: DriftReport): string {
-  if (entries.length <= GLANCE_MAX) return "";
+  if (entries.length <= UNSUMMARIZED_ROWS_MAX) return "";
   const objects = new Set(entries.map(({ id }) => id)).size;
   const ranked = [...groupBy(entries, ({ manager }) => manager)]
     .map(([manager, { length }]) => ({ manager, length }))
@@ -155,7 +155,7 @@ function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
         ? []
         : [
             markdownRow([
-              placeText(drift),
+              objectFieldText(drift),
               `${explainUnadopted(unadoptable.reason)} (${markdownCode(unadoptable.where)})`,
             ]),
           ],
@@ -177,12 +177,12 @@ const DRIFT_COLUMNS = ["Difference: Git → cluster", "Who, when"];
 function driftCells(drift: DriftStatus): readonly string[] {
   const live = drift.class === "missing" ? "missing" : codeOfValue(drift.live);
   return [
-    `${placeText(drift)}: ${wantedText(drift)} → ${live}`,
+    `${objectFieldText(drift)}: ${wantedText(drift)} → ${live}`,
     `${whoText(drift)}, ${whenText(drift)}`,
   ];
 }
 
-function placeText({ id, path }: Pick<DriftStatus, "id" | "path">): string {
+function objectFieldText({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${markdownCode(id)} ${fieldText(path)}`;
 }
 
@@ -208,9 +208,11 @@ function fightLine(fight: FightStatus): string {
   const { id, path, managers, count, first, last, left } = fight;
   const who = managers.length === 0 ? "somebody" : managers.map(markdownCode).join(", ");
   const when = `first ${markdownCode(first)}, last ${markdownCode(last)}`;
-  const pace = explainPace(left === undefined ? fight : { ...fight, left: markdownCode(left) });
+  const stateNote = explainFightState(
+    left === undefined ? fight : { ...fight, left: markdownCode(left) },
+  );
   const hints = (fight.allow ?? []).map((entry) => `; ${ALLOW_HINT}${markdownCode(entry)}`);
-  return `- ${markdownCode(id)}: ${who} changed ${fieldText(path)} ${countText(count, "time")} (${when}); ${pace}${hints.join("")}`;
+  return `- ${markdownCode(id)}: ${who} changed ${fieldText(path)} ${countText(count, "time")} (${when}); ${stateNote}${hints.join("")}`;
 }
 
 function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTable {

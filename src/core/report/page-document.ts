@@ -18,7 +18,7 @@ export interface PageStack {
   readonly mode: Mode;
   readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** RFC 3339, when the last pass ended; empty before the first. */
-  readonly lookedAt: string;
+  readonly lastPassAt: string;
   readonly edges: GraphDocument["edges"];
   /** Newest first; bounded. */
   readonly passes: readonly PassRecord[];

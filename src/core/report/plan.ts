@@ -16,10 +16,10 @@ import { commitText } from "../messages/markdown.ts";
 import { readablePath } from "../object/pointer.ts";
 import { fitReport, renderReportItem, renderReportJson } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
-import { noteLook, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
+import { enqueueDrift, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
 
 interface ReportInput {
-  readonly place: { readonly path: string; readonly cluster: string; readonly stack: string };
+  readonly location: { readonly path: string; readonly cluster: string; readonly stack: string };
   /** The report at the tip of the report branch, if there is one. */
   readonly previous: DriftReport | undefined;
   /**
@@ -47,7 +47,7 @@ export type ReportDecision =
       readonly kind: "wait";
       readonly untilMs: number;
       /** True if the queue has unreported drift. Otherwise only the closing commit is pending. */
-      readonly hasNews: boolean;
+      readonly hasChanges: boolean;
       readonly queue: ReportQueue;
     }
   | {
@@ -64,7 +64,7 @@ export type ReportDecision =
  * Mermaid renders at most 500 edges, and forges at most 50,000 characters. A diagram is unreadable
  * well before that.
  */
-const PICTURE_MAX = { nodes: 200, edges: 400, characters: 50_000 };
+const DIAGRAM_MAX = { nodes: 200, edges: 400, characters: 50_000 };
 
 /**
  * Decides when to commit a report: at once for the first change, then at most once per `everyMs`.
@@ -78,26 +78,26 @@ export function planReport(input: ReportInput): ReportDecision {
   const queue =
     input.drifts === undefined
       ? input.queue
-      : noteLook(input.queue, { drifts: input.drifts, nowMs: input.nowMs });
+      : enqueueDrift(input.queue, { drifts: input.drifts, nowMs: input.nowMs });
   const { previous } = input;
   const chosen = chooseEntries(queue, previous);
-  const dueAtMs = dueOf(chosen, previous, { ...input, queue });
+  const dueAtMs = findCommitTime(chosen, previous, { ...input, queue });
   if (dueAtMs === undefined) return { kind: "keep", queue };
   if (dueAtMs > input.nowMs) {
-    return { kind: "wait", untilMs: dueAtMs, hasNews: chosen.hasNews, queue };
+    return { kind: "wait", untilMs: dueAtMs, hasChanges: chosen.hasChanges, queue };
   }
   const report = buildReport(input, queue, chosen);
   return {
     kind: "commit",
     files: renderFiles(report, input),
-    message: messageOf(report),
+    message: commitMessage(report),
     report,
     queue,
   };
 }
 
 /** When a commit is due, in epoch milliseconds; `undefined` if there is nothing to report. */
-function dueOf(
+function findCommitTime(
   chosen: ChosenEntries,
   previous: DriftReport | undefined,
   { queue, ...input }: ReportInput,
@@ -105,10 +105,10 @@ function dueOf(
   // Before the first pass, an empty queue does not mean that the drift is gone.
   if (queue.present === undefined) return undefined;
   if (input.status.suspended !== undefined && isReopened(chosen, previous)) return input.nowMs;
-  const afterCommitMs = afterPause(input.lastCommitAtMs, input);
-  if (chosen.hasNews) return afterCommitMs;
+  const afterCommitMs = afterInterval(input.lastCommitAtMs, input);
+  if (chosen.hasChanges) return afterCommitMs;
   const isClosing = queue.present.length === 0 && previous?.drift === "found";
-  return isClosing ? Math.max(afterCommitMs, afterPause(queue.lastFoundAtMs, input)) : undefined;
+  return isClosing ? Math.max(afterCommitMs, afterInterval(queue.lastFoundAtMs, input)) : undefined;
 }
 
 /** Whether the report calls a change reverted that is live again, as when a hot-fix is repeated after a suspension. */
@@ -119,7 +119,7 @@ function isReopened({ entries }: ChosenEntries, previous: DriftReport | undefine
   );
 }
 
-function afterPause(
+function afterInterval(
   sinceMs: number | undefined,
   { everyMs, nowMs }: Pick<ReportInput, "everyMs" | "nowMs">,
 ): number {
@@ -127,7 +127,7 @@ function afterPause(
 }
 
 function buildReport(
-  { place, status, graph }: ReportInput,
+  { location: place, status, graph }: ReportInput,
   queue: ReportQueue,
   chosen: ChosenEntries,
 ): DriftReport {
@@ -195,27 +195,27 @@ function deadlockOf(conditions: ObjectStatus["conditions"]): Pick<HeldObject, "d
 
 function renderFiles(
   report: DriftReport,
-  { place, graph }: ReportInput,
+  { location: place, graph }: ReportInput,
 ): ReadonlyMap<string, string> {
   const paths = reportPaths(place);
   return new Map([
-    [paths.markdown, renderReportMarkdown(report, pictureOf(graph))],
+    [paths.markdown, renderReportMarkdown(report, renderDiagram(graph))],
     [paths.json, renderReportJson(report)],
   ]);
 }
 
-function pictureOf(graph: Graph): string {
+function renderDiagram(graph: Graph): string {
   const { size } = graph.tiers;
-  if (size === 0 || size > PICTURE_MAX.nodes || graph.edges.length > PICTURE_MAX.edges) return "";
-  const picture = renderGraph(graph, "mermaid");
-  return picture.length > PICTURE_MAX.characters ? "" : picture;
+  if (size === 0 || size > DIAGRAM_MAX.nodes || graph.edges.length > DIAGRAM_MAX.edges) return "";
+  const diagram = renderGraph(graph, "mermaid");
+  return diagram.length > DIAGRAM_MAX.characters ? "" : diagram;
 }
 
 /**
  * The commit message. The subject names the newest drift, and the body lists all if there are
  * several. It contains no values.
  */
-function messageOf(report: DriftReport): string {
+function commitMessage(report: DriftReport): string {
   const { cluster, stack, entries } = report;
   const counts = summarizeReport(report);
   const about = `of ${stack} on ${cluster}`;
@@ -261,7 +261,7 @@ interface ChosenEntries {
   readonly entries: readonly ReportEntry[];
   readonly dropped: number;
   /** Whether any entry is new or has changed since the previous report. */
-  readonly hasNews: boolean;
+  readonly hasChanges: boolean;
 }
 
 /**
@@ -279,7 +279,7 @@ function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): C
   const vanished = [...listed]
     .filter(([identity, entry]) => entry.state === "open" && !seen.has(identity))
     .map(([, entry]): ReportEntry => ({ ...entry, state: "gone" }));
-  const ended = [...vanished, ...passed].filter((entry) => isNews(entry, listed));
+  const ended = [...vanished, ...passed].filter((entry) => isUnreported(entry, listed));
   const repeated = present.length === 0 ? [...listed.values()] : [];
   // The most important entries come last, because truncation keeps the end.
   const all = [...byIdentity([...repeated, ...ended, ...present.toSorted(compareOldest)]).values()];
@@ -288,7 +288,7 @@ function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): C
   return {
     entries: entries.toSorted(compareDrift),
     dropped: queue.dropped + all.length - entries.length,
-    hasNews: entries.some((entry) => isNews(entry, listed)),
+    hasChanges: entries.some((entry) => isUnreported(entry, listed)),
   };
 }
 
@@ -297,7 +297,7 @@ function entryOf(drift: DriftStatus, state: "open" | "gone"): ReportEntry {
 }
 
 /** Times are not compared, so drift that recurs is reported once. */
-function isNews(entry: ReportEntry, listed: ReadonlyMap<string, ReportEntry>): boolean {
+function isUnreported(entry: ReportEntry, listed: ReadonlyMap<string, ReportEntry>): boolean {
   const before = listed.get(driftIdentity(entry));
   return before === undefined || before.state !== entry.state || before.action !== entry.action;
 }
@@ -312,7 +312,7 @@ function compareOldest(a: ReportEntry, b: ReportEntry): number {
 }
 
 /** The paths of a stack's report on the report branch. */
-export function reportPaths(place: ReportInput["place"]): {
+export function reportPaths(place: ReportInput["location"]): {
   readonly markdown: string;
   readonly json: string;
 } {

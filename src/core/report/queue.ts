@@ -36,12 +36,12 @@ export const EMPTY_QUEUE: ReportQueue = {
 export const REPORT_ENTRIES_MAX = 1000;
 
 /** Records the drift of a pass. Drift that is no longer present moves to `passed`. */
-export function noteLook(
+export function enqueueDrift(
   queue: ReportQueue,
-  look: { readonly drifts: readonly DriftStatus[]; readonly nowMs: number },
+  scan: { readonly drifts: readonly DriftStatus[]; readonly nowMs: number },
 ): ReportQueue {
   const present = new Map(
-    look.drifts
+    scan.drifts
       .filter(({ action }) => action !== "ignored")
       .map((drift) => [driftIdentity(drift), drift] as const),
   );
@@ -57,8 +57,8 @@ export function noteLook(
     present: [...present.values()],
     passed: kept,
     dropped: queue.dropped + passed.size - kept.length,
-    ignored: look.drifts.filter(({ action }) => action === "ignored"),
-    lastFoundAtMs: present.size > 0 ? look.nowMs : queue.lastFoundAtMs,
+    ignored: scan.drifts.filter(({ action }) => action === "ignored"),
+    lastFoundAtMs: present.size > 0 ? scan.nowMs : queue.lastFoundAtMs,
   };
 }
 
@@ -70,10 +70,10 @@ export function noteLook(
  */
 export function forgetCommitted(queue: ReportQueue, committed: ReportQueue): ReportQueue {
   // Compare by reference, so that a later occurrence of the same drift stays in the queue.
-  const told = new Set(committed.passed);
+  const published = new Set(committed.passed);
   return {
     ...queue,
-    passed: queue.passed.filter((drift) => !told.has(drift)),
+    passed: queue.passed.filter((drift) => !published.has(drift)),
     dropped: Math.max(0, queue.dropped - committed.dropped),
   };
 }
@@ -85,7 +85,7 @@ const TEXT_MAX = 100_000;
  * Serializes the unpublished drift for the state ConfigMap; empty if there is none. Present drift
  * is included, because it may end before the next process starts.
  */
-export function renderQueue({ passed, present = [] }: ReportQueue): string {
+export function serializeQueue({ passed, present = [] }: ReportQueue): string {
   const drifts = [...passed, ...present].toReversed();
   const kept: string[] = [];
   let length = 2;

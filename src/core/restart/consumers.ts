@@ -1,22 +1,22 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Mode } from "../base/mode.ts";
 import type { Consumer } from "../documents/consumers.ts";
-import { type Association, resolveCatalogue } from "../graph/associations/catalogue.ts";
+import { type Association, indexAssociations } from "../graph/associations/catalogue.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
-import type { Sighting } from "../object/sighting.ts";
+import type { Observation } from "../object/sighting.ts";
 import { acceptsTarget, findFieldReferences } from "../references/field-references.ts";
 import { findPodSpecs } from "../references/pod-references.ts";
-import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
+import { type ConfigReference, findConfigReferences } from "../references/source-reference.ts";
 import { isLabelled, type RestartRules, restartChoice, templateOf } from "./rules.ts";
 import { sourceFieldsOf } from "./sources.ts";
 
-export interface ConsumerGrounds {
+export interface ConsumerInputs {
   readonly agent: string;
   readonly restarts: RestartRules;
   readonly associations?: readonly Association[];
   /** The live state of the Secret or ConfigMap. */
-  readonly sighting: Sighting;
+  readonly observation: Observation;
   readonly modeOf: (manifest: Manifest) => Mode;
 }
 
@@ -27,32 +27,32 @@ export interface ConsumerGrounds {
 export function describeConsumers(
   source: ObjectId,
   manifests: readonly Manifest[],
-  grounds: ConsumerGrounds,
+  inputs: ConsumerInputs,
 ): readonly Consumer[] {
-  const { associations = [], sighting } = grounds;
-  const catalogue = resolveCatalogue(associations);
-  const live = sighting.kind === "present" ? sighting.object : undefined;
+  const { associations = [], observation } = inputs;
+  const catalogue = indexAssociations(associations);
+  const live = observation.kind === "present" ? observation.object : undefined;
   return manifests.flatMap((manifest) => {
     const specs =
       manifest.id.namespace === source.namespace
-        ? findPodSpecs(manifest, grounds.restarts.templates)
+        ? findPodSpecs(manifest, inputs.restarts.templates)
         : [];
     const references = specs
-      .flatMap(findSourceReferences)
+      .flatMap(findConfigReferences)
       .filter(({ kind, name }) => kind === source.kind && name === source.name);
     const fields = sourceFieldsOf(manifest.id, catalogue);
     const named = fields
       .filter((entry) => acceptsTarget(entry, live))
       .flatMap((entry) => findFieldReferences(manifest, entry))
       .filter(({ id }) => objectKey(id) === objectKey(source));
-    const places = [...new Set([...references, ...named].map(({ place }) => place))];
+    const places = [...new Set([...references, ...named].map(({ location: place }) => place))];
     if (places.length === 0) return [];
     const mayRestart =
-      references.length > 0 && templateOf(manifest.id, grounds.restarts) !== undefined;
+      references.length > 0 && templateOf(manifest.id, inputs.restarts) !== undefined;
     const effect =
       fields.length > 0 && !mayRestart
         ? none("its operator handles restarts")
-        : effectOn(manifest, references, grounds);
+        : effectOn(manifest, references, inputs);
     return [{ id: objectKey(manifest.id), places, ...effect }];
   });
 }
@@ -61,14 +61,14 @@ type Effect = Pick<Consumer, "effect" | "why">;
 
 function effectOn(
   manifest: Manifest,
-  references: readonly SourceReference[],
-  grounds: ConsumerGrounds,
+  references: readonly ConfigReference[],
+  inputs: ConsumerInputs,
 ): Effect {
   const { id } = manifest;
-  if (templateOf(id, grounds.restarts) === undefined) return effectByKind(id);
-  const obstacle = findObstacle(manifest, references, grounds);
+  if (templateOf(id, inputs.restarts) === undefined) return effectByKind(id);
+  const obstacle = findObstacle(manifest, references, inputs);
   return obstacle === undefined
-    ? { effect: "restart", why: explainWatch(manifest, grounds) }
+    ? { effect: "restart", why: explainWatch(manifest, inputs) }
     : none(obstacle);
 }
 
@@ -94,28 +94,28 @@ function none(why: string): Effect {
 /** Why a restartable workload is not restarted, or `undefined` if it is. */
 function findObstacle(
   manifest: Manifest,
-  references: readonly SourceReference[],
-  grounds: ConsumerGrounds,
+  references: readonly ConfigReference[],
+  inputs: ConsumerInputs,
 ): string | undefined {
-  const { restarts } = grounds;
+  const { restarts } = inputs;
   if (restarts.watch === "off") return "secrets.watch is off";
   if (restartChoice(manifest.body) === "off") return `${CONTROL_KEYS.restart} is off`;
-  const mode = grounds.modeOf(manifest);
+  const mode = inputs.modeOf(manifest);
   if (mode !== "enforce") return `its mode is ${mode}`;
   if (!restarts.imagePullSecrets && references.every(({ pullsImages }) => pullsImages)) {
     return "it is only used as an image pull secret, and secrets.imagePullSecrets is false";
   }
-  return isWatched(manifest, grounds)
+  return isWatched(manifest, inputs)
     ? undefined
-    : `it has no label ${CONTROL_KEYS.watchedBy}: ${grounds.agent}`;
+    : `it has no label ${CONTROL_KEYS.watchedBy}: ${inputs.agent}`;
 }
 
-function isWatched(manifest: Manifest, { agent, restarts, sighting }: ConsumerGrounds): boolean {
+function isWatched(manifest: Manifest, { agent, restarts, observation }: ConsumerInputs): boolean {
   if (restarts.watch === "all" || restartChoice(manifest.body) === "on") return true;
-  return sighting.kind === "present" && isLabelled(sighting.object, agent);
+  return observation.kind === "present" && isLabelled(observation.object, agent);
 }
 
-function explainWatch(manifest: Manifest, { agent, restarts }: ConsumerGrounds): string {
+function explainWatch(manifest: Manifest, { agent, restarts }: ConsumerInputs): string {
   if (restartChoice(manifest.body) === "on") return `${CONTROL_KEYS.restart} is on`;
   return restarts.watch === "all"
     ? "secrets.watch is all"

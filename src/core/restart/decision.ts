@@ -1,11 +1,11 @@
 import type { JsonObject } from "../object/json.ts";
 import { uidOf } from "../object/live-object.ts";
-import type { SourceReference } from "../references/source-reference.ts";
+import type { ConfigReference } from "../references/source-reference.ts";
 import { ABSENT, NOT_WATCHED, type RestartMark, type RestartMarks } from "./marks.ts";
 import type { ContentKeys } from "./source-view.ts";
 
 /** The state of a Secret or ConfigMap that a workload uses. */
-export type SourceState =
+export type ConfigSourceState =
   | {
       readonly kind: "present";
       readonly object: JsonObject;
@@ -19,14 +19,14 @@ export type SourceState =
   | { readonly kind: "unknown" };
 
 /** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
-export interface Source {
-  readonly kind: SourceReference["kind"];
+export interface ConfigSource {
+  readonly kind: ConfigReference["kind"];
   readonly name: string;
   /** From `slotOf`. */
   readonly slot: string;
   /** All references to it are optional, so the pods can start without it. */
   readonly isOptional: boolean;
-  readonly state: SourceState;
+  readonly state: ConfigSourceState;
 }
 
 /** The marks that a workload should have, with and without a restart. */
@@ -36,10 +36,10 @@ export interface MarkDecision {
   /** The marks with the changed digests on the pod template too, which restarts the pods. */
   readonly restarted: RestartMarks;
   /** The sources that differ from their baseline, in reference order. */
-  readonly changed: readonly Source[];
+  readonly changed: readonly ConfigSource[];
 }
 
-export interface MarkGrounds {
+export interface MarkInputs {
   /** The workload's current marks, or `undefined` if it is about to be created. */
   readonly present: RestartMarks | undefined;
   /** `undefined` if the digest keys are unavailable. The marks are then kept. */
@@ -47,7 +47,7 @@ export interface MarkGrounds {
   /** This write changes the pod template anyway, so obsolete annotations can be removed from it. */
   readonly isTemplateChanging: boolean;
   /** Sources that get a uid label and never restart pods. */
-  readonly labelOnly?: readonly Source[];
+  readonly labelOnly?: readonly ConfigSource[];
 }
 
 /**
@@ -58,23 +58,23 @@ export interface MarkGrounds {
  * An unknown digest key or a lost baseline records a new baseline. Recreating a source with the
  * same content is not a change.
  */
-export function decideMarks(sources: readonly Source[], grounds: MarkGrounds): MarkDecision {
-  const before = grounds.present?.bySlot ?? new Map<string, RestartMark>();
+export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
+  const before = inputs.present?.bySlot ?? new Map<string, RestartMark>();
   const decided = new Map(
     sources.map(
       (source) =>
-        [source.slot, { source, ...decideMark(source, before.get(source.slot), grounds) }] as const,
+        [source.slot, { source, ...decideMark(source, before.get(source.slot), inputs) }] as const,
     ),
   );
   // A source that Git no longer references keeps its template annotation until Git changes the
   // template.
-  const left = [...before]
-    .filter(([slot]) => !decided.has(slot) && !grounds.isTemplateChanging)
-    .map(([slot, mark]) => [slot, same(unwatched(mark))] as const);
-  const all = [...decided, ...left];
+  const unreferenced = [...before]
+    .filter(([slot]) => !decided.has(slot) && !inputs.isTemplateChanging)
+    .map(([slot, mark]) => [slot, unchanged(unwatched(mark))] as const);
+  const all = [...decided, ...unreferenced];
   const uids = findUids(
-    [...sources, ...(grounds.labelOnly ?? [])],
-    grounds.present?.uids ?? new Set(),
+    [...sources, ...(inputs.labelOnly ?? [])],
+    inputs.present?.uids ?? new Set(),
   );
   return {
     recorded: { bySlot: marksOf(all.map(([slot, { recorded }]) => [slot, recorded])), uids },
@@ -98,44 +98,44 @@ interface DecidedMark {
 }
 
 function decideMark(
-  { state, isOptional }: Source,
+  { state, isOptional }: ConfigSource,
   mark: RestartMark | undefined,
-  grounds: MarkGrounds,
+  inputs: MarkInputs,
 ): DecidedMark {
   switch (state.kind) {
     case "unknown":
-      return same(mark);
+      return unchanged(mark);
     case "unwatched":
-      return same(mark === undefined ? undefined : unwatched(mark));
+      return unchanged(mark === undefined ? undefined : unwatched(mark));
     case "absent":
       // If the source is optional, pods start without it, so creating it is a change. Otherwise
       // they wait and start with it.
-      return same(mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined));
+      return unchanged(mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined));
     case "present":
-      return decidePresent(state.object, mark, grounds);
+      return decidePresent(state.object, mark, inputs);
   }
 }
 
-function same(mark: RestartMark | undefined): DecidedMark {
+function unchanged(mark: RestartMark | undefined): DecidedMark {
   return { recorded: mark, restarted: mark, isChanged: false };
 }
 
 function decidePresent(
   object: JsonObject,
   mark: RestartMark | undefined,
-  { keys, present }: MarkGrounds,
+  { keys, present }: MarkInputs,
 ): DecidedMark {
-  if (keys === undefined) return same(mark);
+  if (keys === undefined) return unchanged(mark);
   const baseline = keys.digest(object);
-  const given = { baseline, content: baseline };
-  if (present === undefined) return same(given);
+  const updated = { baseline, content: baseline };
+  if (present === undefined) return unchanged(updated);
   if (mark === undefined || mark.baseline === NOT_WATCHED) {
-    return same({ baseline, content: mark?.content });
+    return unchanged({ baseline, content: mark?.content });
   }
   const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
   // A digest under an unknown or rotated key is not a change.
-  if (isSame !== false) return same({ baseline, content: mark.content });
-  return { recorded: mark, restarted: given, isChanged: true };
+  if (isSame !== false) return unchanged({ baseline, content: mark.content });
+  return { recorded: mark, restarted: updated, isChanged: true };
 }
 
 /**
@@ -147,7 +147,10 @@ function unwatched({ content }: RestartMark): RestartMark | undefined {
 }
 
 /** While any source is unreadable, all existing uid labels are kept. */
-function findUids(sources: readonly Source[], before: ReadonlySet<string>): ReadonlySet<string> {
+function findUids(
+  sources: readonly ConfigSource[],
+  before: ReadonlySet<string>,
+): ReadonlySet<string> {
   const present = sources.flatMap(({ state }) =>
     state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],
   );

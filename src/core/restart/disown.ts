@@ -29,13 +29,13 @@ export function findWaveOwners(source: JsonObject): readonly WaveOwner[] {
 function asWaveOwner(reference: Json): WaveOwner | undefined {
   if (!isJsonObject(reference)) return undefined;
   const { apiVersion, kind, name, uid, controller, blockOwnerDeletion, ...more } = reference;
-  const isItsForm =
+  const hasWaveShape =
     apiVersion === "apps/v1" &&
     controller === false &&
     blockOwnerDeletion === true &&
     Object.keys(more).length === 0;
   const isNamed = typeof kind === "string" && typeof name === "string" && typeof uid === "string";
-  return isItsForm && isNamed && KINDS.has(kind) ? { kind, name, uid } : undefined;
+  return hasWaveShape && isNamed && KINDS.has(kind) ? { kind, name, uid } : undefined;
 }
 
 /**
@@ -43,12 +43,12 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
  * guarded by the resourceVersion.
  */
 export function planDisown(source: JsonObject, uids: ReadonlySet<string>): readonly Operation[] {
-  const left = listAt(source, "metadata", "ownerReferences").filter(
+  const remaining = listAt(source, "metadata", "ownerReferences").filter(
     (each) => !uids.has(asWaveOwner(each)?.uid ?? ""),
   );
   const path = "/metadata/ownerReferences";
   return [
-    left.length === 0 ? { op: "remove", path } : { op: "replace", path, value: left },
+    remaining.length === 0 ? { op: "remove", path } : { op: "replace", path, value: remaining },
     { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(source) },
   ];
 }

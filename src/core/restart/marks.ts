@@ -4,7 +4,7 @@ import { findOwners } from "../inventory/membership.ts";
 import { type Json, type JsonObject, objectAt } from "../object/json.ts";
 import { isOwnEntry } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, fieldPath } from "../ownership/fields/path.ts";
-import type { SourceReference } from "../references/source-reference.ts";
+import type { ConfigReference } from "../references/source-reference.ts";
 
 /** What a workload's annotations record about one Secret or ConfigMap. */
 export interface RestartMark {
@@ -43,11 +43,11 @@ const SLOT_LENGTH = 16;
  * Drops the baselines of a released workload that is taken back, so that its pod template does not
  * change.
  */
-export function asFirstSight({ bySlot, uids }: RestartMarks): RestartMarks {
-  const given = [...bySlot].flatMap(([slot, { content }]) =>
+export function withoutBaselines({ bySlot, uids }: RestartMarks): RestartMarks {
+  const templateMarks = [...bySlot].flatMap(([slot, { content }]) =>
     content === undefined ? [] : [[slot, { baseline: NOT_WATCHED, content }] as const],
   );
-  return { bySlot: new Map(given), uids };
+  return { bySlot: new Map(templateMarks), uids };
 }
 
 /**
@@ -55,16 +55,16 @@ export function asFirstSight({ bySlot, uids }: RestartMarks): RestartMarks {
  * fixed.
  */
 export function slotOf(
-  { kind, name }: Pick<SourceReference, "kind" | "name">,
+  { kind, name }: Pick<ConfigReference, "kind" | "name">,
   digest: Digest,
 ): string {
   return digest(`${kind}/${name}`).slice(0, SLOT_LENGTH);
 }
 
-const SEEN_PLACE = ["metadata", "annotations"] as const;
-const LABEL_PLACE = ["metadata", "labels"] as const;
+const ANNOTATIONS_PATH = ["metadata", "annotations"] as const;
+const LABELS_PATH = ["metadata", "labels"] as const;
 
-function contentPlace(template: readonly string[]): readonly string[] {
+function templateAnnotationsPath(template: readonly string[]): readonly string[] {
   return [...template, "metadata", "annotations"];
 }
 
@@ -81,15 +81,18 @@ export function readMarks(
   live: JsonObject,
   { names, template }: { readonly names: readonly string[]; readonly template: readonly string[] },
 ): RestartMarks {
-  const given = readOwned(live, names, contentPlace(template), CONTROL_PREFIXES.content).map(
-    ([slot, value]) => [slot, parseMark(`${textOf(value)} ${textOf(value)}`)] as const,
-  );
-  const seen = readOwned(live, names, SEEN_PLACE, CONTROL_PREFIXES.seen).map(
+  const templateMarks = readOwned(
+    live,
+    names,
+    templateAnnotationsPath(template),
+    CONTROL_PREFIXES.content,
+  ).map(([slot, value]) => [slot, parseMark(`${textOf(value)} ${textOf(value)}`)] as const);
+  const seen = readOwned(live, names, ANNOTATIONS_PATH, CONTROL_PREFIXES.seen).map(
     ([slot, value]) => [slot, parseMark(textOf(value))] as const,
   );
   return {
-    bySlot: new Map([...given, ...seen]),
-    uids: new Set(readOwned(live, names, LABEL_PLACE, CONTROL_PREFIXES.source).map(([uid]) => uid)),
+    bySlot: new Map([...templateMarks, ...seen]),
+    uids: new Set(readOwned(live, names, LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid)),
   };
 }
 
@@ -97,11 +100,11 @@ export function readMarks(
 function readOwned(
   live: JsonObject,
   names: readonly string[],
-  place: readonly string[],
+  mapPath: readonly string[],
   prefix: string,
 ): readonly (readonly [string, Json])[] {
-  return Object.entries(objectAt(live, ...place) ?? {})
-    .filter(([key]) => key.startsWith(prefix) && isOurs(live, fieldPath([...place, key]), names))
+  return Object.entries(objectAt(live, ...mapPath) ?? {})
+    .filter(([key]) => key.startsWith(prefix) && isOurs(live, fieldPath([...mapPath, key]), names))
     .map(([key, value]) => [key.slice(prefix.length), value] as const);
 }
 
@@ -133,7 +136,7 @@ export function marksText(marks: RestartMarks): string {
 }
 
 /** Adds the marks to a workload as labels and annotations. */
-export function placeMarks(
+export function withMarks(
   body: JsonObject,
   marks: RestartMarks,
   template: readonly string[],
@@ -141,18 +144,18 @@ export function placeMarks(
   const seen = [...marks.bySlot].map(
     ([slot, mark]) => [`${CONTROL_PREFIXES.seen}${slot}`, markText(mark)] as const,
   );
-  const given = [...marks.bySlot].flatMap(([slot, { content }]) =>
+  const templateMarks = [...marks.bySlot].flatMap(([slot, { content }]) =>
     content === undefined ? [] : [[`${CONTROL_PREFIXES.content}${slot}`, content] as const],
   );
   const labels = [...marks.uids].map(
     (uid) => [`${CONTROL_PREFIXES.source}${uid}`, "true"] as const,
   );
-  const noted = join(join(body, SEEN_PLACE, seen), LABEL_PLACE, labels);
-  return join(noted, contentPlace(template), given);
+  const withBaselines = mergeAt(mergeAt(body, ANNOTATIONS_PATH, seen), LABELS_PATH, labels);
+  return mergeAt(withBaselines, templateAnnotationsPath(template), templateMarks);
 }
 
 /** Adds members to the map at `path`, and creates the map if it is missing. */
-function join(
+function mergeAt(
   body: JsonObject,
   path: readonly string[],
   members: readonly (readonly [string, string])[],
@@ -160,5 +163,5 @@ function join(
   if (members.length === 0) return body;
   const [field, ...rest] = path;
   if (field === undefined) return { ...body, ...Object.fromEntries(members) };
-  return { ...body, [field]: join(objectAt(body, field) ?? {}, rest, members) };
+  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, rest, members) };
 }

@@ -3,13 +3,13 @@ import {
   type Fight,
   type FightClock,
   type FightRules,
+  type ForeignChange,
   isContested,
   isQuiet,
   NO_FIGHTS,
   type ObjectFights,
-  type Taking,
 } from "../drift/fights/fight.ts";
-import { noteReverts, noteTaken } from "../drift/fights/history.ts";
+import { recordForeignChanges, recordReverts } from "../drift/fights/history.ts";
 import type { ObjectKey } from "../object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 
@@ -18,10 +18,10 @@ import type { RestartRules } from "./rules.ts";
  * paths. A source that keeps changing slows its restarts down but never stops them, so the last
  * content always reaches the pods.
  */
-export type RestartPace = ObjectFights;
+export type RestartRateLimit = ObjectFights;
 
 /** The restart budget uses the same window as fights. */
-export function paceRules(
+export function rateLimitRules(
   { budget }: Pick<RestartRules, "budget">,
   { windowMs }: Pick<FightRules, "windowMs">,
 ): FightRules {
@@ -32,35 +32,35 @@ export function paceRules(
  * Records which sources currently differ from their baseline. The history is dropped after a quiet
  * window.
  */
-export function noteChanged(
-  pace: RestartPace,
+export function recordChangedSources(
+  limit: RestartRateLimit,
   changed: readonly ObjectKey[],
   at: FightClock,
-): RestartPace {
-  const seen = noteTaken(pace, changed.map(takingOf), at);
-  const isOver = seen.whole === undefined || isQuiet(seen.whole, at);
-  return isOver ? NO_FIGHTS : seen;
+): RestartRateLimit {
+  const updated = recordForeignChanges(limit, changed.map(asForeignChange), at);
+  const isOver = updated.whole === undefined || isQuiet(updated.whole, at);
+  return isOver ? NO_FIGHTS : updated;
 }
 
 /** Records a restart for these sources. */
-export function noteRestart(
-  pace: RestartPace,
+export function recordRestart(
+  limit: RestartRateLimit,
   sources: readonly ObjectKey[],
   at: FightClock,
-): RestartPace {
-  return noteReverts(pace, sources.map(takingOf), at);
+): RestartRateLimit {
+  return recordReverts(limit, sources.map(asForeignChange), at);
 }
 
 /**
  * The time until which a restart is deferred, in epoch milliseconds. Returns `undefined` if it may
  * happen now.
  */
-export function findPutOff(
-  pace: RestartPace,
+export function findDeferredUntil(
+  limit: RestartRateLimit,
   changed: readonly ObjectKey[],
   at: FightClock,
 ): number | undefined {
-  const { atMs } = chooseRevertTime(pace, changed.map(takingOf), at);
+  const { atMs } = chooseRevertTime(limit, changed.map(asForeignChange), at);
   return atMs === undefined || atMs <= at.nowMs ? undefined : atMs;
 }
 
@@ -77,7 +77,7 @@ export interface SlowedSource extends Pick<Fight, "count" | "firstMs"> {
 
 /** The sources whose restarts of a workload are currently rate limited. */
 export function listSlowed(
-  { paths, whole }: RestartPace,
+  { paths, whole }: RestartRateLimit,
   { rules, nowMs }: FightClock,
 ): readonly SlowedSource[] {
   const all = [...paths, ...(whole === undefined ? [] : [["", whole] as const])];
@@ -88,6 +88,6 @@ export function listSlowed(
   });
 }
 
-function takingOf(source: ObjectKey): Taking {
+function asForeignChange(source: ObjectKey): ForeignChange {
   return { path: source, managers: [], isNeverStopped: true };
 }

@@ -1,22 +1,22 @@
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId, ObjectKey } from "../object/object-id.ts";
-import type { SourceReference } from "../references/source-reference.ts";
+import type { ConfigReference } from "../references/source-reference.ts";
 
 /** The result of one GET of a Secret or ConfigMap. */
-export interface SourceReading {
+export interface ConfigSourceRead {
   /**
    * Whether the read was made for this decision. A result from an earlier pass only shows that the
    * object was absent, or present without the `watched-by` label.
    */
   readonly isFresh: boolean;
-  readonly sighting:
+  readonly observation:
     | { readonly kind: "present"; readonly object: JsonObject | undefined }
     | { readonly kind: "absent" }
     | { readonly kind: "unreadable"; readonly reason: string };
 }
 
 /** The observed state of the Secrets and ConfigMaps that the stack's workloads use. */
-export interface SourceView {
+export interface ConfigSourceView {
   /** `undefined` if the digest keys are unavailable, so that changes cannot be detected. */
   readonly keys: ContentKeys | undefined;
   /** Why `keys` is unavailable. It is empty otherwise. */
@@ -26,7 +26,7 @@ export interface SourceView {
   /** The error of each list by `listKey`. It is empty for a list that succeeded. */
   readonly lists: ReadonlyMap<string, string>;
   /** The objects that were read individually. */
-  readonly read: ReadonlyMap<ObjectKey, SourceReading>;
+  readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;
   /** The number of objects beyond the limit of individual watches. */
   readonly leftOut: number;
 }
@@ -35,8 +35,8 @@ export function listKey({ kind, namespace }: Pick<ObjectId, "kind" | "namespace"
   return `${kind}/${namespace}`;
 }
 
-export function sourceId(
-  { kind, name }: Pick<SourceReference, "kind" | "name">,
+export function configSourceId(
+  { kind, name }: Pick<ConfigReference, "kind" | "name">,
   namespace: string,
 ): ObjectId {
   return { group: "", kind, namespace, name };

@@ -1,15 +1,15 @@
 import { uniqueBy } from "../base/collections.ts";
 import { groupBy } from "../base/group-by.ts";
-import type { Association, Catalogue } from "../graph/associations/catalogue.ts";
+import type { Association, AssociationIndex } from "../graph/associations/catalogue.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { type JsonObject, objectAt } from "../object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import { findFieldReferences } from "../references/field-references.ts";
-import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
+import { type ConfigReference, findConfigReferences } from "../references/source-reference.ts";
 
 /** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
-export interface UsedSource {
-  readonly kind: SourceReference["kind"];
+export interface UsedConfigSource {
+  readonly kind: ConfigReference["kind"];
   readonly name: string;
   /** All references to it are optional. */
   readonly isOptional: boolean;
@@ -22,7 +22,7 @@ export interface UsedSource {
 const SOURCES_MAX = 200;
 
 interface Found {
-  readonly used: readonly UsedSource[];
+  readonly used: readonly UsedConfigSource[];
   /** The number of sources beyond the limit. */
   readonly leftOut: number;
 }
@@ -35,23 +35,23 @@ interface FindOptions {
 }
 
 /** The Secrets and ConfigMaps that a pod template uses, up to the limit. */
-export function findSources(
+export function findConfigSources(
   body: JsonObject,
   template: readonly string[],
   options: FindOptions,
-): readonly UsedSource[] {
-  return searchSources(body, template, options).used;
+): readonly UsedConfigSource[] {
+  return searchConfigSources(body, template, options).used;
 }
 
 /** Like `findConfigSources`, but also counts the sources beyond the limit. */
-export function searchSources(
+export function searchConfigSources(
   body: JsonObject,
   template: readonly string[],
   { imagePullSecrets }: FindOptions,
 ): Found {
   const spec = objectAt(body, ...template, "spec");
   if (spec === undefined) return NOTHING_FOUND;
-  const references = findSourceReferences(spec).filter(
+  const references = findConfigReferences(spec).filter(
     ({ pullsImages }) => imagePullSecrets || !pullsImages,
   );
   const all = [...groupBy(references, ({ kind, name }) => `${kind}/${name}`).values()].flatMap(
@@ -61,7 +61,7 @@ export function searchSources(
   return { used, leftOut: all.length - used.length };
 }
 
-function describe(group: readonly SourceReference[]): readonly UsedSource[] {
+function describe(group: readonly ConfigReference[]): readonly UsedConfigSource[] {
   const [first] = group;
   if (first === undefined) return [];
   return [
@@ -69,21 +69,21 @@ function describe(group: readonly SourceReference[]): readonly UsedSource[] {
       kind: first.kind,
       name: first.name,
       isOptional: group.every(({ isOptional }) => isOptional),
-      places: [...new Set(group.map(({ place }) => place))],
+      places: [...new Set(group.map(({ location: place }) => place))],
     },
   ];
 }
 
 /** The fields of a kind that name Secrets and ConfigMaps for its operator. Lockstep never restarts pods for them. */
-export function sourceFieldsOf(id: ObjectId, catalogue: Catalogue): readonly Association[] {
+export function sourceFieldsOf(id: ObjectId, catalogue: AssociationIndex): readonly Association[] {
   return catalogue.get(kindKey(id)).filter(({ selector }) => selector === "source");
 }
 
 /** The Secrets and ConfigMaps in a custom resource's namespace for which it gets a uid label. */
 export function findOperatorSources(
   manifest: Manifest,
-  catalogue: Catalogue,
-): readonly UsedSource[] {
+  catalogue: AssociationIndex,
+): readonly UsedConfigSource[] {
   const found = sourceFieldsOf(manifest.id, catalogue)
     .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
     .flatMap((entry) => findFieldReferences(manifest, entry))

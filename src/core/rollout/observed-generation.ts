@@ -4,7 +4,7 @@ import { isBuiltInKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { generationOf, idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
 import { findCatalogueRule } from "./health-rule.ts";
-import type { RolloutReading } from "./reading.ts";
+import type { RolloutStatus } from "./reading.ts";
 import { conditionOf } from "./status.ts";
 import { findWriteTime } from "./write-times.ts";
 
@@ -17,13 +17,14 @@ import { findWriteTime } from "./write-times.ts";
  * @see
  * https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
  */
-export function isObserved(reading: RolloutReading): boolean {
-  const { object, facts } = reading;
+export function isObserved(rollout: RolloutStatus): boolean {
+  const { object, facts } = rollout;
   const generation = generationOf(object);
   if (!facts.hasStatusSubresource || generation === undefined) return true;
-  const setting = reading.rule?.observedGeneration ?? findCatalogueRule(object)?.observedGeneration;
+  const setting = rollout.rule?.observedGeneration ?? findCatalogueRule(object)?.observedGeneration;
   if (setting === "ignored") return true;
-  const isRequired = setting === undefined ? mustObserve(reading) : setting === "required";
+  const isRequired =
+    setting === undefined ? requiresObservedGeneration(rollout) : setting === "required";
   const observed = observedIn(valueAt(object, "status"));
   const isAbsent = (valueAt(object, "status", "observedGeneration") ?? "") === "";
   const isCurrent = observed === undefined ? isAbsent && !isRequired : observed >= generation;
@@ -35,7 +36,7 @@ export function isObserved(reading: RolloutReading): boolean {
  * some operators advance that field only on success. A status written before the spec normally
  * rules that out.
  */
-export function mayFailAtPresentSpec(object: JsonObject): boolean {
+export function mayFailAtCurrentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
   // Such an operator does not write the same failure again.
   if (rolloutFactsOf(object).observesOnlySuccess === true) return true;
@@ -43,7 +44,7 @@ export function mayFailAtPresentSpec(object: JsonObject): boolean {
 }
 
 /** Built-in kinds whose controllers always set `status.observedGeneration`. */
-const OBSERVERS: ReadonlySet<string> = new Set([
+const KINDS_WITH_OBSERVED_GENERATION: ReadonlySet<string> = new Set([
   "Deployment.apps",
   "StatefulSet.apps",
   "DaemonSet.apps",
@@ -56,8 +57,8 @@ const OBSERVERS: ReadonlySet<string> = new Set([
  * Some built-in kinds, such as autoscalers, declare the field although their controllers never
  * write it.
  */
-function mustObserve({ object, facts }: RolloutReading): boolean {
-  if (isBuiltInKind(object)) return OBSERVERS.has(kindKey(idOf(object)));
+function requiresObservedGeneration({ object, facts }: RolloutStatus): boolean {
+  if (isBuiltInKind(object)) return KINDS_WITH_OBSERVED_GENERATION.has(kindKey(idOf(object)));
   return facts.declaresObservedGeneration;
 }
 
@@ -68,8 +69,8 @@ const NESTED_LISTS = ["parents", "ancestors", "listeners"];
 function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   if (workloadFamilyOf(body) === "Pod") return true;
   // Beside a current Ready, an older condition records a past step, such as Initialized.
-  const isSummedUp = (observedIn(conditionOf(body, "Ready")) ?? -1) >= generation;
-  const own = isSummedUp ? [] : listAt(body, "status", "conditions");
+  const isReadyCurrent = (observedIn(conditionOf(body, "Ready")) ?? -1) >= generation;
+  const own = isReadyCurrent ? [] : listAt(body, "status", "conditions");
   const nested = NESTED_LISTS.flatMap((key) => listAt(body, "status", key)).flatMap((each) =>
     listAt(each, "conditions"),
   );

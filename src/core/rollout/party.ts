@@ -1,24 +1,24 @@
 import type { Memos } from "../base/memoize.ts";
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
-import type { RolloutReading } from "./reading.ts";
+import type { RolloutStatus } from "./reading.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** The dependent or target of an edge, as seen by the current pass. */
-export interface Party {
+export interface EdgeEndpoint {
   readonly id: ObjectId;
   /** Caches health and versions. Every edge to an object needs them, and sync waves create many edges. */
   readonly memos: Memos;
-  readonly sighting: "present" | "absent" | "unreadable" | "not-served";
+  readonly observation: "present" | "absent" | "unreadable" | "not-served";
   /** The missing permission, if that is why it is unreadable. */
-  readonly denial?: string;
+  readonly missingPermission?: string;
   /** Set exactly when the object is `present`. */
-  readonly reading: RolloutReading | undefined;
+  readonly rollout: RolloutStatus | undefined;
   /**
    * The desired object from Git. `undefined` if this stack does not manage it, in which case its
    * live spec is used.
    */
-  readonly intent: JsonObject | undefined;
+  readonly desired: JsonObject | undefined;
   /**
    * The state of our change to it.
    *
@@ -33,7 +33,7 @@ export interface Party {
    */
   readonly planned?: JsonObject | undefined;
   /** This pass deletes it, and a later pass creates it again. */
-  readonly isLeaving?: boolean | undefined;
+  readonly isBeingRecreated?: boolean | undefined;
   /**
    * A Job that completed with Git's current spec and was then deleted. It no longer has to exist.
    */
@@ -53,11 +53,11 @@ export interface Party {
    * that write under the rollout rule, which could deadlock three objects when a status reports
    * only the lowest version.
    */
-  readonly isHeldBelow?: boolean | undefined;
+  readonly isDowngradeHeld?: boolean | undefined;
   /** The error message, if its write or its component was rejected. */
   readonly refusal: string | undefined;
   /** The rejection comes from validating Git's manifests, not from the API server. */
-  readonly isRefusedInGit?: boolean | undefined;
+  readonly isRejectedInGit?: boolean | undefined;
   /** The stall message, if it missed its progress deadline or failed permanently. */
   readonly stall: string | undefined;
 }

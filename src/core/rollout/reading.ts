@@ -19,11 +19,11 @@ export interface KindFacts {
 }
 
 /** What a custom resource runs. */
-export interface Owned {
+export interface OwnedResources {
   /** The workloads and pods that it owns at any depth, and the custom resources in between. */
   readonly objects: readonly JsonObject[];
   /** The workload from which it takes its pod template. */
-  readonly templateSource: JsonObject | undefined;
+  readonly templateWorkload: JsonObject | undefined;
   /** Some kind of workload could not be listed. */
   readonly isPartial: boolean;
   /**
@@ -34,7 +34,7 @@ export interface Owned {
 }
 
 /** The live object and the related objects from which its rollout is assessed, from one read. */
-export interface RolloutReading {
+export interface RolloutStatus {
   /** The live object, with status. */
   readonly object: JsonObject;
   /** For a workload, the pods that match its selector, of any owner. Otherwise empty. */
@@ -44,7 +44,7 @@ export interface RolloutReading {
   /** The result of `findRelated`: the pods that a custom resource owns, or the StorageClass of a pending claim. */
   readonly related?: readonly JsonObject[] | undefined;
   /** Absent for a built-in kind, and for a custom resource that runs nothing. */
-  readonly owned?: Owned | undefined;
+  readonly owned?: OwnedResources | undefined;
   readonly facts: KindFacts;
   /** The configured health rule for the kind. */
   readonly rule?: HealthRule | undefined;

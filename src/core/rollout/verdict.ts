@@ -52,6 +52,6 @@ export function failed(message: string, cause?: StallCause): Verdict {
 }
 
 /** The first verdict that is not `ok`. Callers list the most informative one first. */
-export function firstShut(verdicts: readonly Verdict[]): Verdict {
+export function firstNotOk(verdicts: readonly Verdict[]): Verdict {
   return verdicts.find((each) => each.kind !== "ok") ?? OK;
 }

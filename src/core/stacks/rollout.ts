@@ -30,7 +30,7 @@ export interface Dependency {
   /** Fetched after the dependent's own commit. */
   readonly tip: string;
   /** False if nothing will apply its pending changes. */
-  readonly isAttended: boolean;
+  readonly hasAgent: boolean;
   /** Whether the dependent may see the names of its objects. */
   readonly isVisible: boolean;
 }
@@ -53,8 +53,10 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   if (rollout === undefined) return waitForStack(status.name, ...explainUnstarted(dependency));
 
   const own: ReadonlyMap<string, number> = graph.tiers;
-  const back = status.objects.flatMap(({ blockers }) => blockers.filter(({ to }) => own.has(to)));
-  const cycle = back.find(({ reason }) => reasonInfo(reason).needsTargetChange === true);
+  const reverseWaits = status.objects.flatMap(({ blockers }) =>
+    blockers.filter(({ to }) => own.has(to)),
+  );
+  const cycle = reverseWaits.find(({ reason }) => reasonInfo(reason).needsTargetChange === true);
   if (cycle !== undefined) {
     return waitForStack(
       status.name,
@@ -62,7 +64,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
       `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
     );
   }
-  const ahead = back.filter(({ reason }) => reason === "VersionAhead").map(({ to }) => to);
+  const ahead = reverseWaits.filter(({ reason }) => reason === "VersionAhead").map(({ to }) => to);
   if (ahead.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
   return {
     ...waitForStack(status.name, "RollingOut", `its downgrade follows that of ${ahead[0]}`),
@@ -72,7 +74,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
 
 type Explanation = readonly [ReasonCode, string];
 
-function explainUnstarted({ status, tip, isAttended }: Dependency): Explanation {
+function explainUnstarted({ status, tip, hasAgent: isAttended }: Dependency): Explanation {
   const commit = shortCommit(tip);
   if (status.tip === tip && status.problems.length > 0) {
     return ["Refused", `its commit ${commit} is invalid`];
@@ -88,7 +90,12 @@ function explainUnstarted({ status, tip, isAttended }: Dependency): Explanation 
   return ["NotObserved", `it has not reported on ${commit} yet`];
 }
 
-function explainUnfinished({ status, tip, isAttended, isVisible }: Dependency): Explanation {
+function explainUnfinished({
+  status,
+  tip,
+  hasAgent: isAttended,
+  isVisible,
+}: Dependency): Explanation {
   const commit = shortCommit(tip);
   if (status.suspended !== undefined) {
     return ["Stalled", `it is suspended, and has not rolled out ${commit}`];

@@ -33,9 +33,9 @@ import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import {
   findAllowRule,
   inferAllowance,
+  type ManagerRole,
+  managerRoleOf,
   nameAllowRule,
-  type Standing,
-  standingOf,
 } from "../ownership/rules/allow-rules.ts";
 import type { ManagedObject } from "../ownership/rules/controller-fields.ts";
 import { isAttributable } from "../ownership/rules/field-managers.ts";
@@ -44,20 +44,20 @@ import type { StackRules } from "../plan/model/look.ts";
 import { modeOf } from "../plan/model/mode.ts";
 import { withLiveValues } from "../released/live-values.ts";
 import {
-  explainRelease,
-  findRelease,
-  findReleaseInside,
-  type ReleasedPath,
+  explainUnmanaged,
+  findUnmanaged,
+  findUnmanagedInside,
+  type UnmanagedPath,
 } from "../released/released-path.ts";
-import { replaceReleased } from "../released/replacement.ts";
+import { replaceUnmanaged } from "../released/replacement.ts";
 
 /** The object as Git defines it. */
-interface GitGround {
+interface GitState {
   /** The last applied object, including Lockstep's labels and the unmanaged paths. */
-  readonly intent: JsonObject;
+  readonly desired: JsonObject;
   /** The commit that it comes from. */
   readonly revision: string;
-  readonly released: readonly ReleasedPath[];
+  readonly released: readonly UnmanagedPath[];
 }
 
 export interface BlameInput {
@@ -65,7 +65,7 @@ export interface BlameInput {
   readonly live: JsonObject;
   readonly manifest: Manifest | undefined;
   /** `undefined` when Git does not have it. */
-  readonly git: GitGround | undefined;
+  readonly git: GitState | undefined;
   readonly rules: StackRules;
   /** People may have pasted these into an object that holds no secret in Git. */
   readonly secrets?: SecretValues;
@@ -78,21 +78,21 @@ export interface BlameInput {
 export function describeBlame(input: BlameInput): Blame {
   const { id, live, manifest, git, rules } = input;
   const { entries, isStripped } = readManagerEntries(live);
-  const kept = entries.filter((entry) => standingOf(entry, rules) !== "apart");
-  const apart = entries.filter((entry) => !kept.includes(entry));
+  const kept = entries.filter((entry) => managerRoleOf(entry, rules) !== "apart");
+  const subresourceEntries = entries.filter((entry) => !kept.includes(entry));
   const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
-  const applied = git === undefined ? {} : withLiveValues(git.intent, live, git.released);
-  const unowned = git === undefined ? [] : findUnownedReleases(git, input, all);
+  const applied = git === undefined ? {} : withLiveValues(git.desired, live, git.released);
+  const unowned = git === undefined ? [] : findUnownedUnmanagedPaths(git, input, all);
   return {
     id: objectKey(id),
     stack: rules.name,
     inGit: manifest !== undefined,
     mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
-    appliedRevision: shown(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
-    ...(git === undefined ? {} : { judgedBy: shown(git.revision) }),
+    appliedRevision: masked(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
+    ...(git === undefined ? {} : { judgedBy: masked(git.revision) }),
     fields: leavesOf(all).map((path) => describeField(path, { input, entries: kept, applied })),
     ...(unowned.length === 0 ? {} : { unowned }),
-    subresources: apart.map(describeApart),
+    subresources: subresourceEntries.map(describeSubresource),
     isStripped,
   };
 }
@@ -101,43 +101,43 @@ function holdsSecrets({ manifest, live }: BlameInput): boolean {
   return isSensitive(manifest?.digest, appliedDigestOf(live));
 }
 
-interface Ground {
+interface FieldContext {
   /** The desired object, with the live values that an apply copies. */
   readonly applied: JsonObject;
   readonly input: BlameInput;
   readonly entries: readonly ManagerEntry[];
 }
 
-function describeField(path: FieldPath, { input, entries, applied }: Ground): FieldBlame {
+function describeField(path: FieldPath, { input, entries, applied }: FieldContext): FieldBlame {
   const { id, live, git, rules } = input;
-  const intent = git?.intent;
+  const desired = git?.desired;
   const text = formatPath(path);
-  const place = { id, path: text, isSensitive: holdsSecrets(input) };
-  const wanted = intent === undefined ? undefined : valueIn(intent, path);
+  const location = { id, path: text, isSensitive: holdsSecrets(input) };
+  const wanted = desired === undefined ? undefined : valueIn(desired, path);
   const value = valueIn(live, path);
   const owners = entries.filter(({ fields }) => hasPath(fields, path));
-  const hasOwn = owners.some((entry) => standingOf(entry, rules) === "own");
-  const isSetByGit = intent !== undefined && setsPath(intent, path);
+  const hasOwn = owners.some((entry) => managerRoleOf(entry, rules) === "own");
+  const isSetByGit = desired !== undefined && setsPath(desired, path);
   const isOther = isSetByGit && wanted !== undefined && !isJsonEqual(wanted, value);
   const released = git?.released ?? [];
-  const release = findRelease(released, text);
+  const release = findUnmanaged(released, text);
   const object = { live, git: applied };
   const change = { path, live: value, desired: valueIn(applied, path) };
-  const where = { ...place, isSetByGit, hasOwn, release, released, object, change };
+  const where = { ...location, isSetByGit, hasOwn, release, released, object, change };
   const shownPath = showPath(input.secrets?.maskPath(text) ?? text);
   return {
     path: shownPath,
     where: readablePath(shownPath),
-    value: redactValue(place, input.secrets?.maskPasted(value, wanted) ?? value),
+    value: redactValue(location, input.secrets?.maskPasted(value, wanted) ?? value),
     setByGit: isSetByGit,
-    ...(isOther ? { desired: redactValue(place, wanted) } : {}),
+    ...(isOther ? { desired: redactValue(location, wanted) } : {}),
     owners: owners
       .toSorted((a, b) => compareOwners(a, b, rules))
       .map((entry) => describeOwner(entry, where, rules)),
   };
 }
 
-function describeOwner(entry: ManagerEntry, where: OwnedPlace, rules: StackRules): OwnerBlame {
+function describeOwner(entry: ManagerEntry, where: OwnedField, rules: StackRules): OwnerBlame {
   return {
     ...describeEntry(entry),
     named: isAttributable(entry),
@@ -147,25 +147,25 @@ function describeOwner(entry: ManagerEntry, where: OwnedPlace, rules: StackRules
 
 function describeEntry(entry: ManagerEntry): Omit<SubresourceBlame, "fields"> {
   const { manager, operation, subresource, apiVersion, time = "" } = entry;
-  return { manager: shown(manager), operation, subresource, apiVersion, at: time };
+  return { manager: masked(manager), operation, subresource, apiVersion, at: time };
 }
 
-function describeApart(entry: ManagerEntry): SubresourceBlame {
+function describeSubresource(entry: ManagerEntry): SubresourceBlame {
   return { ...describeEntry(entry), fields: leavesOf(entry.fields).length };
 }
 
 function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): number {
-  const own = Number(standingOf(b, rules) === "own") - Number(standingOf(a, rules) === "own");
+  const own = Number(managerRoleOf(b, rules) === "own") - Number(managerRoleOf(a, rules) === "own");
   if (own !== 0) return own;
   return (b.time ?? "") < (a.time ?? "") ? -1 : 1;
 }
 
 /** Manager names and annotations are untrusted, and may hold credentials. */
-function shown(text: string): string {
+function masked(text: string): string {
   return maskCredentials(text);
 }
 
-interface OwnedPlace {
+interface OwnedField {
   readonly id: ObjectId;
   /** Text of `formatPath`. */
   readonly path: string;
@@ -173,8 +173,8 @@ interface OwnedPlace {
   /** True if Lockstep owns the field too, which means that it has the value from Git. */
   readonly hasOwn: boolean;
   /** The rule or controller that makes the path unmanaged. */
-  readonly release?: ReleasedPath | undefined;
-  readonly released: readonly ReleasedPath[];
+  readonly release?: UnmanagedPath | undefined;
+  readonly released: readonly UnmanagedPath[];
   readonly object: ManagedObject;
   readonly change: Mismatch;
 }
@@ -185,22 +185,22 @@ interface OwnedPlace {
  */
 function explainOwner(
   entry: ManagerEntry,
-  place: OwnedPlace,
+  location: OwnedField,
   rules: StackRules,
 ): Pick<OwnerBlame, "standing" | "why"> {
-  const standing = standingOf(entry, rules);
-  if (place.release !== undefined) return explainHolder(place.release, standing);
-  if (standing === "own") return { standing, why: explainOwn(place) };
-  const allowed = explainAllowance(entry, place, rules);
-  const inside = findReleaseInside(place.released, place.path);
+  const standing = managerRoleOf(entry, rules);
+  if (location.release !== undefined) return explainUnmanagedOwner(location.release, standing);
+  if (standing === "own") return { standing, why: explainOwn(location) };
+  const allowed = explainAllowance(entry, location, rules);
+  const inside = findUnmanagedInside(location.released, location.path);
   if (
     inside !== undefined &&
-    (allowed !== undefined || isJsonEqual(place.change.live, place.change.desired))
+    (allowed !== undefined || isJsonEqual(location.change.live, location.change.desired))
   ) {
-    return { standing: "released", why: `partly ${explainRelease(inside)}` };
+    return { standing: "released", why: `partly ${explainUnmanaged(inside)}` };
   }
   if (allowed !== undefined) return { standing: "allowed", why: `allowed: ${allowed}` };
-  if (!place.isSetByGit && isLeft(place, rules)) {
+  if (!location.isSetByGit && isUnenforced(location, rules)) {
     return { standing: "left", why: "ignored unless Git sets it" };
   }
   if (standing === "legacy") {
@@ -209,45 +209,47 @@ function explainOwner(
       why: "predates Lockstep: the next apply takes over the fields that Git sets",
     };
   }
-  return { standing: "foreign", why: explainForeign(place) };
+  return { standing: "foreign", why: explainForeign(location) };
 }
 
 function explainAllowance(
   entry: ManagerEntry,
-  place: OwnedPlace,
+  location: OwnedField,
   rules: StackRules,
 ): string | undefined {
-  const { id, path, object, change } = place;
-  if (place.isSetByGit && !place.hasOwn) {
+  const { id, path, object, change } = location;
+  if (location.isSetByGit && !location.hasOwn) {
     return allowChange(entry, change, { id, object, rules })?.why;
   }
   const rule = findAllowRule(entry, { id, path, git: object.git }, rules);
   if (rule !== undefined) return nameAllowRule(rule);
-  return isLeft(place, rules) ? undefined : inferAllowance(entry, change.path, { object, rules });
+  return isUnenforced(location, rules)
+    ? undefined
+    : inferAllowance(entry, change.path, { object, rules });
 }
 
 /**
  * Any manager may own an unmanaged path. Lockstep gives up its own ownership before the next apply.
  */
-function explainHolder(
-  release: ReleasedPath,
-  standing: Standing,
+function explainUnmanagedOwner(
+  release: UnmanagedPath,
+  standing: ManagerRole,
 ): Pick<OwnerBlame, "standing" | "why"> {
   const end =
     standing === "own" && release.kind !== "copied" ? "; the next sync gives up ownership" : "";
-  return { standing: "released", why: `${explainRelease(release)}${end}` };
+  return { standing: "released", why: `${explainUnmanaged(release)}${end}` };
 }
 
-function explainOwn({ path, isSetByGit }: OwnedPlace): string {
+function explainOwn({ path, isSetByGit }: OwnedField): string {
   if (isSetByAgent(path)) return "Lockstep metadata";
   return isSetByGit ? "from Git" : "Lockstep applied it; Git does not set it";
 }
 
-function isLeft({ id, path }: OwnedPlace, rules: StackRules): boolean {
+function isUnenforced({ id, path }: OwnedField, rules: StackRules): boolean {
   return isNeverTouched(id, path, { revert: rules.revertPaths, labels: rules.skipLabels });
 }
 
-function explainForeign({ isSetByGit, hasOwn }: OwnedPlace): string {
+function explainForeign({ isSetByGit, hasOwn }: OwnedField): string {
   if (!isSetByGit) return "foreign: Git does not set it";
   return hasOwn ? "foreign, with the same value as Git" : "foreign: Git sets it";
 }
@@ -258,25 +260,25 @@ function explainForeign({ isSetByGit, hasOwn }: OwnedPlace): string {
  *
  * @param owned The union of all managers' fields.
  */
-function findUnownedReleases(
-  git: GitGround,
+function findUnownedUnmanagedPaths(
+  git: GitState,
   input: BlameInput,
   owned: FieldSet,
 ): readonly UnownedBlame[] {
   const { id, live, secrets } = input;
   const how = { released: git.released, shape: shapeOf([owned]), choose: () => undefined };
-  return replaceReleased(git.intent, how)
+  return replaceUnmanaged(git.desired, how)
     .places.filter(({ path }) => !ownsPath(owned, path, owned))
     .map(({ path, value: wanted, by }) => {
       const text = formatPath(path);
-      const place = { id, path: text, isSensitive: holdsSecrets(input) };
+      const location = { id, path: text, isSensitive: holdsSecrets(input) };
       const value = valueIn(live, path);
       return {
         path: showPath(text),
         where: readablePath(showPath(text)),
-        value: redactValue(place, secrets?.maskPasted(value, wanted) ?? value),
-        desired: redactValue(place, wanted),
-        why: explainRelease(by),
+        value: redactValue(location, secrets?.maskPasted(value, wanted) ?? value),
+        desired: redactValue(location, wanted),
+        why: explainUnmanaged(by),
       };
     });
 }

@@ -14,7 +14,7 @@ import type { Condition } from "../plan/model/plan.ts";
 import type { Blocker } from "../rollout/verdict.ts";
 
 /** Redacts a blocker, and keeps its `since` from the previous status. `now` is RFC 3339. */
-export function sinceBlocker(
+export function toBlockerStatus(
   blocker: Blocker,
   before: ObjectStatus | undefined,
   now: string,
@@ -27,7 +27,7 @@ export function sinceBlocker(
 }
 
 /** Redacts a condition, and keeps its `since` from the previous status. */
-export function sinceCondition(
+export function toConditionStatus(
   condition: Condition,
   before: ObjectStatus | undefined,
   now: string,
@@ -37,21 +37,21 @@ export function sinceCondition(
 }
 
 /** Returns the unresolved drift, followed by a bounded history of resolved drift, newest first. */
-export function keepAnswered(
+export function withDriftHistory(
   previous: readonly DriftStatus[],
   current: readonly DriftStatus[],
 ): readonly DriftStatus[] {
   const present = new Set(current.map(driftIdentity));
-  const kept = previous.filter((each) => isPast(each) && !present.has(driftIdentity(each)));
-  const reverted = [...current.filter(isPast), ...kept].slice(0, DRIFTS_KEPT_MAX);
-  return [...current.filter((each) => !isPast(each)), ...reverted];
+  const kept = previous.filter((each) => isResolved(each) && !present.has(driftIdentity(each)));
+  const reverted = [...current.filter(isResolved), ...kept].slice(0, DRIFTS_KEPT_MAX);
+  return [...current.filter((each) => !isResolved(each)), ...reverted];
 }
 
 /**
  * Whether a write reverted the drift or deliberately left it to another owner, so that no later
  * pass finds it again.
  */
-export function isPast({ action, class: kind }: DriftStatus): boolean {
+export function isResolved({ action, class: kind }: DriftStatus): boolean {
   return action === "reverted" || (action === "ignored" && kind === "coowned");
 }
 
@@ -61,24 +61,24 @@ export function isPast({ action, class: kind }: DriftStatus): boolean {
  *
  * @param current The drift that this pass found or could not check.
  */
-export function findStanding(
+export function findStillContested(
   previous: readonly DriftStatus[],
   current: readonly DriftStatus[],
   fights: readonly FightStatus[],
 ): readonly DriftStatus[] {
   const contested = fights.filter((each) => each.contested);
   if (contested.length === 0) return [];
-  const places = new Set(contested.map(placeOf));
-  const found = new Set(current.map(placeOf));
+  const contestedFields = new Set(contested.map(fieldKey));
+  const found = new Set(current.map(fieldKey));
   const foundIds = new Set(current.map(({ id }) => id));
   return previous
-    .filter((each) => each.action === "contested" && !found.has(placeOf(each)))
+    .filter((each) => each.action === "contested" && !found.has(fieldKey(each)))
     .filter(
       (each) =>
-        places.has(placeOf(each)) ||
+        contestedFields.has(fieldKey(each)) ||
         // In a fight over the whole object, the fields differ from round to round, so keep those of
         // the last round.
-        (places.has(placeOf({ id: each.id, path: "" })) && !foundIds.has(each.id)),
+        (contestedFields.has(fieldKey({ id: each.id, path: "" })) && !foundIds.has(each.id)),
     )
     .map(withoutRevertTime);
 }
@@ -86,13 +86,13 @@ export function findStanding(
 /** Adds the time of the next revert to contested drift. */
 export function addRevertTime(drift: DriftStatus, fights: readonly FightStatus[]): DriftStatus {
   if (drift.action !== "contested") return drift;
-  const own = fights.find((each) => placeOf(each) === placeOf(drift));
+  const own = fights.find((each) => fieldKey(each) === fieldKey(drift));
   const whole = fights.find((each) => each.id === drift.id && each.path === "");
   const nextRevertAt = (own?.contested === true ? own : whole)?.nextRevertAt;
   return nextRevertAt === undefined ? drift : { ...drift, nextRevertAt };
 }
 
-function placeOf({ id, path }: Pick<DriftStatus, "id" | "path">): string {
+function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${id}\n${path}`;
 }
 
@@ -100,8 +100,8 @@ function placeOf({ id, path }: Pick<DriftStatus, "id" | "path">): string {
  * When each unresolved drift was first seen, by identity. Drift that recurs after a revert counts
  * as new.
  */
-export function findSeen({ drift }: StackStatus): ReadonlyMap<string, string> {
-  const present = drift.filter((each) => !isPast(each));
+export function findFirstSeenTimes({ drift }: StackStatus): ReadonlyMap<string, string> {
+  const present = drift.filter((each) => !isResolved(each));
   return new Map(
     present.flatMap((each): [string, string][] =>
       each.seenAt === undefined ? [] : [[driftIdentity(each), each.seenAt]],

@@ -26,7 +26,7 @@ export function isAtRest(status: StackStatus): boolean {
   );
   if (isReverting) return false;
   const moving = withoutReady(status.objects).filter(
-    (each) => !isEnded(each) && !refused.has(each.id),
+    (each) => !hasEnded(each) && !refused.has(each.id),
   );
   return moving.every(({ blockers }) => blockers.length > 0) && areAllStuck(moving, status);
 }
@@ -35,21 +35,21 @@ export function isAtRest(status: StackStatus): boolean {
 function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
   const targets = new Set(held.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
   const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
-  const left = new Map(held.map((each) => [each.id, each]));
-  const others: Others = {
-    isResting: (id) => !left.has(id) && byId().has(id),
+  const undecided = new Map(held.map((each) => [each.id, each]));
+  const targetStates: TargetStates = {
+    isResting: (id) => !undecided.has(id) && byId().has(id),
     isReady: (id) => byId().get(id)?.phase === "Ready",
   };
-  for (let size = -1; size !== left.size; ) {
-    size = left.size;
-    for (const [id, each] of left) if (isHeldBehind(each, others)) left.delete(id);
+  for (let size = -1; size !== undecided.size; ) {
+    size = undecided.size;
+    for (const [id, each] of undecided) if (isHeldBehind(each, targetStates)) undecided.delete(id);
   }
-  return left.size === 0;
+  return undecided.size === 0;
 }
 
-function isEnded(object: ObjectStatus): boolean {
-  const isStill = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
-  const isEnd = isStill && !isToRestart(object);
+function hasEnded(object: ObjectStatus): boolean {
+  const isFinalPhase = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
+  const isEnd = isFinalPhase && !willRestart(object);
   return isEnd || isOnlyObserved(object) || isDeadlocked(object);
 }
 
@@ -61,7 +61,7 @@ function isDeadlocked({ conditions }: ObjectStatus): boolean {
  * A Secret or ConfigMap that keeps changing causes endless restarts, so slowed restarts are not
  * waited for.
  */
-function isToRestart(object: ObjectStatus): boolean {
+function willRestart(object: ObjectStatus): boolean {
   return awaitsRestart(object) && !object.conditions.some(({ type }) => type === "RestartsSlowed");
 }
 
@@ -70,23 +70,29 @@ function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
   return mode === "observe" && (phase === "Pending" || phase === "DelayingChanges");
 }
 
-interface Others {
+interface TargetStates {
   isResting(id: string): boolean;
   isReady(id: string): boolean;
 }
 
 /** One permanently closed gate is enough to keep an object held. */
-function isHeldBehind(object: ObjectStatus, others: Others): boolean {
-  return object.blockers.some((blocker) => isStuck(object, blocker, others));
+function isHeldBehind(object: ObjectStatus, targetStates: TargetStates): boolean {
+  return object.blockers.some((blocker) => isStuck(object, blocker, targetStates));
 }
 
-function isStuck(object: ObjectStatus, blocker: BlockerStatus, others: Others): boolean {
+function isStuck(
+  object: ObjectStatus,
+  blocker: BlockerStatus,
+  targetStates: TargetStates,
+): boolean {
   // The server is about to serve the kind of a CRD that is ready.
-  const isComing =
-    blocker.reason === "NotServed" && blocker.to !== object.id && others.isReady(blocker.to);
-  if (isComing) return false;
+  const isAboutToBeServed =
+    blocker.reason === "NotServed" && blocker.to !== object.id && targetStates.isReady(blocker.to);
+  if (isAboutToBeServed) return false;
   if (blocker.reason === "Unreadable" && isDenial(blocker.have)) return true;
   if (blocker.reason === "Unreadable" && blocker.origin === STACK_ORIGIN) return true;
   const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
-  return (isOwn && reasonInfo(blocker.reason).endsBy === "user") || others.isResting(blocker.to);
+  return (
+    (isOwn && reasonInfo(blocker.reason).endsBy === "user") || targetStates.isResting(blocker.to)
+  );
 }

@@ -5,7 +5,7 @@ import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { findChangedObjects, isOff } from "../documents/status-predicates.ts";
 import { explainCause } from "../messages/blockers.ts";
 import { explainEdit, explainFight } from "../messages/drift.ts";
-import { describeProblem } from "../messages/errors.ts";
+import { describeValidationError } from "../messages/errors.ts";
 import { emptyStatus } from "./empty-status.ts";
 
 /** Together these stay below the 4,000 characters at which Slack splits a message, and with it a code block. */
@@ -81,7 +81,9 @@ function findRejection({ previous, status }: Pass): readonly Change[] {
   const isKnown = previous.problems.length > 0 && previous.tip === status.tip;
   if (status.problems.length === 0 || isKnown) return [];
   const summary = `rejected commit ${shortCommit(status.tip)}`;
-  return [{ event: "commit-rejected", summary, details: status.problems.map(describeProblem) }];
+  return [
+    { event: "commit-rejected", summary, details: status.problems.map(describeValidationError) },
+  ];
 }
 
 /** Values are left out, since a chat channel has more readers than the drift report. */

@@ -8,26 +8,26 @@ import { maskMessage, withoutSetItem } from "../documents/redaction.ts";
 import type {
   DeclinedStatus,
   DriftStatus,
+  ErrorStatus,
   FightStatus,
   ObjectStatus,
   OrphanStatus,
   PlannedWrite,
   PullRequestStatus,
-  RefusalStatus,
   RestartStatus,
   StackStatus,
   SuspensionStatus,
 } from "../documents/status-document.ts";
 import { isOpen } from "../documents/status-predicates.ts";
 import type { SecretValues } from "../inputs/secret-values.ts";
-import type { LeftOut } from "../manifest/manifest.ts";
+import type { SkippedInput } from "../manifest/manifest.ts";
 import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import { mayDeclareVersion } from "../object/kind-family.ts";
 import { kindKey, type ObjectKey, objectKey } from "../object/object-id.ts";
-import { isReportable, type OfferableDrift, withholdValues } from "../offer/offer.ts";
-import { LOST_RACES_MAX, type WriteRefusal } from "../plan/model/look.ts";
+import { isReportable, type ProposalCandidate, withholdValues } from "../offer/offer.ts";
+import { CONFLICTS_MAX, type WriteError } from "../plan/model/look.ts";
 import {
-  isOfNoChange,
+  keepsDesiredState,
   listWrites,
   type ObjectPlan,
   type OrphanPlan,
@@ -39,12 +39,12 @@ import { describeLeftOut } from "../report/entries/left-out.ts";
 import { hasStatus } from "../rollout/status.ts";
 import {
   addRevertTime,
-  findSeen,
-  findStanding,
-  isPast,
-  keepAnswered,
-  sinceBlocker,
-  sinceCondition,
+  findFirstSeenTimes,
+  findStillContested,
+  isResolved,
+  toBlockerStatus,
+  toConditionStatus,
+  withDriftHistory,
 } from "./history.ts";
 import { ObjectStatuses, type ObjectSummary } from "./object-statuses.ts";
 
@@ -54,9 +54,9 @@ export type StepResult =
   | { readonly kind: "written" | "deleted" | "skipped"; readonly object?: JsonObject | undefined }
   /** `isHalfDone`: the ownership transfer succeeded before the apply failed. */
   | { readonly kind: "conflict"; readonly isHalfDone?: boolean }
-  | { readonly kind: "refused"; readonly refusal: WriteRefusal; readonly isHalfDone?: boolean };
+  | { readonly kind: "refused"; readonly refusal: WriteError; readonly isHalfDone?: boolean };
 
-export interface PassRecord {
+export interface PassResult {
   readonly plan: Plan;
   /** Empty for a preview. */
   readonly results: ReadonlyMap<ObjectKey, StepResult>;
@@ -70,10 +70,10 @@ export interface PassRecord {
   readonly tip: string;
   readonly problems: readonly Problem[];
   readonly lints: readonly { readonly where: string; readonly what: string }[];
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly SkippedInput[];
   readonly suspension?: SuspensionStatus | undefined;
   /** Errors of the whole stack, from the repository or the cluster. */
-  readonly refusals: readonly RefusalStatus[];
+  readonly refusals: readonly ErrorStatus[];
   readonly pullRequest?: PullRequestStatus | undefined;
   /** Changes that users declined in a pull request. */
   readonly declined?: readonly DeclinedStatus[];
@@ -102,7 +102,7 @@ export interface PassSummary extends Pick<ObjectSummary, "positions"> {
    * The entries of `drift` that may appear in a pull request. Their values are unredacted or
    * withheld.
    */
-  readonly found: readonly OfferableDrift[];
+  readonly found: readonly ProposalCandidate[];
   /** The objects that were checked. All of their reportable drift is in `found`. */
   readonly judged: Pick<ReadonlySet<string>, "has">;
 }
@@ -111,7 +111,7 @@ export interface PassSummary extends Pick<ObjectSummary, "positions"> {
 export class StatusSummarizer {
   readonly #objects = new ObjectStatuses();
 
-  summarize(record: PassRecord): PassSummary {
+  summarize(record: PassResult): PassSummary {
     const objects = this.#objects.update(
       record.plan.objects,
       record.previous.objects,
@@ -122,15 +122,15 @@ export class StatusSummarizer {
 }
 
 function summarizeStack(
-  record: PassRecord,
+  record: PassResult,
   { objects, positions, areSettled }: ObjectSummary,
 ): PassSummary {
   const { declined = [] } = record;
-  const seen = findSeen(record.previous);
+  const seen = findFirstSeenTimes(record.previous);
   const drift = record.plan.active.flatMap((each) => driftsOf(each, record, seen));
-  const present = [...drift, ...findUnjudged(record)];
-  const standing = findStanding(record.previous.drift, present, record.fights);
-  const refused = record.plan.active.flatMap((each) => refusalOf(each, record));
+  const present = [...drift, ...findUncheckedDrift(record)];
+  const standing = findStillContested(record.previous.drift, present, record.fights);
+  const refused = record.plan.active.flatMap((each) => errorsOf(each, record));
   const refusals = withDenials([...record.refusals, ...refused], record.plan.active).map(
     maskMessage,
   );
@@ -142,12 +142,12 @@ function summarizeStack(
       record.problems.length === 0 &&
       refusals.length === 0 &&
       areSettled &&
-      record.plan.active.every((each) => !each.isUnsettled && hasNothingToDo(each, record)) &&
+      record.plan.active.every((each) => !each.isDriftUnknown && hasNothingToDo(each, record)) &&
       !drift.some(isOpen) &&
       record.plan.orphans.every(({ action }) => action === "keep"),
     writes: record.writes,
     objects,
-    drift: keepAnswered(record.previous.drift, [...present, ...standing]),
+    drift: withDriftHistory(record.previous.drift, [...present, ...standing]),
     fights: record.fights.map((each) => maskFight(each, record)),
     orphans: record.plan.orphans.map((each) => summarizeOrphan(each, record)),
     cycles: record.cycles,
@@ -161,33 +161,33 @@ function summarizeStack(
     ...(record.suspension === undefined ? {} : { suspended: record.suspension }),
   };
   const judged = record.plan.active.filter((each) => !isDeferred(each, record));
-  const unjudged = new Set<string>(
+  const unchecked = new Set<string>(
     record.plan.active
-      .filter((each) => each.isUnsettled || isDeferred(each, record))
+      .filter((each) => each.isDriftUnknown || isDeferred(each, record))
       .map(({ ref }) => objectKey(ref.id)),
   );
-  const told = judged.flatMap((each) => driftsOf(each, record, seen));
+  const described = judged.flatMap((each) => driftsOf(each, record, seen));
   return {
     status,
-    drift: told.map(withoutRevertTime),
+    drift: described.map(withoutRevertTime),
     standing,
-    found: judged.flatMap((each) => foundOf(each, record)),
+    found: judged.flatMap((each) => proposalCandidatesOf(each, record)),
     positions,
-    judged: { has: (id) => positions.has(id) && !unjudged.has(id) },
+    judged: { has: (id) => positions.has(id) && !unchecked.has(id) },
   };
 }
 
-function maskFight(fight: FightStatus, { secrets }: PassRecord): FightStatus {
+function maskFight(fight: FightStatus, { secrets }: PassResult): FightStatus {
   const { allow: _, ...rest } = fight;
   const path = secrets?.maskPath(fight.path) ?? fight.path;
   return path === fight.path ? fight : { ...rest, path };
 }
 
-function isDeferred(plan: ObjectPlan, record: PassRecord): boolean {
-  return plan.waitsForLook || isSoonDone(plan, record);
+function isDeferred(plan: ObjectPlan, record: PassResult): boolean {
+  return plan.waitsForNextPass || isRetriedSoon(plan, record);
 }
 
-function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
+function summarizeOrphan(orphan: OrphanPlan, record: PassResult): OrphanStatus {
   const { ref, action, reason, confirm, ownMode } = orphan;
   const id = objectKey(ref.id);
   const mode = ownMode === undefined || ownMode === "none" ? {} : { mode: ownMode };
@@ -222,7 +222,7 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
 
 function markOf({
   unappliedMark,
-}: Pick<ObjectPlan["learned"], "unappliedMark">): Pick<ObjectStatus, "unappliedMark"> {
+}: Pick<ObjectPlan["nextHistory"], "unappliedMark">): Pick<ObjectStatus, "unappliedMark"> {
   return unappliedMark === undefined ? {} : { unappliedMark };
 }
 
@@ -232,7 +232,7 @@ function markOf({
  */
 function describeWrites(
   plan: ObjectPlan | OrphanPlan,
-  { results, suspension }: PassRecord,
+  { results, suspension }: PassResult,
 ): Pick<ObjectStatus, "writes"> {
   const isSent = suspension === undefined && !results.has(objectKey(plan.ref.id));
   const answers: readonly PlannedWrite[] =
@@ -244,7 +244,7 @@ function describeWrites(
 /** Only a preview makes the dry run that shows whether pods restart. */
 function describeRestart(
   { restartsPods }: ObjectPlan,
-  { isPreview }: PassRecord,
+  { isPreview }: PassResult,
 ): Pick<ObjectStatus, "restartsPods"> {
   return isPreview === true && restartsPods !== undefined ? { restartsPods } : {};
 }
@@ -263,7 +263,7 @@ function describeHeldDiff({
 function summarizeObject(
   plan: ObjectPlan,
   before: ObjectStatus | undefined,
-  record: PassRecord,
+  record: PassResult,
 ): ObjectStatus {
   const id = objectKey(plan.ref.id);
   const status: ObjectStatus = {
@@ -274,11 +274,11 @@ function summarizeObject(
     ...describeWrites(plan, record),
     ...describeRestart(plan, record),
     ...describeHeldDiff(plan),
-    conditions: plan.conditions.map((each) => sinceCondition(each, before, record.now)),
+    conditions: plan.conditions.map((each) => toConditionStatus(each, before, record.now)),
     version: { declared: plan.version.declared ?? null, running: plan.version.running },
-    blockers: plan.blockers.map((each) => sinceBlocker(each, before, record.now)),
-    ...describeTreatment(plan),
-    ...markOf(plan.learned),
+    blockers: plan.blockers.map((each) => toBlockerStatus(each, before, record.now)),
+    ...describeHandling(plan),
+    ...markOf(plan.nextHistory),
     appliedRevision: appliedRevisionOf(plan, record),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: maskMessage(plan.cause) }),
@@ -288,7 +288,7 @@ function summarizeObject(
 }
 
 /** An object that was deleted for a recreate has no applied revision. */
-function appliedRevisionOf(plan: ObjectPlan, record: PassRecord): string {
+function appliedRevisionOf(plan: ObjectPlan, record: PassResult): string {
   const result = resultOf(plan, record)?.kind;
   if (result === "deleted") return "";
   return result === "written" && plan.step !== undefined
@@ -299,16 +299,16 @@ function appliedRevisionOf(plan: ObjectPlan, record: PassRecord): string {
 /**
  * A written change is rolling out. In a suspended stack it stays pending, because it is not sent.
  */
-function phaseOf(plan: ObjectPlan, record: PassRecord): ObjectStatus["phase"] {
+function phaseOf(plan: ObjectPlan, record: PassResult): ObjectStatus["phase"] {
   const { step } = plan;
   if (step === undefined) return plan.phase;
-  if (isOfNoChange(step)) return startsRollout(plan, record) ? "ApplyingChanges" : plan.phase;
+  if (keepsDesiredState(step)) return startsRollout(plan, record) ? "ApplyingChanges" : plan.phase;
   if (record.suspension !== undefined) return "Pending";
   return resultOf(plan, record)?.kind === "written" ? "ApplyingChanges" : plan.phase;
 }
 
 /** Whether a revert changed the spec of a ready object that has a controller. Its health was judged before that write. */
-function startsRollout(plan: ObjectPlan, record: PassRecord): boolean {
+function startsRollout(plan: ObjectPlan, record: PassResult): boolean {
   const result = resultOf(plan, record);
   const written = result?.kind === "written" ? result.object : undefined;
   if (written === undefined || plan.phase !== "Ready" || !hasStatus(written)) return false;
@@ -320,28 +320,28 @@ function startsRollout(plan: ObjectPlan, record: PassRecord): boolean {
 
 function driftsOf(
   plan: ObjectPlan,
-  record: PassRecord,
+  record: PassResult,
   seen: ReadonlyMap<string, string>,
 ): DriftStatus[] {
   return plan.drifts.map((planned) => {
     const action = actionOf(planned, plan, record);
     const shown = withoutPasted(planned, record);
-    const told = describeDrift(shown.drift, { ...shown, action });
+    const described = describeDrift(shown.drift, { ...shown, action });
     const isRolled = action === "reverted" && planned.rollsPods === true;
-    const drift: DriftStatus = isRolled ? { ...told, rollsPods: true } : told;
+    const drift: DriftStatus = isRolled ? { ...described, rollsPods: true } : described;
     const seenAt = seen.get(driftIdentity(drift)) ?? record.now;
     return addRevertTime({ ...drift, seenAt }, record.fights);
   });
 }
 
 /** Checks for pasted secrets before the value is truncated. */
-function withoutPasted(planned: PlannedDrift, { secrets }: PassRecord): PlannedDrift {
+function withoutPasted(planned: PlannedDrift, { secrets }: PassResult): PlannedDrift {
   const { drift } = planned;
   if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
   return { ...planned, drift: { ...drift, path: withoutSetItem(drift.path), live: WITHHELD } };
 }
 
-function foundOf(plan: ObjectPlan, record: PassRecord): readonly OfferableDrift[] {
+function proposalCandidatesOf(plan: ObjectPlan, record: PassResult): readonly ProposalCandidate[] {
   return plan.drifts
     .filter(({ drift }) => isReportable(drift))
     .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, record) }));
@@ -351,10 +351,10 @@ function foundOf(plan: ObjectPlan, record: PassRecord): readonly OfferableDrift[
  * Whether the step was skipped or conflicted, and the next pass retries it. Repeated conflicts stop
  * counting.
  */
-function isSoonDone(plan: ObjectPlan, record: PassRecord): boolean {
+function isRetriedSoon(plan: ObjectPlan, record: PassResult): boolean {
   const result = resultOf(plan, record);
   if (result?.kind === "skipped") return true;
-  return result?.kind === "conflict" && plan.learned.lostRaces < LOST_RACES_MAX;
+  return result?.kind === "conflict" && plan.nextHistory.conflictCount < CONFLICTS_MAX;
 }
 
 /**
@@ -363,7 +363,7 @@ function isSoonDone(plan: ObjectPlan, record: PassRecord): boolean {
 function actionOf(
   planned: PlannedDrift,
   plan: ObjectPlan,
-  record: PassRecord,
+  record: PassResult,
 ): PlannedDrift["action"] {
   if (planned.action === "contested") return actionOfContested(record);
   if (planned.action !== "reverted" || record.results.size === 0) return planned.action;
@@ -375,16 +375,16 @@ function actionOf(
 /**
  * A suspended stack schedules no reverts. Its preview shows what a sync would do after a resume.
  */
-function actionOfContested({ isPreview, suspension }: PassRecord): PlannedDrift["action"] {
+function actionOfContested({ isPreview, suspension }: PassResult): PlannedDrift["action"] {
   if (suspension === undefined) return "contested";
   return isPreview === true ? "reverted" : "open";
 }
 
 /** A missing permission is an error that names the rule. It is reported once, however many objects it holds. */
 function withDenials(
-  refusals: readonly RefusalStatus[],
+  refusals: readonly ErrorStatus[],
   plans: readonly ObjectPlan[],
-): readonly RefusalStatus[] {
+): readonly ErrorStatus[] {
   const all = [...refusals];
   const reported = new Set(all.map(({ message }) => message));
   for (const { ref, blockers } of plans) {
@@ -397,31 +397,31 @@ function withDenials(
   return all.map((each) => ({ ...each, message: withMissingRule(each.message) }));
 }
 
-function refusalOf(plan: ObjectPlan, record: PassRecord): RefusalStatus[] {
+function errorsOf(plan: ObjectPlan, record: PassResult): ErrorStatus[] {
   const result = resultOf(plan, record);
   const refusal = result?.kind === "refused" ? result.refusal : plan.refusal;
   if (refusal === undefined || result?.kind === "written") return [];
   return [{ id: objectKey(plan.ref.id), code: refusal.code, message: refusal.message }];
 }
 
-function resultOf(plan: ObjectPlan, record: PassRecord): StepResult | undefined {
+function resultOf(plan: ObjectPlan, record: PassResult): StepResult | undefined {
   return record.results.size === 0 ? undefined : record.results.get(objectKey(plan.ref.id));
 }
 
 /** A write that a preview only plans still counts as work to do. */
-function hasNothingToDo(plan: ObjectPlan, record: PassRecord): boolean {
-  const isHeard =
+function hasNothingToDo(plan: ObjectPlan, record: PassResult): boolean {
+  const isAcknowledged =
     plan.answer === undefined || record.answers?.get(objectKey(plan.ref.id))?.kind === "written";
-  return isHeard && (plan.step === undefined || resultOf(plan, record)?.kind === "written");
+  return isAcknowledged && (plan.step === undefined || resultOf(plan, record)?.kind === "written");
 }
 
 /** Keeps the unresolved drift of objects that this pass could not check. */
-function findUnjudged({ plan, previous }: PassRecord): readonly DriftStatus[] {
+function findUncheckedDrift({ plan, previous }: PassResult): readonly DriftStatus[] {
   const unsettled = new Set<string>(
-    plan.active.flatMap((each) => (each.isUnsettled ? [objectKey(each.ref.id)] : [])),
+    plan.active.flatMap((each) => (each.isDriftUnknown ? [objectKey(each.ref.id)] : [])),
   );
   if (unsettled.size === 0) return [];
-  return previous.drift.filter((each) => unsettled.has(each.id) && !isPast(each));
+  return previous.drift.filter((each) => unsettled.has(each.id) && !isResolved(each));
 }
 
 const RESTARTS_MAX = 20;
@@ -432,7 +432,7 @@ function summarizeRestarts({
   results,
   previous,
   now,
-}: PassRecord): Pick<StackStatus, "restarts"> {
+}: PassResult): Pick<StackStatus, "restarts"> {
   const written = plan.active.flatMap(({ ref, step }) => {
     const consumer = objectKey(ref.id);
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];
@@ -453,7 +453,7 @@ function summarizeRestarts({
  * The fields for anything but the default handling: a mode, a skip, or paths that the step stops
  * managing.
  */
-function describeTreatment({
+function describeHandling({
   mode,
   skip,
   step,

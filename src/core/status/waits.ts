@@ -1,24 +1,24 @@
-import type { LeftPlaces } from "../drift/fights/summary.ts";
+import type { UnenforcedPaths } from "../drift/fights/summary.ts";
 import { textAt } from "../object/json.ts";
 import { type ObjectId, type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
-import { isOfSibling, keysOf, type Look } from "../plan/model/look.ts";
+import { belongsToStack, keysOf, type Snapshot } from "../plan/model/look.ts";
 import type { Plan } from "../plan/model/plan.ts";
 
 /**
  * The other stacks that this one waits for, because they use one of its orphans or their objects
  * block one of its writes.
  */
-export function findAwaited(plan: Plan, { siblings }: Look): ReadonlySet<string> {
+export function findAwaitedStacks(plan: Plan, { siblings }: Snapshot): ReadonlySet<string> {
   const blocking = siblings.length === 0 ? [] : [...findBlocking(plan).keys()];
-  const above = siblings.filter((sibling) =>
+  const blockingStacks = siblings.filter((sibling) =>
     blocking.some((key) => {
       const reading = sibling.readings?.get(key);
-      return reading !== undefined && isOfSibling(reading.object, sibling);
+      return reading !== undefined && belongsToStack(reading.object, sibling);
     }),
   );
   return new Set([
     ...plan.orphans.flatMap(({ behind }) => behind),
-    ...above.map(({ name }) => name),
+    ...blockingStacks.map(({ name }) => name),
   ]);
 }
 
@@ -26,12 +26,14 @@ export function findAwaited(plan: Plan, { siblings }: Look): ReadonlySet<string>
  * The unmanaged objects that block a write. The agent watches them by name, so that it need not
  * poll.
  */
-export function findHolders(plan: Plan, look: Look): readonly ObjectRef[] {
+export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly ObjectRef[] {
   return [...findBlocking(plan)]
     .filter(
-      ([key]) => isOutsider(key, look) && !look.memos.call(keysOf, look.desired.manifests).has(key),
+      ([key]) =>
+        isUnmanaged(key, snapshot) &&
+        !snapshot.memos.call(keysOf, snapshot.desired.manifests).has(key),
     )
-    .flatMap(([, id]) => refOf(id, look) ?? []);
+    .flatMap(([, id]) => refOf(id, snapshot) ?? []);
 }
 
 /**
@@ -44,11 +46,11 @@ function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
   return new Map([...ids].map((id) => [objectKey(id), id]));
 }
 
-function isOutsider(key: ObjectKey, { members, siblings }: Look): boolean {
+function isUnmanaged(key: ObjectKey, { members, siblings }: Snapshot): boolean {
   return !members.has(key) && !siblings.some(({ readings }) => readings?.has(key) === true);
 }
 
-function refOf(id: ObjectId, { readings }: Look): ObjectRef | undefined {
+function refOf(id: ObjectId, { readings }: Snapshot): ObjectRef | undefined {
   const apiVersion = textAt(readings.get(objectKey(id))?.object, "apiVersion");
   return apiVersion === undefined ? undefined : { id, apiVersion };
 }
@@ -57,7 +59,10 @@ function refOf(id: ObjectId, { readings }: Look): ObjectRef | undefined {
  * The fought-over paths that are no longer reverted, by object key. For an orphan, that is the
  * whole object.
  */
-export function findLeftFights({ active, orphans }: Plan): ReadonlyMap<string, LeftPlaces> {
+export function findUnenforcedFights({
+  active,
+  orphans,
+}: Plan): ReadonlyMap<string, UnenforcedPaths> {
   return new Map([
     ...active
       .filter(({ left }) => left.size > 0)
@@ -66,4 +71,4 @@ export function findLeftFights({ active, orphans }: Plan): ReadonlyMap<string, L
   ]);
 }
 
-const DROPPED: LeftPlaces = new Map([["", "removed from Git"]]);
+const DROPPED: UnenforcedPaths = new Map([["", "removed from Git"]]);

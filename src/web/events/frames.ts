@@ -53,42 +53,42 @@ export function openFrameSeries(read: () => PageDocument, startedAtMs: number): 
  */
 export function shrinkFrame(before: PageNode, next: PageNode): PageNode {
   const known = new Map<string, PageNode>();
-  noteIdentified(before, { known, parent: "" });
+  indexById(before, { known, parent: "" });
   return shrinkNode(next, { known, parent: "" });
 }
 
-interface Shrinking {
+interface ShrinkContext {
   /** The elements of the previous frame, by parent id and id. */
   readonly known: Map<string, PageNode>;
   /** The `id` of the nearest ancestor that has one. */
   readonly parent: string;
 }
 
-function noteIdentified(node: PageNode, shrinking: Shrinking): void {
-  const { known, parent } = shrinking;
+function indexById(node: PageNode, context: ShrinkContext): void {
+  const { known, parent } = context;
   const { id } = node.attributes;
-  if (id !== undefined) known.set(placeOf(parent, id), node);
+  if (id !== undefined) known.set(nodeKey(parent, id), node);
   for (const child of node.children) {
-    if (isNode(child)) noteIdentified(child, { known, parent: id ?? parent });
+    if (isNode(child)) indexById(child, { known, parent: id ?? parent });
   }
 }
 
-function shrinkNode(node: PageNode, { known, parent }: Shrinking): PageNode {
+function shrinkNode(node: PageNode, { known, parent }: ShrinkContext): PageNode {
   const below = { known, parent: node.attributes["id"] ?? parent };
   return { ...node, children: node.children.map((child) => shrinkChild(child, below)) };
 }
 
-function shrinkChild(child: PageChild, shrinking: Shrinking): PageChild {
+function shrinkChild(child: PageChild, context: ShrinkContext): PageChild {
   if (!isNode(child)) return child;
   const { id } = child.attributes;
-  const { known, parent } = shrinking;
-  if (id === undefined) return shrinkNode(child, shrinking);
-  const before = known.get(placeOf(parent, id));
-  if (before === undefined || !dequal(before, child)) return shrinkNode(child, shrinking);
+  const { known, parent } = context;
+  if (id === undefined) return shrinkNode(child, context);
+  const before = known.get(nodeKey(parent, id));
+  if (before === undefined || !dequal(before, child)) return shrinkNode(child, context);
   return { kept: id };
 }
 
-function placeOf(parent: string, id: string): string {
+function nodeKey(parent: string, id: string): string {
   return `${parent} ${id}`;
 }
 

@@ -3,19 +3,19 @@ import { once } from "../../core/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
 import { type Frame, type FrameSeries, shrinkFrame } from "./frames.ts";
 
-const PACE = {
+const TIMING = {
   /** Changes within this time are sent as one frame. */
   coalesceMs: 250,
   /** A client that receives nothing for longer assumes that the connection is lost. */
-  beatMs: 10_000,
-  lifeMs: 15 * 60_000,
+  heartbeatMs: 10_000,
+  streamLifetimeMs: 15 * 60_000,
   readersMax: 20,
 } as const;
 
 /** The longest delay between frames of a large page. */
-const REST_MS_MAX = 5_000;
+const FRAME_DELAY_MS_MAX = 5_000;
 
-export type HubPace = { readonly [Key in keyof typeof PACE]: number };
+export type HubTiming = { readonly [Key in keyof typeof TIMING]: number };
 
 interface HubOptions {
   readonly series: FrameSeries;
@@ -23,19 +23,19 @@ interface HubOptions {
   readonly watch: (onChange: () => void) => () => void;
   /** Epoch milliseconds. */
   readonly now: () => number;
-  readonly pace: Partial<HubPace>;
+  readonly pace: Partial<HubTiming>;
 }
 
 /** Sends frames to all open pages as server-sent events, and owns their connections. */
 export class EventHub {
   readonly #series: FrameSeries;
   readonly #now: () => number;
-  readonly #pace: HubPace;
+  readonly #timing: HubTiming;
   readonly #readers = new Set<EventReader>();
   readonly #stopWatching: () => void;
   /** Neither timer keeps the process alive. */
   #frameTimer: NodeJS.Timeout | undefined;
-  #beatTimer: NodeJS.Timeout | undefined;
+  #heartbeatTimer: NodeJS.Timeout | undefined;
   #isStale = false;
   /** How long the last frame took, in milliseconds. */
   #costMs = 0;
@@ -43,7 +43,7 @@ export class EventHub {
   constructor({ series, watch, now, pace }: HubOptions) {
     this.#series = series;
     this.#now = now;
-    this.#pace = { ...PACE, ...pace };
+    this.#timing = { ...TIMING, ...pace };
     this.#stopWatching = watch(() => {
       this.#isStale = true;
       if (this.#readers.size > 0) this.#refreshSoon();
@@ -57,7 +57,7 @@ export class EventHub {
   }
 
   isFull(): boolean {
-    return this.#readers.size >= this.#pace.readersMax;
+    return this.#readers.size >= this.#timing.readersMax;
   }
 
   /**
@@ -68,7 +68,7 @@ export class EventHub {
     const { id } = this.current();
     const reader = openEventReader({
       body,
-      endsAtMs: this.#now() + this.#pace.lifeMs,
+      endsAtMs: this.#now() + this.#timing.streamLifetimeMs,
       knownId,
       newest: () => frameEvents(this.#series.frame(), undefined, this.#now()),
     });
@@ -77,8 +77,11 @@ export class EventHub {
       this.#readers.delete(reader);
       if (this.#readers.size === 0) this.#stopTimers();
     });
-    this.#beatTimer ??= setInterval(() => this.#beat(), this.#pace.beatMs).unref();
-    if (knownId === id) reader.beat(beatEvent(this.#now()), 0);
+    this.#heartbeatTimer ??= setInterval(
+      () => this.#sendHeartbeats(),
+      this.#timing.heartbeatMs,
+    ).unref();
+    if (knownId === id) reader.beat(heartbeatEvent(this.#now()), 0);
     else reader.tell(frameEvents(this.#series.frame(), undefined, this.#now()));
   }
 
@@ -91,16 +94,16 @@ export class EventHub {
 
   #stopTimers(): void {
     clearTimeout(this.#frameTimer);
-    clearInterval(this.#beatTimer);
+    clearInterval(this.#heartbeatTimer);
     this.#frameTimer = undefined;
-    this.#beatTimer = undefined;
+    this.#heartbeatTimer = undefined;
   }
 
   #refreshSoon(): void {
-    const { coalesceMs } = this.#pace;
+    const { coalesceMs } = this.#timing;
     // Rendering a large page may use at most a tenth of the time, so that it does not delay passes.
-    const restMs = Math.min(this.#costMs * 9, REST_MS_MAX);
-    this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, restMs)).unref();
+    const delayMs = Math.min(this.#costMs * 9, FRAME_DELAY_MS_MAX);
+    this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, delayMs)).unref();
   }
 
   #refresh(): void {
@@ -110,18 +113,18 @@ export class EventHub {
     this.#isStale = false;
     const startedAtMs = this.#now();
     const before = this.#series.advance();
-    if (before !== undefined && this.#readers.size > 0) this.#tellAll(before);
+    if (before !== undefined && this.#readers.size > 0) this.#broadcast(before);
     this.#costMs = Math.max(0, this.#now() - startedAtMs);
   }
 
-  #tellAll(before: Frame): void {
+  #broadcast(before: Frame): void {
     const events = frameEvents(this.#series.frame(), before, this.#now());
     for (const reader of this.#readers) reader.tell(events);
   }
 
-  #beat(): void {
+  #sendHeartbeats(): void {
     const nowMs = this.#now();
-    for (const reader of this.#readers) reader.beat(beatEvent(nowMs), nowMs);
+    for (const reader of this.#readers) reader.beat(heartbeatEvent(nowMs), nowMs);
   }
 }
 
@@ -140,7 +143,7 @@ function frameEvent({ id, title }: Frame, main: PageNode, nowMs: number): string
   return `id: ${id}\nevent: frame\ndata: ${JSON.stringify({ title, nowMs, main })}\n\n`;
 }
 
-function beatEvent(nowMs: number): string {
+function heartbeatEvent(nowMs: number): string {
   return `event: beat\ndata: ${JSON.stringify({ nowMs })}\n\n`;
 }
 
@@ -179,11 +182,11 @@ interface ReaderOptions {
 }
 
 /** A client that stays under backpressure for more heartbeats than this is dropped. */
-const MISSED_BEATS_MAX = 3;
+const MISSED_HEARTBEATS_MAX = 3;
 
 export function openEventReader({ body, endsAtMs, knownId, newest }: ReaderOptions): EventReader {
   let frameId = knownId;
-  let missedBeats = 0;
+  let missedHeartbeats = 0;
   let isBehind = false;
   function write(event: string): void {
     if (body.writableEnded || body.destroyed) return;
@@ -197,15 +200,15 @@ export function openEventReader({ body, endsAtMs, knownId, newest }: ReaderOptio
   }
   body.on("drain", () => {
     isBehind = false;
-    missedBeats = 0;
+    missedHeartbeats = 0;
     tell(newest());
   });
   write(RETRY);
   return {
     tell,
     beat(event, nowMs) {
-      if (isBehind) missedBeats += 1;
-      if (missedBeats > MISSED_BEATS_MAX) body.destroy();
+      if (isBehind) missedHeartbeats += 1;
+      if (missedHeartbeats > MISSED_HEARTBEATS_MAX) body.destroy();
       else if (nowMs >= endsAtMs) body.end();
       else if (!isBehind) write(event);
     },

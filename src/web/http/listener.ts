@@ -48,7 +48,7 @@ export async function startListener(options: ListenerOptions): Promise<RunningSe
   limitConnections(server, connectionsMax);
   server.listen({ host: options.listen.host, port: options.listen.port });
   await once(server, "listening").catch((error: unknown) => {
-    throw error instanceof Error ? translate(error, options) : error;
+    throw error instanceof Error ? toListenError(error, options) : error;
   });
   return { port: portOf(server.address()), close: async () => closeServer(server) };
 }
@@ -71,7 +71,7 @@ const CODES: ReadonlyMap<unknown, { readonly code: ListenErrorCode; readonly why
     ["EAI_AGAIN", { code: "no-such-address", why: "the host name does not resolve" }],
   ]);
 
-function translate(error: Error, { listen, key }: ListenerOptions): Error {
+function toListenError(error: Error, { listen, key }: ListenerOptions): Error {
   const known = CODES.get("code" in error ? error.code : undefined);
   if (known === undefined) return error;
   const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
@@ -103,7 +103,7 @@ function limitConnections(server: Server, connectionsMax: number): void {
   /** Oldest first. */
   const waiting = new Set<Socket>();
   /** The number of unanswered requests per socket. A client may pipeline several. */
-  const answered = new WeakMap<Socket, number>();
+  const inFlight = new WeakMap<Socket, number>();
   let count = 0;
   server.on("connection", (socket: Socket) => {
     count += 1;
@@ -124,10 +124,10 @@ function limitConnections(server: Server, connectionsMax: number): void {
       waiting.add(socket);
       request.once("end", () => waiting.delete(socket));
     }
-    answered.set(socket, (answered.get(socket) ?? 0) + 1);
+    inFlight.set(socket, (inFlight.get(socket) ?? 0) + 1);
     response.on("close", () => {
-      const left = (answered.get(socket) ?? 1) - 1;
-      answered.set(socket, left);
+      const left = (inFlight.get(socket) ?? 1) - 1;
+      inFlight.set(socket, left);
       if (left === 0 && !socket.destroyed) waiting.add(socket);
     });
   });

@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
@@ -12,12 +12,12 @@ export const COMMON_HEADERS = {
   "X-Content-Type-Options": "nosniff",
 } as const;
 
-export function textAnswer(status: number, text: string): Answer {
+export function textResponse(status: number, text: string): HttpResponse {
   return { status, contentType: "text/plain; charset=utf-8", body: `${text}\n` };
 }
 
 /** Writes the status and headers of a response whose length is known. */
-export function writeHead(response: ServerResponse, answer: Answer): void {
+export function writeHead(response: ServerResponse, answer: HttpResponse): void {
   response.writeHead(answer.status, {
     "Content-Type": answer.contentType,
     "Content-Length": Buffer.byteLength(answer.body),

@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { type ListenerOptions, type RunningServer, startListener } from "./listener.ts";
-import { type Answer, COMMON_HEADERS, textAnswer, writeHead } from "./response.ts";
+import { COMMON_HEADERS, type HttpResponse, textResponse, writeHead } from "./response.ts";
 
 /** `open` receives the body stream after the headers are sent, and must end or destroy it. */
-export interface Streaming {
+export interface StreamingResponse {
   readonly contentType: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly open: (body: Writable) => void;
@@ -21,7 +21,7 @@ export interface Request {
 
 export interface ServerOptions extends Pick<ListenerOptions, "listen" | "key"> {
   /** Answers a GET or HEAD request. */
-  readonly answer: (request: Request) => Answer | Streaming | Promise<Answer>;
+  readonly answer: (request: Request) => HttpResponse | StreamingResponse | Promise<HttpResponse>;
 }
 
 /** Listens for GET and HEAD requests. Throws `ListenError`. */
@@ -38,16 +38,16 @@ async function respond(
   answer: ServerOptions["answer"],
 ): Promise<void> {
   const isRead = request.method === "GET" || request.method === "HEAD";
-  const answered = isRead
+  const result = isRead
     ? await answer(readRequest(request))
     : {
-        ...textAnswer(405, "Method not allowed. Use GET or HEAD."),
+        ...textResponse(405, "Method not allowed. Use GET or HEAD."),
         // The body of a refused request is not read.
         headers: { Allow: "GET, HEAD", Connection: "close" },
       };
   const isHead = request.method === "HEAD";
-  if ("open" in answered) sendStream(response, answered, isHead);
-  else sendAnswer(response, answered, isHead);
+  if ("open" in result) sendStream(response, result, isHead);
+  else sendResponse(response, result, isHead);
 }
 
 function readRequest({ url = "/", headers }: IncomingMessage): Request {
@@ -61,12 +61,12 @@ function readRequest({ url = "/", headers }: IncomingMessage): Request {
   };
 }
 
-function sendAnswer(response: ServerResponse, answer: Answer, isHead: boolean): void {
+function sendResponse(response: ServerResponse, answer: HttpResponse, isHead: boolean): void {
   writeHead(response, answer);
   response.end(isHead ? undefined : answer.body);
 }
 
-function sendStream(response: ServerResponse, streaming: Streaming, isHead: boolean): void {
+function sendStream(response: ServerResponse, streaming: StreamingResponse, isHead: boolean): void {
   const { contentType, headers, open } = streaming;
   response.writeHead(200, { "Content-Type": contentType, ...COMMON_HEADERS, ...headers });
   if (isHead) {

@@ -23,23 +23,23 @@ export interface EventOptions {
  */
 const SILENCE_MS = 25_000;
 /** An interruption shorter than this is not shown. */
-const PATIENCE_MS = 3_000;
+const RECONNECT_GRACE_MS = 3_000;
 /** `EventSource` does not reconnect after an HTTP error, so we do after this delay. */
 const RETRY_MS = 5_000;
 
 /**
  * Subscribes to the server's events until the user leaves the page, and shows the connection state.
  */
-export function followEvents({ knownId, connection, onFrame, onBeat }: EventOptions): void {
+export function watchEvents({ knownId, connection, onFrame, onBeat }: EventOptions): void {
   let lastId = knownId;
-  let heardAtMs = Date.now();
+  let lastEventAtMs = Date.now();
   let source: EventSource | undefined;
   let retry: ReturnType<typeof setTimeout> | undefined;
 
-  function hear(nowMs: number): void {
-    heardAtMs = Date.now();
+  function markAlive(nowMs: number): void {
+    lastEventAtMs = Date.now();
     onBeat(nowMs);
-    tell(connection, { state: "live", text: "Live" });
+    showConnection(connection, { state: "live", text: "Live" });
   }
   function open(): void {
     clearTimeout(retry);
@@ -49,22 +49,22 @@ export function followEvents({ knownId, connection, onFrame, onBeat }: EventOpti
       const frame = readMessage(event);
       lastId = event.lastEventId;
       onFrame(frame);
-      hear(frame.nowMs);
+      markAlive(frame.nowMs);
     });
     source.addEventListener("beat", (event) => {
-      hear(readMessage(event).nowMs);
+      markAlive(readMessage(event).nowMs);
     });
     source.addEventListener("error", () => {
       if (source?.readyState === EventSource.CLOSED) retry = setTimeout(open, RETRY_MS);
     });
   }
   function check(): void {
-    const silentMs = Date.now() - heardAtMs;
+    const silentMs = Date.now() - lastEventAtMs;
     const isBroken = source?.readyState !== EventSource.OPEN;
-    if (silentMs < (isBroken ? PATIENCE_MS : SILENCE_MS)) return;
-    tell(connection, {
+    if (silentMs < (isBroken ? RECONNECT_GRACE_MS : SILENCE_MS)) return;
+    showConnection(connection, {
       state: "lost",
-      text: `Connection lost; showing the status as of ${clock(heardAtMs)}. Reconnecting.`,
+      text: `Connection lost; showing the status as of ${clock(lastEventAtMs)}. Reconnecting.`,
     });
     // The browser never times out an open but silent connection.
     if (!isBroken && silentMs > SILENCE_MS * 2) open();
@@ -81,7 +81,7 @@ export function followEvents({ knownId, connection, onFrame, onBeat }: EventOpti
 }
 
 /** Writes only on a change, because screen readers announce every write to a live region. */
-function tell(
+function showConnection(
   connection: HTMLElement,
   next: { readonly state: "live" | "lost"; readonly text: string },
 ): void {

@@ -1,5 +1,5 @@
 import { startFilters } from "./filter-objects.ts";
-import { followEvents } from "./follow-events.ts";
+import { watchEvents } from "./follow-events.ts";
 import { keepAges } from "./keep-ages.ts";
 import { patchMain } from "./patch-element.ts";
 import { startEdges } from "./show-edges.ts";
@@ -11,7 +11,7 @@ function start(): void {
   const ages = keepAges(Number(document.body.dataset["now"]));
   const redrawEdges = startEdges(main);
   const applyFilters = startFilters(main);
-  followEvents({
+  watchEvents({
     knownId: document.body.dataset["frame"] ?? "",
     connection,
     onBeat: (nowMs) => {

@@ -4,8 +4,8 @@ const SVG = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);
 
 /** The user or the script controls these attributes. The server sets only their initial values. */
-const READERS_OWN: ReadonlySet<string> = new Set(["open", "checked"]);
-const SCRIPTS_OWN = "data-script";
+const USER_ATTRIBUTES: ReadonlySet<string> = new Set(["open", "checked"]);
+const SCRIPT_ATTRIBUTE = "data-script";
 
 /**
  * Patches the main element to match a frame. Existing elements are reused, so focus, scroll
@@ -13,28 +13,28 @@ const SCRIPTS_OWN = "data-script";
  */
 export function patchMain(main: HTMLElement, node: PageNode): void {
   const focused = document.activeElement;
-  const home = focused?.closest("[id]")?.id ?? "";
+  const focusedId = focused?.closest("[id]")?.id ?? "";
   patchElement(main, node);
   if (focused === null || focused.isConnected) return;
   // The focused element was removed. Focus the same object's new card, or else the main element.
-  const next = document.getElementById(home)?.querySelector("summary") ?? main;
+  const next = document.getElementById(focusedId)?.querySelector("summary") ?? main;
   next.focus({ preventScroll: true });
 }
 
 function patchElement(target: Element, node: PageNode): void {
   patchAttributes(target, node.attributes);
   // The script owns the content of these elements: ages and match counts.
-  if ("data-age" in node.attributes || SCRIPTS_OWN in node.attributes) return;
+  if ("data-age" in node.attributes || SCRIPT_ATTRIBUTE in node.attributes) return;
   patchChildren(target, node.children);
 }
 
 function patchAttributes(target: Element, wanted: PageNode["attributes"]): void {
   for (const { name } of Array.from(target.attributes)) {
-    const isOurs = READERS_OWN.has(name) || name.startsWith(SCRIPTS_OWN);
+    const isOurs = USER_ATTRIBUTES.has(name) || name.startsWith(SCRIPT_ATTRIBUTE);
     if (!isOurs && !(name in wanted)) target.removeAttribute(name);
   }
   for (const [name, value] of Object.entries(wanted)) {
-    if (READERS_OWN.has(name)) continue;
+    if (USER_ATTRIBUTES.has(name)) continue;
     if (target.getAttribute(name) !== value) target.setAttribute(name, value);
   }
 }
@@ -42,19 +42,19 @@ function patchAttributes(target: Element, wanted: PageNode["attributes"]): void 
 /** Matches children by id, or else by position. */
 function patchChildren(target: Element, children: readonly PageChild[]): void {
   removeOthers(target, children);
-  let here = target.firstChild;
+  let cursor = target.firstChild;
   for (const child of children) {
-    const found = findMatch(target, here, child);
+    const found = findMatch(target, cursor, child);
     const next = found ?? buildChild(child);
     if (next === undefined) continue;
-    if (next === here) here = here.nextSibling;
-    else placeBefore(target, next, here);
+    if (next === cursor) cursor = cursor.nextSibling;
+    else placeBefore(target, next, cursor);
     if (found !== undefined) patchChild(found, child);
   }
-  while (here !== null) {
-    const after: ChildNode | null = here.nextSibling;
-    here.remove();
-    here = after;
+  while (cursor !== null) {
+    const after: ChildNode | null = cursor.nextSibling;
+    cursor.remove();
+    cursor = after;
   }
 }
 
@@ -72,7 +72,7 @@ function nameOf(child: PageChild): string | undefined {
 
 function findMatch(
   target: Element,
-  here: ChildNode | null,
+  cursor: ChildNode | null,
   child: PageChild,
 ): ChildNode | undefined {
   const name = nameOf(child);
@@ -80,15 +80,15 @@ function findMatch(
     const found = document.getElementById(name);
     return found !== null && found.parentNode === target ? found : undefined;
   }
-  if (here === null) return undefined;
-  if (typeof child === "string") return here instanceof Text ? here : undefined;
-  return isAlike(here, child) ? here : undefined;
+  if (cursor === null) return undefined;
+  if (typeof child === "string") return cursor instanceof Text ? cursor : undefined;
+  return isAlike(cursor, child) ? cursor : undefined;
 }
 
 /** Whether an element has no id and the same tag. */
-function isAlike(here: ChildNode, child: PageNode | KeptNode): boolean {
-  if ("kept" in child || !(here instanceof Element)) return false;
-  return here.id === "" && here.localName === child.tag;
+function isAlike(cursor: ChildNode, child: PageNode | KeptNode): boolean {
+  if ("kept" in child || !(cursor instanceof Element)) return false;
+  return cursor.id === "" && cursor.localName === child.tag;
 }
 
 function patchChild(found: ChildNode, child: PageChild): void {
@@ -100,11 +100,11 @@ function patchChild(found: ChildNode, child: PageChild): void {
 }
 
 /** Moving keeps focus and scroll position where the browser can do that. */
-function placeBefore(target: Element, node: ChildNode, here: ChildNode | null): void {
+function placeBefore(target: Element, node: ChildNode, cursor: ChildNode | null): void {
   if (node.parentNode === target && typeof target.moveBefore === "function") {
-    target.moveBefore(node, here);
+    target.moveBefore(node, cursor);
   } else {
-    target.insertBefore(node, here);
+    target.insertBefore(node, cursor);
   }
 }
 

@@ -15,14 +15,14 @@ export function startEdges(main: Element): () => void {
     shown = next;
     if (next !== null) drawEdges(next, next === pointed ? "pointed" : "focused");
   }
-  function follow(event: Event): void {
+  function trackPointer(event: Event): void {
     const card = event.target instanceof Element ? event.target.closest(".card") : null;
     if (card === pointed) return;
     pointed = card;
     redraw();
   }
   main.addEventListener("pointerover", (event) => {
-    if (event instanceof PointerEvent && event.pointerType === "mouse") follow(event);
+    if (event instanceof PointerEvent && event.pointerType === "mouse") trackPointer(event);
   });
   main.addEventListener("pointerleave", () => {
     pointed = null;

@@ -5,13 +5,13 @@ import type { IconName } from "../html/icon.ts";
 /** The groups of phases by which the page colours and filters objects. */
 export type ObjectGroup = "stalled" | "held" | "moving" | "ready";
 
-export interface ObjectLook {
+export interface Appearance {
   readonly word: string;
   readonly icon: IconName;
   readonly group: ObjectGroup;
 }
 
-const LOOKS: Readonly<Record<Phase, ObjectLook>> = {
+const APPEARANCES: Readonly<Record<Phase, Appearance>> = {
   Pending: { word: PHASE_NAMES.Pending, icon: "clock", group: "moving" },
   DelayingChanges: { word: PHASE_NAMES.DelayingChanges, icon: "pause", group: "held" },
   ApplyingChanges: { word: PHASE_NAMES.ApplyingChanges, icon: "rolling", group: "moving" },
@@ -24,15 +24,15 @@ const LOOKS: Readonly<Record<Phase, ObjectLook>> = {
 
 /** The names of the phases in a group. */
 export function phasesOf(group: ObjectGroup): string {
-  return Object.values(LOOKS)
-    .filter((look) => look.group === group)
+  return Object.values(APPEARANCES)
+    .filter((appearance) => appearance.group === group)
     .map(({ word }) => word)
     .join(", ");
 }
 
 /** An object with a blocker is shown as held, even if it does not exist in the cluster yet. */
-export function objectLook({ phase, blockers }: ObjectStatus): ObjectLook {
-  const look = LOOKS[phase];
-  const isHeld = blockers.length > 0 && look.group !== "stalled";
-  return isHeld ? { ...look, group: "held" } : look;
+export function appearanceOf({ phase, blockers }: ObjectStatus): Appearance {
+  const appearance = APPEARANCES[phase];
+  const isHeld = blockers.length > 0 && appearance.group !== "stalled";
+  return isHeld ? { ...appearance, group: "held" } : appearance;
 }

@@ -5,9 +5,9 @@ import { groupByTier } from "../../core/messages/objects.ts";
 import { anchor, statusLink } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, type PageNode, spaced } from "../html/node.ts";
-import { type ObjectGroup, objectLook, phasesOf } from "./appearance.ts";
+import { appearanceOf, type ObjectGroup, phasesOf } from "./appearance.ts";
 import { renderCard } from "./card.ts";
-import type { StackScene } from "./stack-context.ts";
+import type { StackContext } from "./stack-context.ts";
 
 /** With more ready objects than this, the page hides them at first. */
 const READY_MAX = 60;
@@ -24,9 +24,9 @@ const GROUPS: readonly {
 ];
 
 /** The objects of a stack: tiers from left to right, with a filter and a switch for each group. */
-export function renderBoard(scene: StackScene): PageNode {
-  const { name, objects } = scene.stack.status;
-  const shown = objects.filter(({ id }) => scene.cardOf(id) !== undefined);
+export function renderBoard(context: StackContext): PageNode {
+  const { name, objects } = context.stack.status;
+  const shown = objects.filter(({ id }) => context.cardOf(id) !== undefined);
   const rest = objects.length - shown.length;
   return element(
     "section",
@@ -50,7 +50,7 @@ export function renderBoard(scene: StackScene): PageNode {
       element(
         "ol",
         { class: "tiers" },
-        groupByTier(shown).map(([tier, members]) => renderTier(tier, members, scene)),
+        groupByTier(shown).map(([tier, members]) => renderTier(tier, members, context)),
       ),
     ),
     rest === 0
@@ -65,7 +65,7 @@ export function renderBoard(scene: StackScene): PageNode {
 }
 
 function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNode {
-  const groups = groupBy(objects, (object) => objectLook(object).group);
+  const groups = groupBy(objects, (object) => appearanceOf(object).group);
   function countOf(group: ObjectGroup): number {
     return groups.get(group)?.length ?? 0;
   }
@@ -114,10 +114,14 @@ function renderFilter(name: string): PageNode {
   );
 }
 
-function renderTier(tier: number, members: readonly ObjectStatus[], scene: StackScene): PageNode {
-  const { name } = scene.stack.status;
+function renderTier(
+  tier: number,
+  members: readonly ObjectStatus[],
+  context: StackContext,
+): PageNode {
+  const { name } = context.stack.status;
   const heading = anchor("tier-name", name, String(tier));
-  const ready = members.filter((each) => objectLook(each).group === "ready").length;
+  const ready = members.filter((each) => appearanceOf(each).group === "ready").length;
   return element(
     "li",
     { id: anchor("tier", name, String(tier)), class: "tier" },
@@ -133,7 +137,7 @@ function renderTier(tier: number, members: readonly ObjectStatus[], scene: Stack
     element(
       "ul",
       { class: "cards", "aria-labelledby": heading },
-      members.map((object) => renderCard(object, scene)),
+      members.map((object) => renderCard(object, context)),
     ),
     ready === 0
       ? undefined
@@ -145,12 +149,13 @@ function renderTier(tier: number, members: readonly ObjectStatus[], scene: Stack
  * Uses SVG attributes for the widths, because the Content-Security-Policy forbids inline styles.
  */
 function renderBar(members: readonly ObjectStatus[]): PageNode {
-  const looks = members.map((each) => objectLook(each).group);
+  const memberGroups = members.map((each) => appearanceOf(each).group);
   const order: readonly ObjectGroup[] = ["ready", "moving", "held", "stalled"];
   let start = 0;
   const parts: Content[] = [];
   for (const group of order) {
-    const width = (looks.filter((each) => each === group).length / looks.length) * 100;
+    const width =
+      (memberGroups.filter((each) => each === group).length / memberGroups.length) * 100;
     if (width > 0) {
       parts.push(
         element("rect", {

@@ -5,15 +5,15 @@ import type {
   ObjectStatus,
 } from "../../core/documents/status-document.ts";
 import { explainCause, heldSentence } from "../../core/messages/blockers.ts";
-import { explainReleases } from "../../core/messages/drift.ts";
+import { explainUnmanagedPaths } from "../../core/messages/drift.ts";
 import { describeVersion } from "../../core/messages/objects.ts";
 import { explainMode } from "../../core/messages/stack-state.ts";
 import { parseObjectId } from "../../core/object/object-id.ts";
 import { commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
-import { objectLook } from "./appearance.ts";
-import { objectLink, type SceneEdge, type StackScene } from "./stack-context.ts";
+import { appearanceOf } from "./appearance.ts";
+import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most edges of one object that are listed, and the most that are drawn. */
 const LISTED_MAX = 12;
@@ -23,18 +23,18 @@ const BLOCKERS_MAX = 8;
 const DIFF_LINES_MAX = 40;
 
 /** An object's card: its phase, versions and blockers, with its edges in a collapsed section. */
-export function renderCard(object: ObjectStatus, scene: StackScene): PageNode {
-  const look = objectLook(object);
-  const { kind, name, namespace } = partsOf(object.id, scene);
+export function renderCard(object: ObjectStatus, context: StackContext): PageNode {
+  const appearance = appearanceOf(object);
+  const { kind, name, namespace } = partsOf(object.id, context);
   const version = describeVersion(object.version);
   return element(
     "li",
     {
-      id: scene.cardOf(object.id),
+      id: context.cardOf(object.id),
       class: "card",
-      "data-group": look.group,
-      "data-text": `${object.id} ${look.word} ${object.phase} ${version}`.toLowerCase(),
-      "data-targets": targetsText(object, scene),
+      "data-group": appearance.group,
+      "data-text": `${object.id} ${appearance.word} ${object.phase} ${version}`.toLowerCase(),
+      "data-targets": targetsText(object, context),
     },
     element(
       "details",
@@ -42,14 +42,14 @@ export function renderCard(object: ObjectStatus, scene: StackScene): PageNode {
       element(
         "summary",
         {},
-        element("span", { class: "card-icon" }, icon(look.icon)),
+        element("span", { class: "card-icon" }, icon(appearance.icon)),
         spaced(
           element(
             "span",
             { class: "card-line" },
             spaced(
               element("span", { class: "card-name" }, name),
-              element("span", { class: "card-phase" }, look.word),
+              element("span", { class: "card-phase" }, appearance.word),
             ),
           ),
           element(
@@ -62,38 +62,38 @@ export function renderCard(object: ObjectStatus, scene: StackScene): PageNode {
           ),
         ),
       ),
-      renderMore(object, scene),
+      renderDetails(object, context),
     ),
-    renderNotes(object, scene),
+    renderNotes(object, context),
   );
 }
 
 /** An id that does not parse is used as the name. */
 function partsOf(
   id: string,
-  scene: StackScene,
+  context: StackContext,
 ): { readonly kind: string; readonly name: string; readonly namespace: string } {
   const parsed = parseObjectId(id);
   if (parsed === undefined) return { kind: "", name: id, namespace: "" };
-  const [kind = parsed.kind] = scene.name(id).split("/");
+  const [kind = parsed.kind] = context.name(id).split("/");
   return { kind, name: parsed.name, namespace: parsed.namespace };
 }
 
 /** The cards that the script draws lines to. */
-function targetsText({ id, blockers }: ObjectStatus, scene: StackScene): string | undefined {
-  const ids = [...scene.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
-  const cards = new Set(ids.flatMap((each) => scene.cardOf(each.id) ?? []));
+function targetsText({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
+  const ids = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
+  const cards = new Set(ids.flatMap((each) => context.cardOf(each.id) ?? []));
   return cards.size === 0 ? undefined : [...cards].slice(0, DRAWN_MAX).join(" ");
 }
 
 /** The notes that are visible while the card is collapsed. */
-function renderNotes(object: ObjectStatus, scene: StackScene): Content {
+function renderNotes(object: ObjectStatus, context: StackContext): Content {
   const { blockers, conditions, cause, takesOver = [] } = object;
   const mode = explainMode(object);
-  const releases = explainReleases(object);
+  const releases = explainUnmanagedPaths(object);
   const notes = [
     ...(cause === undefined ? [] : [note("cross", "bad", explainCause(cause))]),
-    ...blockers.slice(0, BLOCKERS_MAX).map((each) => renderBlocker(each, scene)),
+    ...blockers.slice(0, BLOCKERS_MAX).map((each) => renderBlocker(each, context)),
     ...moreNote(blockers.length - BLOCKERS_MAX, "blockers"),
     ...(mode === undefined ? [] : [note("alert", "quiet", mode)]),
     ...conditions.map(renderCondition),
@@ -105,17 +105,17 @@ function renderNotes(object: ObjectStatus, scene: StackScene): Content {
   return notes.length === 0 ? undefined : element("ul", { class: "notes" }, notes);
 }
 
-function renderBlocker(blocker: BlockerStatus, scene: StackScene): PageNode {
+function renderBlocker(blocker: BlockerStatus, context: StackContext): PageNode {
   const { reason, since } = blocker;
-  const sentence = heldSentence(blocker, (id) => objectLink(scene, id));
+  const sentence = heldSentence(blocker, (id) => objectLink(context, id));
   return note("pause", "held", [...sentence, aside([reason, ...ageOf(since)])]);
 }
 
 function renderCondition({ type, since, message }: ConditionStatus): PageNode {
   const what = message === "" ? type : `${type}: ${message}`;
   const isDrift = type === "Drifted" || type === "Contested";
-  const look: readonly [IconName, string] = isDrift ? ["drift", "drift"] : ["alert", "quiet"];
-  return note(look[0], look[1], [what, aside(ageOf(since))]);
+  const appearance: readonly [IconName, string] = isDrift ? ["drift", "drift"] : ["alert", "quiet"];
+  return note(appearance[0], appearance[1], [what, aside(ageOf(since))]);
 }
 
 function ageOf(since: string): readonly Content[] {
@@ -141,17 +141,17 @@ function aside(parts: readonly Content[]): Content {
   return [" ", element("small", {}, separated(" · ", parts))];
 }
 
-function renderMore(object: ObjectStatus, scene: StackScene): PageNode {
+function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
   const { id, appliedRevision } = object;
   return element(
     "dl",
     { class: "more" },
     term("Object", element("code", {}, id)),
-    term("Phase", objectLook(object).word),
+    term("Phase", appearanceOf(object).word),
     term("Applied commit", appliedRevision === "" ? "never" : commitElement(appliedRevision)),
     diffTerm(object),
-    edgeTerm("Depends on", scene.targetsOf(id), scene),
-    edgeTerm("Required by", scene.dependentsOf(id), scene),
+    edgeTerm("Depends on", context.targetsOf(id), context),
+    edgeTerm("Required by", context.dependentsOf(id), context),
   );
 }
 
@@ -171,11 +171,13 @@ function term(name: string, ...content: readonly Content[]): Content {
 }
 
 /** A list with small print needs the whole width. */
-function edgeTerm(name: string, edges: readonly SceneEdge[], scene: StackScene): Content {
+function edgeTerm(name: string, edges: readonly EdgeView[], context: StackContext): Content {
   if (edges.length === 0) return term(name, "nothing");
   const items = edges
     .slice(0, LISTED_MAX)
-    .map(({ id, gate, origin }) => element("li", {}, objectLink(scene, id), aside([gate, origin])));
+    .map(({ id, gate, origin }) =>
+      element("li", {}, objectLink(context, id), aside([gate, origin])),
+    );
   const rest = edges.length - LISTED_MAX;
   const more = rest <= 0 ? undefined : element("li", {}, `and ${rest} more`);
   return [

@@ -14,7 +14,7 @@ import {
   ALLOW_HINT,
   explainAction,
   explainChange,
-  explainPace,
+  explainFightState,
 } from "../../core/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/messages/outcomes.ts";
 import { explainPromotion } from "../../core/messages/promotion.ts";
@@ -22,7 +22,7 @@ import { readablePath } from "../../core/object/pointer.ts";
 import { anchor, entryElement, entryFacts, statusLink, timeElement } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
 import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
-import { objectLink, type StackScene } from "./stack-context.ts";
+import { objectLink, type StackContext } from "./stack-context.ts";
 
 /** Entries of one list; `/status.json` has all. */
 const ENTRIES_MAX = 200;
@@ -37,28 +37,37 @@ const CONSUMERS_MAX = 5;
 /**
  * The lists below the objects: promotion, drift, fights, restarts, proposals, orphans and warnings.
  */
-export function renderFindings(scene: StackScene): readonly PageNode[] {
-  const { orphans, lints, fights, pullRequest, declined = [], restarts = [] } = scene.stack.status;
+export function renderFindings(context: StackContext): readonly PageNode[] {
+  const {
+    orphans,
+    lints,
+    fights,
+    pullRequest,
+    declined = [],
+    restarts = [],
+  } = context.stack.status;
   return [
-    renderList(scene, "Promotion", { entries: renderPromotion(scene.stack.status) }),
-    renderDrifts(scene),
-    renderList(scene, "Fights", { entries: fights.map((each) => renderFight(each, scene)) }),
-    renderList(scene, "Restarts", {
-      entries: restarts.slice(0, RESTARTS_MAX).map((each) => renderRestart(each, scene)),
+    renderList(context, "Promotion", { entries: renderPromotion(context.stack.status) }),
+    renderDrifts(context),
+    renderList(context, "Fights", { entries: fights.map((each) => renderFight(each, context)) }),
+    renderList(context, "Restarts", {
+      entries: restarts.slice(0, RESTARTS_MAX).map((each) => renderRestart(each, context)),
     }),
-    renderList(scene, "Proposed changes", {
+    renderList(context, "Proposed changes", {
       entries:
         pullRequest === undefined
           ? []
           : [entry("alert", "quiet", [explainPullRequest(pullRequest)])],
     }),
-    renderList(scene, "Declined", {
-      entries: declined.map((each) => entry("alert", "quiet", [explainDeclined(each, scene.name)])),
+    renderList(context, "Declined", {
+      entries: declined.map((each) =>
+        entry("alert", "quiet", [explainDeclined(each, context.name)]),
+      ),
     }),
-    renderList(scene, "No longer in Git", {
-      entries: orphans.map((each) => renderOrphan(each, scene)),
+    renderList(context, "No longer in Git", {
+      entries: orphans.map((each) => renderOrphan(each, context)),
     }),
-    renderList(scene, "Warnings", {
+    renderList(context, "Warnings", {
       entries: lints.map(({ where, what }) =>
         entry("alert", "quiet", [element("code", {}, where), " ", what]),
       ),
@@ -74,15 +83,15 @@ function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
 }
 
 /** Shows present and recently reverted drift. Older reverts are collapsed. */
-function renderDrifts(scene: StackScene): PageNode | undefined {
-  const { drift, objects } = scene.stack.status;
+function renderDrifts(context: StackContext): PageNode | undefined {
+  const { drift, objects } = context.stack.status;
   const reverted = drift.filter(({ action }) => action === "reverted");
   const older = new Set(reverted.slice(REVERTED_MAX));
   const shown = drift.filter((each) => !older.has(each));
-  return renderList(scene, "Drift", {
-    entries: shown.map((each) => renderDrift(each, scene)),
+  return renderList(context, "Drift", {
+    entries: shown.map((each) => renderDrift(each, context)),
     none: objects.length === 0 ? "" : "No drift detected.",
-    folded: [...older].map((each) => renderDrift(each, scene)),
+    folded: [...older].map((each) => renderDrift(each, context)),
     note:
       reverted.length === 0
         ? ""
@@ -100,7 +109,7 @@ interface FindingList {
 }
 
 function renderList(
-  { stack }: StackScene,
+  { stack }: StackContext,
   title: string,
   { entries, none = "", folded = [], note = "" }: FindingList,
 ): PageNode | undefined {
@@ -143,16 +152,16 @@ function renderRest(count: number): PageNode | undefined {
   return element("p", { class: "hint" }, `${count} more in `, statusLink());
 }
 
-function renderDrift(drift: DriftStatus, scene: StackScene): PageNode {
+function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
   const { id, at, seenAt, operation, attribution, path, manager } = drift;
   const tone = driftTone(drift);
   return entryElement(
     {
-      id: anchor("drift", scene.stack.status.name, id, path, manager, at, seenAt ?? ""),
+      id: anchor("drift", context.stack.status.name, id, path, manager, at, seenAt ?? ""),
       drawing: tone === "good" ? "ready" : "drift",
       tone,
     },
-    element("p", {}, objectLink(scene, id), ": ", explainChange(drift)),
+    element("p", {}, objectLink(context, id), ": ", explainChange(drift)),
     entryFacts(
       element("span", { class: "tag" }, explainAction(drift)),
       whenElement(drift),
@@ -189,15 +198,15 @@ function attributionText(attribution: string): string {
   }
 }
 
-function renderFight(fight: FightStatus, scene: StackScene): PageNode {
+function renderFight(fight: FightStatus, context: StackContext): PageNode {
   const { id, path, managers, count, first, last, contested, nextRevertAt } = fight;
   const tone = contested ? "bad" : "quiet";
   return entryElement(
-    { id: anchor("fight", scene.stack.status.name, id, path), drawing: "fight", tone },
+    { id: anchor("fight", context.stack.status.name, id, path), drawing: "fight", tone },
     element(
       "p",
       {},
-      objectLink(scene, id),
+      objectLink(context, id),
       ": ",
       `${managers.join(" and ") || "an unknown manager"} changed `,
       path === "" ? "the whole object" : element("code", {}, readablePath(path)),
@@ -205,7 +214,11 @@ function renderFight(fight: FightStatus, scene: StackScene): PageNode {
     ),
     (fight.allow ?? []).map((rule) => element("p", {}, ALLOW_HINT, element("code", {}, rule))),
     entryFacts(
-      element("span", { class: "tag" }, `${contested ? "Contested: " : ""}${explainPace(fight)}`),
+      element(
+        "span",
+        { class: "tag" },
+        `${contested ? "Contested: " : ""}${explainFightState(fight)}`,
+      ),
       nextRevertAt === undefined
         ? undefined
         : element("span", {}, "next revert ", element("code", {}, nextRevertAt)),
@@ -215,9 +228,9 @@ function renderFight(fight: FightStatus, scene: StackScene): PageNode {
   );
 }
 
-function renderRestart(restart: RestartStatus, scene: StackScene): PageNode {
+function renderRestart(restart: RestartStatus, context: StackContext): PageNode {
   const { at, consumers } = restart;
-  const links = consumers.slice(0, CONSUMERS_MAX).map((id) => objectLink(scene, id));
+  const links = consumers.slice(0, CONSUMERS_MAX).map((id) => objectLink(context, id));
   const more = consumers.length - CONSUMERS_MAX;
   return entry("rolling", "quiet", [
     `${explainRestart(restart)}, `,
@@ -228,8 +241,8 @@ function renderRestart(restart: RestartStatus, scene: StackScene): PageNode {
   ]);
 }
 
-function renderOrphan(orphan: OrphanStatus, scene: StackScene): PageNode {
-  return entry("trash", "quiet", [objectLink(scene, orphan.id), `: ${explainOrphan(orphan)}`]);
+function renderOrphan(orphan: OrphanStatus, context: StackContext): PageNode {
+  return entry("trash", "quiet", [objectLink(context, orphan.id), `: ${explainOrphan(orphan)}`]);
 }
 
 function entry(drawing: IconName, tone: string, content: Content): PageNode {

@@ -3,14 +3,14 @@ import type { PassRecord, PassStepRecord } from "../../core/report/page-document
 import { anchor, commitElement, entryElement, entryFacts, timeElement } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
 import { type Content, element, type PageNode } from "../html/node.ts";
-import { objectLink, type StackScene } from "./stack-context.ts";
+import { objectLink, type StackContext } from "./stack-context.ts";
 
 /** Steps of one pass that are listed. */
 const STEPS_MAX = 20;
 
 /** The history of passes, newest first. */
-export function renderPasses(scene: StackScene): PageNode | undefined {
-  const { passes, status } = scene.stack;
+export function renderPasses(context: StackContext): PageNode | undefined {
+  const { passes, status } = context.stack;
   if (passes.length === 0) return undefined;
   const heading = anchor("passes", status.name);
   return element(
@@ -29,27 +29,27 @@ export function renderPasses(scene: StackScene): PageNode | undefined {
       element(
         "ol",
         { class: "pass-list" },
-        passes.map((each) => renderPass(each, scene)),
+        passes.map((each) => renderPass(each, context)),
       ),
     ),
   );
 }
 
-function renderPass(pass: PassRecord, scene: StackScene): PageNode {
+function renderPass(pass: PassRecord, context: StackContext): PageNode {
   const { at, durationMs, revision, quietPasses, steps, counts, inSync } = pass;
   const tone = toneOf(pass);
   return entryElement(
-    { id: anchor("pass", scene.stack.status.name, at), drawing: ICONS[tone], tone },
+    { id: anchor("pass", context.stack.status.name, at), drawing: ICONS[tone], tone },
     element("p", {}, countsText(counts, inSync)),
     entryFacts(
       element("span", {}, timeElement(at), " ago"),
       commitElement(revision),
-      element("span", {}, `took ${lengthText(durationMs)}`),
+      element("span", {}, `took ${elapsedText(durationMs)}`),
       quietPasses === 0
         ? undefined
         : element("span", {}, `then ${quietText(quietPasses)} without changes`),
     ),
-    steps.length === 0 ? undefined : renderSteps(steps, scene),
+    steps.length === 0 ? undefined : renderSteps(steps, context),
   );
 }
 
@@ -75,12 +75,12 @@ function countsText(counts: PassRecord["counts"], inSync: boolean): string {
     [counts.refused, "failed"],
     [counts.held, "held"],
   ] as const;
-  const told = parts.flatMap(([count, word]) => (count === 0 ? [] : [`${count} ${word}`]));
-  const words = inSync ? [...told, "in sync"] : told;
+  const nonZero = parts.flatMap(([count, word]) => (count === 0 ? [] : [`${count} ${word}`]));
+  const words = inSync ? [...nonZero, "in sync"] : nonZero;
   return words.length === 0 ? "nothing written" : words.join(", ");
 }
 
-function renderSteps(steps: readonly PassStepRecord[], scene: StackScene): Content {
+function renderSteps(steps: readonly PassStepRecord[], context: StackContext): Content {
   const rest = steps.length - STEPS_MAX;
   return element(
     "details",
@@ -91,13 +91,13 @@ function renderSteps(steps: readonly PassStepRecord[], scene: StackScene): Conte
       { class: "steps" },
       steps
         .slice(0, STEPS_MAX)
-        .map(({ id, done }) => element("li", {}, objectLink(scene, id), ` ${DONE[done]}`)),
+        .map(({ id, done }) => element("li", {}, objectLink(context, id), ` ${STEP_TEXTS[done]}`)),
       rest <= 0 ? undefined : element("li", {}, `and ${rest} more`),
     ),
   );
 }
 
-const DONE: Readonly<Record<PassStepRecord["done"], string>> = {
+const STEP_TEXTS: Readonly<Record<PassStepRecord["done"], string>> = {
   created: "created",
   changed: "changed",
   reverted: "reverted",
@@ -110,7 +110,7 @@ const DONE: Readonly<Record<PassStepRecord["done"], string>> = {
   refused: "failed",
 };
 
-function lengthText(durationMs: number): string {
+function elapsedText(durationMs: number): string {
   return durationMs < 1000 ? `${Math.round(durationMs)} ms` : `${(durationMs / 1000).toFixed(1)} s`;
 }
 

@@ -1,38 +1,38 @@
 import { addTo } from "../../core/base/group-by.ts";
 import type { ObjectStatus } from "../../core/documents/status-document.ts";
-import { type Naming, nameObjects } from "../../core/messages/objects.ts";
+import { nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { anchor } from "../html/elements.ts";
 import { type Content, element, separated } from "../html/node.ts";
 
 /** An edge as seen from one of its ends. */
-export interface SceneEdge {
+export interface EdgeView {
   readonly id: string;
   readonly gate: string;
   readonly origin: string;
 }
 
 /** A stack with the lookups that its views share. */
-export interface StackScene {
+export interface StackContext {
   readonly stack: PageStack;
-  readonly name: Naming;
+  readonly name: ObjectNamer;
   /** The `id` of the object's card; `undefined` when it has none. */
   readonly cardOf: (id: string) => string | undefined;
-  readonly targetsOf: (id: string) => readonly SceneEdge[];
-  readonly dependentsOf: (id: string) => readonly SceneEdge[];
+  readonly targetsOf: (id: string) => readonly EdgeView[];
+  readonly dependentsOf: (id: string) => readonly EdgeView[];
 }
 
 const CARDS_MAX = 2000;
 
-export function openScene(stack: PageStack): StackScene {
+export function createStackContext(stack: PageStack): StackContext {
   const { status, edges } = stack;
   const cards = new Map(
     chooseShown(status.notEnforcing === undefined ? status.objects : []).map(
       ({ id }) => [id, anchor("object", status.name, id)] as const,
     ),
   );
-  const targets = new Map<string, SceneEdge[]>();
-  const dependents = new Map<string, SceneEdge[]>();
+  const targets = new Map<string, EdgeView[]>();
+  const dependents = new Map<string, EdgeView[]>();
   for (const { from, to, gate, origin } of edges) {
     addTo(targets, from, { id: to, gate, origin });
     addTo(dependents, to, { id: from, gate, origin });
@@ -47,7 +47,7 @@ export function openScene(stack: PageStack): StackScene {
 }
 
 /** An object's name, as a link to its card when it has one. */
-export function objectLink({ cardOf, name }: StackScene, id: string): Content {
+export function objectLink({ cardOf, name }: StackContext, id: string): Content {
   const card = cardOf(id);
   // Long names wrap after a slash.
   const parts = separated(element("wbr", {}), name(id).split(/(?<=\/)/));

@@ -1,6 +1,6 @@
 import { countText, shortCommit } from "../../core/base/text.ts";
-import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
-import { describeState, type StateInWords } from "../../core/messages/stack-state.ts";
+import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
+import { describeState, type StateSummary } from "../../core/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { describeRef, followsBranch } from "../../core/source/ref.ts";
 import { anchor, commitElement, timeElement } from "../html/elements.ts";
@@ -9,9 +9,9 @@ import { type Content, element, type PageNode, separated, spaced } from "../html
 import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
 import { renderPasses } from "./passes.ts";
-import { objectLink, openScene, type StackScene } from "./stack-context.ts";
+import { createStackContext, objectLink, type StackContext } from "./stack-context.ts";
 
-const ICONS: Readonly<Record<StateInWords["tone"], IconName>> = {
+const ICONS: Readonly<Record<StateSummary["tone"], IconName>> = {
   good: "ready",
   bad: "alert",
   wait: "rolling",
@@ -21,7 +21,7 @@ const ICONS: Readonly<Record<StateInWords["tone"], IconName>> = {
  * The state in a stack's heading and in the overview. Before the first pass, it shows that the
  * stack is loading.
  */
-export function stackState({ status, lookedAt }: PageStack): StateInWords {
+export function stackState({ status, lastPassAt: lookedAt }: PageStack): StateSummary {
   return lookedAt === "" && status.notEnforcing === undefined
     ? { text: "reading the repository and the cluster", tone: "wait" }
     : describeState(status);
@@ -41,7 +41,7 @@ export function stateLine(stack: PageStack): Content {
 export function renderStack(stack: PageStack): PageNode {
   const { name } = stack.status;
   const heading = anchor("stack-name", name);
-  const scene = openScene(stack);
+  const context = createStackContext(stack);
   return element(
     "section",
     { id: anchor("stack", name), class: "stack", "aria-labelledby": heading },
@@ -52,29 +52,29 @@ export function renderStack(stack: PageStack): PageNode {
       stateLine(stack),
       renderFacts(stack),
     ),
-    renderFaults(scene),
-    renderObjects(scene),
+    renderErrors(context),
+    renderObjects(context),
     element(
       "div",
       { class: "columns" },
-      element("div", { class: "column" }, renderFindings(scene)),
-      element("div", { class: "column" }, renderPasses(scene)),
+      element("div", { class: "column" }, renderFindings(context)),
+      element("div", { class: "column" }, renderPasses(context)),
     ),
   );
 }
 
-function renderObjects(scene: StackScene): PageNode {
-  const { notEnforcing, objects } = scene.stack.status;
+function renderObjects(context: StackContext): PageNode {
+  const { notEnforcing, objects } = context.stack.status;
   if (notEnforcing !== undefined) {
     return emptyNote(
       "Not enforcing",
       "Lockstep cannot compare the cluster with Git, so the state of the objects is unknown and drift is not reverted. It keeps retrying.",
     );
   }
-  return objects.length === 0 ? renderEmpty(scene.stack) : renderBoard(scene);
+  return objects.length === 0 ? renderEmpty(context.stack) : renderBoard(context);
 }
 
-function renderFacts({ status, source, mode, lookedAt }: PageStack): PageNode {
+function renderFacts({ status, source, mode, lastPassAt: lookedAt }: PageStack): PageNode {
   const { revision, tip, writes } = status;
   return element(
     "dl",
@@ -104,7 +104,7 @@ function fact(name: string, ...content: readonly Content[]): PageNode {
 }
 
 /** Explains why the stack has no objects, and what to do. */
-function renderEmpty({ status, source, lookedAt }: PageStack): PageNode {
+function renderEmpty({ status, source, lastPassAt: lookedAt }: PageStack): PageNode {
   const place = source.path === "." ? "" : ` under ${source.path}`;
   if (lookedAt === "") {
     return emptyNote(
@@ -134,28 +134,28 @@ function emptyNote(title: string, text: string): PageNode {
 }
 
 /** `/status.json` has all of them. */
-const FAULTS_MAX = 50;
+const ERRORS_MAX = 50;
 
 /** Lists API errors, validation errors and cycles. */
-function renderFaults(scene: StackScene): PageNode | undefined {
-  const { name, refusals, problems, cycles } = scene.stack.status;
-  const faults: readonly (readonly [string, Content])[] = [
-    ...refusals.map((each) => ["Error", describeRefusal(each)] as const),
-    ...problems.map((each) => ["Invalid", describeProblem(each)] as const),
-    ...cycles.map((ids) => ["Cycle", cycleText(ids, scene)] as const),
+function renderErrors(context: StackContext): PageNode | undefined {
+  const { name, refusals, problems, cycles } = context.stack.status;
+  const errors: readonly (readonly [string, Content])[] = [
+    ...refusals.map((each) => ["Error", describeApiError(each)] as const),
+    ...problems.map((each) => ["Invalid", describeValidationError(each)] as const),
+    ...cycles.map((ids) => ["Cycle", cycleText(ids, context)] as const),
   ];
-  if (faults.length === 0) return undefined;
+  if (errors.length === 0) return undefined;
   const heading = anchor("faults", name);
-  const rest = faults.length - FAULTS_MAX;
+  const rest = errors.length - ERRORS_MAX;
   return element(
     "section",
     { id: `${heading}-section`, class: "faults" },
-    element("h3", { id: heading }, icon("alert"), `${countText(faults.length, "error")} to fix`),
+    element("h3", { id: heading }, icon("alert"), `${countText(errors.length, "error")} to fix`),
     element(
       "ul",
       {},
-      faults
-        .slice(0, FAULTS_MAX)
+      errors
+        .slice(0, ERRORS_MAX)
         .map(([label, content]) =>
           element("li", {}, spaced(element("strong", {}, label), element("span", {}, content))),
         ),
@@ -164,7 +164,7 @@ function renderFaults(scene: StackScene): PageNode | undefined {
   );
 }
 
-function cycleText(ids: readonly string[], scene: StackScene): Content {
-  const links = [...ids, ...ids.slice(0, 1)].map((id) => objectLink(scene, id));
+function cycleText(ids: readonly string[], context: StackContext): Content {
+  const links = [...ids, ...ids.slice(0, 1)].map((id) => objectLink(context, id));
   return separated(" waits for ", links);
 }

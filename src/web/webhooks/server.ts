@@ -6,12 +6,12 @@ import { visibleText } from "../../core/base/text.ts";
 import type { Listen } from "../../core/config/agent-config.ts";
 import { isJsonObject, parseJson } from "../../core/object/json.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
-import type { HookMetrics, HookOutcome } from "../../ports/metrics-port.ts";
+import type { WebhookMetrics, WebhookOutcome } from "../../ports/metrics-port.ts";
 import { type RunningServer, startListener } from "../http/listener.ts";
-import { type Answer, textAnswer, writeHead } from "../http/response.ts";
-import { isSigned, readHookSignatures } from "./signature.ts";
+import { type HttpResponse, textResponse, writeHead } from "../http/response.ts";
+import { isSigned, readWebhookSignatures } from "./signature.ts";
 
-export interface Hooks {
+export interface WebhookOptions {
   /**
    * Called for each webhook, so that the secret can be rotated.
    * @throws {AgentError} If there is no secret.
@@ -22,8 +22,8 @@ export interface Hooks {
    * given.
    * @returns The number of stacks.
    */
-  readonly ring: (repositories: readonly string[]) => number;
-  readonly metrics: HookMetrics;
+  readonly triggerFetch: (repositories: readonly string[]) => number;
+  readonly metrics: WebhookMetrics;
   readonly log: LogPort;
   /** Epoch milliseconds. */
   readonly now: () => number;
@@ -47,8 +47,8 @@ const LINGER_BYTES_MAX = 32 * 1024 * 1024;
 const LOGGED_MAX = 200;
 
 /** The outcome of a request, with fields for the log. */
-interface Heard {
-  readonly outcome: HookOutcome;
+interface WebhookResult {
+  readonly outcome: WebhookOutcome;
   readonly fields?: LogFields;
 }
 
@@ -58,56 +58,62 @@ interface Heard {
  * The payload is never trusted. A valid signature only triggers the stacks to query the repository
  * and the forge, so a replayed webhook can cause no more than a rate-limited fetch.
  */
-export async function startHooksServer(listen: Listen, hooks: Hooks): Promise<RunningServer> {
-  const tell = openHookLog(hooks.log, hooks.now);
+export async function startWebhookServer(
+  listen: Listen,
+  options: WebhookOptions,
+): Promise<RunningServer> {
+  const logOutcome = createWebhookLog(options.log, options.now);
   const server = await startListener({
     listen,
     key: "agent.hooks.listen",
     connectionsMax: CONNECTIONS_MAX,
     requestMs: REQUEST_MS,
     respond: async (request, response) => {
-      const { outcome, fields = {} } = await hear(request, hooks);
-      hooks.metrics.hookAnswered(outcome);
-      tell(outcome, { ...fields, from: request.socket.remoteAddress ?? "" });
-      send(request, response, ANSWERS[outcome]);
+      const { outcome, fields = {} } = await handleWebhook(request, options);
+      options.metrics.webhookHandled(outcome);
+      logOutcome(outcome, { ...fields, from: request.socket.remoteAddress ?? "" });
+      send(request, response, RESPONSES[outcome]);
     },
   });
   // Log a missing secret at startup, rather than at the first push.
-  const secret = await readSecret(hooks);
-  if (typeof secret !== "string") tell(secret.outcome, secret.fields ?? {});
+  const secret = await readSecret(options);
+  if (typeof secret !== "string") logOutcome(secret.outcome, secret.fields ?? {});
   return server;
 }
 
 /** The response does not reveal why a signature was rejected. */
-const ANSWERS: Readonly<Record<HookOutcome, Answer>> = {
-  rung: textAnswer(202, "Sync triggered for the stacks that use this repository."),
-  "no-stack": textAnswer(202, "No stack uses this repository."),
-  unsigned: textAnswer(401, "Missing or invalid webhook signature."),
-  forged: textAnswer(401, "Missing or invalid webhook signature."),
-  "too-large": textAnswer(413, "The request body is larger than 25 MiB."),
-  cut: textAnswer(400, "The request body was incomplete or timed out."),
-  "wrong-path": textAnswer(404, `Not found. Send webhooks to POST ${PATH}.`),
+const RESPONSES: Readonly<Record<WebhookOutcome, HttpResponse>> = {
+  rung: textResponse(202, "Sync triggered for the stacks that use this repository."),
+  "no-stack": textResponse(202, "No stack uses this repository."),
+  unsigned: textResponse(401, "Missing or invalid webhook signature."),
+  forged: textResponse(401, "Missing or invalid webhook signature."),
+  "too-large": textResponse(413, "The request body is larger than 25 MiB."),
+  cut: textResponse(400, "The request body was incomplete or timed out."),
+  "wrong-path": textResponse(404, `Not found. Send webhooks to POST ${PATH}.`),
   "wrong-method": {
-    ...textAnswer(405, "Method not allowed. Use POST."),
+    ...textResponse(405, "Method not allowed. Use POST."),
     headers: { Allow: "POST" },
   },
-  "wrong-type": textAnswer(
+  "wrong-type": textResponse(
     415,
     "Unsupported content type. Send application/json, or a form with payload=.",
   ),
-  "no-secret": textAnswer(503, "The agent cannot read its webhook secret."),
+  "no-secret": textResponse(503, "The agent cannot read its webhook secret."),
 };
 
-async function hear(request: IncomingMessage, hooks: Hooks): Promise<Heard> {
+async function handleWebhook(
+  request: IncomingMessage,
+  options: WebhookOptions,
+): Promise<WebhookResult> {
   const { headers, method, url = "/" } = request;
   const contentType = headers["content-type"] ?? "";
   if (url.split("?")[0] !== PATH) return { outcome: "wrong-path" };
   if (method !== "POST") return { outcome: "wrong-method" };
-  if (!isHookType(contentType)) return { outcome: "wrong-type" };
-  const signatures = readHookSignatures(headers);
+  if (!isWebhookContentType(contentType)) return { outcome: "wrong-type" };
+  const signatures = readWebhookSignatures(headers);
   // Reject unsigned requests before reading their body.
   if (signatures.length === 0) return { outcome: "unsigned" };
-  const secret = await readSecret(hooks);
+  const secret = await readSecret(options);
   if (typeof secret !== "string") return secret;
   const hmac = createHmac("sha256", secret);
   const body = await readBody(request, {
@@ -117,10 +123,10 @@ async function hear(request: IncomingMessage, hooks: Hooks): Promise<Heard> {
   });
   if (typeof body === "string") return { outcome: body };
   if (!isSigned(signatures, { secret, hmac: hmac.digest() })) return { outcome: "forged" };
-  return ring(findNamedRepositories(body.toString("utf8"), contentType), hooks);
+  return triggerStacks(findNamedRepositories(body.toString("utf8"), contentType), options);
 }
 
-async function readSecret({ readSecret: read }: Hooks): Promise<string | Heard> {
+async function readSecret({ readSecret: read }: WebhookOptions): Promise<string | WebhookResult> {
   try {
     return await read();
   } catch (error) {
@@ -129,8 +135,8 @@ async function readSecret({ readSecret: read }: Hooks): Promise<string | Heard> 
   }
 }
 
-function ring(repositories: readonly string[], hooks: Hooks): Heard {
-  if (hooks.ring(repositories) > 0) return { outcome: "rung" };
+function triggerStacks(repositories: readonly string[], options: WebhookOptions): WebhookResult {
+  if (options.triggerFetch(repositories) > 0) return { outcome: "rung" };
   const [repository = ""] = repositories;
   const shown = visibleText(maskCredentials(repository)).slice(0, LOGGED_MAX);
   return { outcome: "no-stack", fields: { repository: shown } };
@@ -139,7 +145,7 @@ function ring(repositories: readonly string[], hooks: Hooks): Heard {
 /**
  * Drains an unread body briefly, because closing the connection at once could discard the response.
  */
-function send(request: IncomingMessage, response: ServerResponse, answer: Answer): void {
+function send(request: IncomingMessage, response: ServerResponse, answer: HttpResponse): void {
   if (request.complete) {
     writeHead(response, answer);
     response.end(answer.body);
@@ -159,9 +165,9 @@ function send(request: IncomingMessage, response: ServerResponse, answer: Answer
 }
 
 /** Each kind of rejection is logged at most once in this interval. */
-const QUIET_MS = 60_000;
+const LOG_INTERVAL_MS = 60_000;
 
-const MESSAGES: Readonly<Record<Exclude<HookOutcome, "rung">, string>> = {
+const MESSAGES: Readonly<Record<Exclude<WebhookOutcome, "rung">, string>> = {
   "no-stack": "webhook ignored: no stack uses its repository; check source.url",
   unsigned: "webhook rejected: it has no signature; set the webhook secret on the forge",
   forged: "webhook rejected: its signature does not match the secret in agent.hooks",
@@ -179,19 +185,19 @@ const MESSAGES: Readonly<Record<Exclude<HookOutcome, "rung">, string>> = {
  *
  * @param now Epoch milliseconds.
  */
-function openHookLog(
+function createWebhookLog(
   log: LogPort,
   now: () => number,
-): (outcome: HookOutcome, fields: LogFields) => void {
-  const told = new Map<HookOutcome, { readonly atMs: number; more: number }>();
+): (outcome: WebhookOutcome, fields: LogFields) => void {
+  const logged = new Map<WebhookOutcome, { readonly atMs: number; more: number }>();
   return (outcome, fields) => {
     if (outcome === "rung") return;
-    const last = told.get(outcome);
-    if (last !== undefined && now() < last.atMs + QUIET_MS) {
+    const last = logged.get(outcome);
+    if (last !== undefined && now() < last.atMs + LOG_INTERVAL_MS) {
       last.more += 1;
       return;
     }
-    told.set(outcome, { atMs: now(), more: 0 });
+    logged.set(outcome, { atMs: now(), more: 0 });
     const more = last === undefined || last.more === 0 ? {} : { moreSinceTheLast: last.more };
     log.warn(MESSAGES[outcome], { ...fields, ...more });
   };
@@ -226,7 +232,7 @@ function findNamedRepositories(body: string, contentType: string): readonly stri
 }
 
 /** The two types in which forges send hooks. */
-function isHookType(contentType: string): boolean {
+function isWebhookContentType(contentType: string): boolean {
   return isForm(contentType) || /^application\/json\s*(?:;|$)/i.test(contentType);
 }
 

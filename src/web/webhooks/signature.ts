@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 
 /** What a forge sends to show that it knows the secret. */
-export type HookSignature =
+export type WebhookSignature =
   /** HMAC-SHA256 of the raw body. */
   | { readonly kind: "hmac"; readonly digest: Buffer }
   /**
@@ -27,8 +27,8 @@ const HMAC_HEADERS = [
 const TOKEN_HEADER = "x-gitlab-token";
 
 /** Extracts the well-formed signatures, without verifying them. */
-export function readHookSignatures(headers: IncomingHttpHeaders): readonly HookSignature[] {
-  const signatures: HookSignature[] = HMAC_HEADERS.flatMap(({ name, form }) => {
+export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly WebhookSignature[] {
+  const signatures: WebhookSignature[] = HMAC_HEADERS.flatMap(({ name, form }) => {
     const [, hex] = form.exec(textOf(headers[name])) ?? [];
     return hex === undefined ? [] : [{ kind: "hmac", digest: Buffer.from(hex, "hex") }];
   });
@@ -42,7 +42,7 @@ export function readHookSignatures(headers: IncomingHttpHeaders): readonly HookS
 
 /** Whether any signature matches the secret. The comparison takes constant time. */
 export function isSigned(
-  signatures: readonly HookSignature[],
+  signatures: readonly WebhookSignature[],
   { secret, hmac }: { readonly secret: string; readonly hmac: Buffer },
 ): boolean {
   const wanted = {

@@ -2,7 +2,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { emptyPage } from "../../support/web/empty-pages.ts";
 import { hostilePage } from "../../support/web/hostile-page.ts";
-import { launchChromium, PHONE, seePage } from "../../support/web/page-browser.ts";
+import { launchChromium, openPage, PHONE } from "../../support/web/page-browser.ts";
 import { inSyncPage } from "../../support/web/page-documents.ts";
 
 describe("names and values that look like markup", () => {
@@ -19,7 +19,7 @@ describe("names and values that look like markup", () => {
     ["as an update brings them", emptyPage()],
     ["as an update brings them in place of others", inSyncPage()],
   ])("%s: they run no script, and hide or reverse no text", async (_, first) => {
-    const seen = await seePage(browser, first, { viewport: PHONE });
+    const seen = await openPage(browser, first, { viewport: PHONE });
     seen.show(hostilePage());
     await expect.poll(async () => seen.page.locator(".stack").count()).toBe(8);
     for (const summary of await seen.page.locator("summary").all()) {
@@ -38,7 +38,7 @@ describe("names and values that look like markup", () => {
   });
 
   test("an injected script does not run", async () => {
-    const seen = await seePage(browser, inSyncPage());
+    const seen = await openPage(browser, inSyncPage());
     await seen.page.evaluate(`
       const script = document.createElement("script");
       try { script.textContent = "window.hacked = 1"; document.body.append(script) } catch {}

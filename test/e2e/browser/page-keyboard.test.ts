@@ -1,7 +1,7 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findViolations } from "../../support/web/find-violations.ts";
-import { launchChromium, seePage } from "../../support/web/page-browser.ts";
+import { launchChromium, openPage } from "../../support/web/page-browser.ts";
 import { heldPage } from "../../support/web/page-documents.ts";
 
 describe("the page by keyboard", () => {
@@ -14,7 +14,7 @@ describe("the page by keyboard", () => {
   });
 
   test("the focus visits every control once, from left to right, and is always visible", async () => {
-    const seen = await seePage(browser, heldPage());
+    const seen = await openPage(browser, heldPage());
     const walked: string[] = [];
     for (let step = 0; step < 30; step += 1) {
       await seen.page.keyboard.press("Tab");
@@ -51,7 +51,7 @@ describe("the page by keyboard", () => {
   });
 
   test("the keyboard opens an object, follows its dependencies, and hides ready objects", async () => {
-    const seen = await seePage(browser, heldPage());
+    const seen = await openPage(browser, heldPage());
     const { page } = seen;
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
@@ -80,7 +80,7 @@ describe("the page by keyboard", () => {
   });
 
   test("every state is still readable with forced colours and reduced motion", async () => {
-    const seen = await seePage(browser, heldPage(), {
+    const seen = await openPage(browser, heldPage(), {
       forcedColors: "active",
       reducedMotion: "reduce",
     });

@@ -4,7 +4,7 @@ import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import { ago, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
 import { emptyPage } from "../../support/web/empty-pages.ts";
 import { largePage } from "../../support/web/large-page.ts";
-import { launchChromium, PHONE, type SeenPage, seePage } from "../../support/web/page-browser.ts";
+import { launchChromium, type OpenPage, openPage, PHONE } from "../../support/web/page-browser.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 import { driftPage, fightPage, heldPage, inSyncPage } from "../../support/web/page-documents.ts";
 import { stalledPage } from "../../support/web/stalled-page.ts";
@@ -18,8 +18,8 @@ describe("live updates of the page", () => {
     await browser.close();
   });
 
-  async function see(document: PageDocument): Promise<SeenPage> {
-    const seen = await seePage(browser, document, { pace: { coalesceMs: 20, beatMs: 200 } });
+  async function see(document: PageDocument): Promise<OpenPage> {
+    const seen = await openPage(browser, document, { pace: { coalesceMs: 20, heartbeatMs: 200 } });
     return seen;
   }
 
@@ -108,7 +108,7 @@ describe("live updates of the page", () => {
   });
 
   test("ages are updated without touching other elements", async () => {
-    const seen = await see(pageOf(pageStack(stackStatus(), { lookedAt: ago(4) })));
+    const seen = await see(pageOf(pageStack(stackStatus(), { lastPassAt: ago(4) })));
     await seen.page.evaluate(`
       window.touched = new Set();
       new MutationObserver((all) => all.forEach(({ target }) => touched.add(target.nodeName)))
@@ -140,7 +140,7 @@ describe("live updates of the page", () => {
     const states = [inSyncPage(), driftPage(), stalledPage(), emptyPage(), fightPage(), heldPage()];
     for (const state of states) {
       seen.show(state);
-      const fresh = await seePage(browser, state, { javaScriptEnabled: false });
+      const fresh = await openPage(browser, state, { javaScriptEnabled: false });
       await expect.poll(async () => outline(seen.page)).toEqual(await outline(fresh.page));
       await fresh.close();
     }

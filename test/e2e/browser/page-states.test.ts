@@ -9,9 +9,9 @@ import { largePage } from "../../support/web/large-page.ts";
 import {
   DESKTOP,
   launchChromium,
+  type OpenPage,
+  openPage,
   PHONE,
-  type SeenPage,
-  seePage,
 } from "../../support/web/page-browser.ts";
 import { driftPage, fightPage, heldPage, inSyncPage } from "../../support/web/page-documents.ts";
 import { stalledPage } from "../../support/web/stalled-page.ts";
@@ -48,9 +48,9 @@ describe("the page", () => {
   });
 
   describe.each(STATES)("%s", (...[, document, text]) => {
-    let seen: SeenPage;
+    let seen: OpenPage;
     beforeAll(async () => {
-      seen = await seePage(browser, document);
+      seen = await openPage(browser, document);
     });
     afterAll(async () => {
       await seen.close();
@@ -71,7 +71,7 @@ describe("the page", () => {
   });
 
   test("without scripts the page is complete", async () => {
-    const seen = await seePage(browser, heldPage(), { javaScriptEnabled: false });
+    const seen = await openPage(browser, heldPage(), { javaScriptEnabled: false });
     const body = (await seen.page.locator("body").innerText()).replaceAll(/\s+/g, " ");
     for (const text of [
       "1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held",

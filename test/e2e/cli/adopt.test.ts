@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { adoptionDocumentSchema } from "../../../src/core/documents/adoption-document.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 
@@ -23,9 +23,9 @@ stringData: {token: one}
 `;
 
 describeReal("lockstep adopt", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeEach(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     await place.commit({ [FILE]: TEXT });
     await run("sync");
     await mkdir(join(place.folder, "tree/shop"), { recursive: true });

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
@@ -11,9 +11,9 @@ import { eventually } from "../../support/runner/eventually.ts";
 const COLOURS = settings("colours", { sky: "blue" });
 
 describeReal("The agent as a process", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
   });
   afterAll(async () => place.close());
 
@@ -123,7 +123,7 @@ describeReal("The agent as a process", () => {
 });
 
 /** The status of the agent's only stack. Throws until the agent listens. */
-async function statusOf({ page }: Workplace): Promise<JsonObject> {
+async function statusOf({ page }: Workspace): Promise<JsonObject> {
   const { text } = await get(`${page}/status.json`);
   const [stack = null] = listAt(checkSchema("status-document", text), "stacks");
   return isJsonObject(stack) ? stack : {};

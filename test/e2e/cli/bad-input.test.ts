@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -18,10 +18,10 @@ const TWICE = Object.fromEntries(
 );
 
 describeReal("Bad input", () => {
-  let place: Workplace;
+  let place: Workspace;
   let good = "";
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     good = await place.commit(manifestFiles(COLOURS));
     await run("sync");
   });

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { numberAt, textAt } from "../../../src/core/object/json.ts";
 import { findLeaks, needlesOf } from "../../support/cli/leaks.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
@@ -73,7 +73,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
   test("upgrades in order, reverts and reports an edit, and shows no plaintext", {
     timeout: 180_000,
   }, async () => {
-    const [place, ssh] = await Promise.all([openWorkplace(), startSshServer()]);
+    const [place, ssh] = await Promise.all([openWorkspace(), startSshServer()]);
     onTestFinished(async () => {
       await Promise.all([place.close(), ssh.close()]);
     });

@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { type LockstepResult, lockstep, MAIN } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -26,9 +26,9 @@ const ESCAPE = "\u001B";
 const COLOUR = new RegExp(`${ESCAPE}\\[[0-9;]*m`);
 
 describeReal("The commands on a cluster", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
   });
   afterAll(async () => place.close());
 
@@ -151,7 +151,7 @@ function resourceOf(id: string): string {
 
 /** Runs the command in a pseudo-terminal, and returns stdout and stderr together. */
 async function onTerminal(
-  { folder }: Workplace,
+  { folder }: Workspace,
   command: string,
   env: Readonly<Record<string, string>>,
 ): Promise<string> {

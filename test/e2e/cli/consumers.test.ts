@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { listAt, textAt } from "../../../src/core/object/json.ts";
 import {
-  type EmbeddedWorkplace,
-  openEmbeddedWorkplace,
+  type EmbeddedWorkspace,
+  openEmbeddedWorkspace,
 } from "../../support/cli/embedded-workplace.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -67,8 +67,8 @@ const TEXT = `example: 3 workloads use Secret/shop/login
 /**
  * Syncs the example with `MORE` added, then stops the agent. The cluster runs until the test ends.
  */
-async function openInSync(): Promise<EmbeddedWorkplace> {
-  const place = await openEmbeddedWorkplace();
+async function openInSync(): Promise<EmbeddedWorkspace> {
+  const place = await openEmbeddedWorkspace();
   await writeFile(join(place.folder, "manifests-example/shop/more.yaml"), MORE);
   const agent = startLockstep(["run"], place);
   await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));

@@ -2,10 +2,10 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
-import { person } from "../../support/kubectl/person.ts";
+import { runKubectl } from "../../support/kubectl/person.ts";
 import { deployment, settings } from "../../support/manifests/kube-manifests.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { chart, folderWith, runTool } from "../../support/stack/render-stack.ts";
@@ -13,7 +13,7 @@ import { chart, folderWith, runTool } from "../../support/stack/render-stack.ts"
 describeReal("credentials in the output of commands", () => {
   test("no command shows or adopts a password, or a value from the SOPS file of a stack that it does not run", async () => {
     const [password, decrypted] = ["typed-by-hand-4711", "decrypted-for-billing"];
-    const place = await openWorkplace();
+    const place = await openWorkspace();
     onTestFinished(async () => place.close());
     const { folder, namespace } = place;
     const keys = await folderWith({ "plain.yaml": `greeting: ${decrypted}\n` });
@@ -44,9 +44,9 @@ describeReal("credentials in the output of commands", () => {
       output += stdout + stderr;
     }
     await run("sync");
-    await person(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${password}`]);
+    await runKubectl(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${password}`]);
     const patch = JSON.stringify({ data: { motd: "new", pasted: decrypted } });
-    await person(["-n", namespace, "patch", "configmap/notes", "-p", patch]);
+    await runKubectl(["-n", namespace, "patch", "configmap/notes", "-p", patch]);
 
     await run("plan");
     await run("drift", "--output", "json");

@@ -1,6 +1,6 @@
 import { type TestContext, test } from "vitest";
 import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { versionedDeployment } from "../../support/manifests/versioned-deployment.ts";
 import { eventually } from "../../support/runner/eventually.ts";
@@ -9,7 +9,7 @@ const SLOW = { "test.lockstep.dev/ready-after": "2s" };
 
 /** `shop` depends on `infra`, in one repository. */
 async function open({ onTestFinished }: TestContext) {
-  const place = await openWorkplace();
+  const place = await openWorkspace();
   onTestFinished(async () => place.close());
   const { namespace } = place;
   await place.configure({
@@ -18,7 +18,7 @@ async function open({ onTestFinished }: TestContext) {
     more: [{ name: "infra", namespace, source: { url: "repository.git", path: "infra" } }],
   });
   return {
-    place,
+    location: place,
     run: async (...args: string[]) => lockstep(args, place),
     deployment: async (name: string) =>
       admin().get({ apiVersion: "apps/v1", kind: "Deployment", namespace, name }),
@@ -28,7 +28,7 @@ async function open({ onTestFinished }: TestContext) {
 describeReal("stacks[].dependsOn", () => {
   test.concurrent("one sync installs a CRD and a Namespace, then the stack that needs them", async (context) => {
     const { expect } = context;
-    const { place, run } = await open(context);
+    const { location: place, run } = await open(context);
     const [group, namespace] = [`${place.namespace}.example.com`, `${place.namespace}-new`];
     await place.commit({
       "infra/namespace.yaml": `{ apiVersion: v1, kind: Namespace, metadata: { name: ${namespace} } }`,
@@ -65,7 +65,7 @@ describeReal("stacks[].dependsOn", () => {
 
   test.concurrent("a commit to both stacks waits for the agent that holds the dependency", async (context) => {
     const { expect } = context;
-    const { place, run, deployment } = await open(context);
+    const { location: place, run, deployment } = await open(context);
     async function commit(version: string): Promise<string> {
       return place.commit({
         "infra/db.yaml": versionedDeployment("db", version, { pod: SLOW }),
@@ -96,7 +96,7 @@ describeReal("stacks[].dependsOn", () => {
   });
 
   test.concurrent("a downgrade in lockstep runs in reverse instead of blocking both stacks", async (context) => {
-    const { place, run } = await open(context);
+    const { location: place, run } = await open(context);
     const { expect } = context;
     for (const version of ["2.0.0", "1.0.0"]) {
       await place.commit({

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { objectAt } from "../../../src/core/object/json.ts";
 import { uidOf } from "../../../src/core/object/live-object.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
@@ -12,9 +12,9 @@ const WEB = reader("web", "db");
 const DB = secret("db", { a: "one" });
 
 describeReal("lockstep disown", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     await place.commit(manifestFiles(WEB));
     const metadata = { ...objectAt(DB, "metadata"), namespace: place.namespace };
     await admin().create({ ...DB, metadata });

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import {
-  type EmbeddedWorkplace,
-  openEmbeddedWorkplace,
+  type EmbeddedWorkspace,
+  openEmbeddedWorkspace,
 } from "../../support/cli/embedded-workplace.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
@@ -11,13 +11,13 @@ import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 /** Starts `run` and waits until it prints that everything is in sync. */
-async function startInSync({ folder }: EmbeddedWorkplace): Promise<RunningLockstep> {
+async function startInSync({ folder }: EmbeddedWorkspace): Promise<RunningLockstep> {
   const agent = startLockstep(["run"], { folder });
   await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
   return agent;
 }
 
-async function imageOfWeb({ kubeconfig }: EmbeddedWorkplace): Promise<string> {
+async function imageOfWeb({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
   const path = "jsonpath={.spec.template.spec.containers[0].image}";
   const args = ["-n", "shop", "get", "deployment", "web", "-o", path];
   return (await kubectl(args, { kubeconfig })).stdout;
@@ -38,7 +38,7 @@ function commandsIn(text: string): readonly string[] {
 
 describe("`run` with the embedded cluster", () => {
   test("syncs from an empty folder, prints commands that work, and exits with 0 on SIGINT", async () => {
-    const place = await openEmbeddedWorkplace();
+    const place = await openEmbeddedWorkspace();
     const agent = await startInSync(place);
     const said = agent.said();
     expect(said).toContain("created the example repository .lockstep/repository");
@@ -69,7 +69,7 @@ describe("`run` with the embedded cluster", () => {
   test.each(["SIGINT", "SIGKILL"] as const)(
     "after %s, the next start keeps the state and writes nothing",
     async (signal) => {
-      const place = await openEmbeddedWorkplace();
+      const place = await openEmbeddedWorkspace();
       const agent = await startInSync(place);
       const before = await generations(place);
       agent.signal(signal);
@@ -87,7 +87,7 @@ describe("`run` with the embedded cluster", () => {
   );
 
   test("other commands join its cluster", async () => {
-    const place = await openEmbeddedWorkplace();
+    const place = await openEmbeddedWorkspace();
     const { folder } = place;
     const agent = await startInSync(place);
     const [status, plan, sync, cluster] = await Promise.all([
@@ -109,7 +109,7 @@ describe("`run` with the embedded cluster", () => {
 
 describe("`cluster`", () => {
   test("runs until Ctrl-C, and prints commands that work", async () => {
-    const { folder } = await openEmbeddedWorkplace();
+    const { folder } = await openEmbeddedWorkspace();
     const cluster = startLockstep(["cluster"], { folder });
     await eventually("the cluster says how to reach it", () =>
       cluster.said().includes("broken-3.0.0"),
@@ -127,7 +127,7 @@ describe("`cluster`", () => {
   });
 
   test("a non-loopback address is a configuration error with its location", async () => {
-    const { folder } = await openEmbeddedWorkplace({ listen: "0.0.0.0:0" });
+    const { folder } = await openEmbeddedWorkspace({ listen: "0.0.0.0:0" });
     const { code, stdout, stderr } = await lockstep(["cluster"], { folder });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     expect(stderr).toMatch(
@@ -137,7 +137,7 @@ describe("`cluster`", () => {
 });
 
 /** Name, uid and generation of each Deployment. */
-async function generations({ kubeconfig }: EmbeddedWorkplace): Promise<string> {
+async function generations({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
   const path =
     "jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.metadata.generation}{'\\n'}{end}";
   return (await kubectl(["get", "deployments", "-A", "-o", path], { kubeconfig })).stdout;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
@@ -11,9 +11,9 @@ const SECRET = "a-secret-of-hooks";
 const COLOURS = settings("colours", { sky: "blue" });
 
 describeReal("webhooks in a running agent", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     await place.commit(manifestFiles(COLOURS));
   });
   afterAll(async () => place.close());

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
@@ -59,7 +59,7 @@ describeReal("init, check and install", () => {
   let account = "";
 
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     account = `system:serviceaccount:${place.agentNamespace}:lockstep`;
     await rm(join(place.folder, "agent.config.yaml"));
     git = await startGitServer({ root: place.folder, token: TOKEN });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { configMapText } from "../../support/agent/fake-stack.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
@@ -18,9 +18,9 @@ function utf16(text: string): Buffer {
 }
 
 describeReal("files of a repository", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeEach(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     await place.configure({ source: { path: "prod" } });
   });
   afterEach(async () => place.close());

@@ -6,7 +6,7 @@ import { parseYaml } from "../../../src/core/manifest/yaml/parser.ts";
 import { objectAt } from "../../../src/core/object/json.ts";
 import { configMapText } from "../../support/agent/fake-stack.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { freshGroup, serveKind } from "../../support/cluster/custom-kinds.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -43,9 +43,9 @@ spec: {source: {repoURL: "${URL}", path: prod}, destination: {name: in-cluster}}
 };
 
 describeReal("input that could be misread", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeEach(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
   });
   afterEach(async () => place.close());
 

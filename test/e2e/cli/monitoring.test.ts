@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { textAt } from "../../../src/core/object/json.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
 import { hostRepository } from "../../support/git/hosted-repository.ts";
@@ -36,7 +36,7 @@ async function dashboardQueries(): Promise<string[]> {
 
 describeReal("Monitoring", () => {
   test("the log, notifications, dashboard and alerts show a rollout, a fight, a broken commit and a Git outage", async () => {
-    const place = await openWorkplace();
+    const place = await openWorkspace();
     onTestFinished(async () => place.close());
     const query = await startPrometheus(new URL(place.probes).host);
     const { folder, source, server } = await hostRepository("an https server");
@@ -103,7 +103,7 @@ describeReal("Monitoring", () => {
   });
 
   test("a restart repeats no notification, and a configuration error is JSON too", async () => {
-    const place = await openWorkplace();
+    const place = await openWorkspace();
     onTestFinished(async () => place.close());
     const { url, requests } = await startReceiver();
     await place.configure({ stack: { notifications: [{ type: "slack", url }] } });

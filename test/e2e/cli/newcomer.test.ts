@@ -4,10 +4,10 @@ import { request } from "undici";
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
 import { generationOf } from "../../../src/core/object/live-object.ts";
-import { becomeNewcomer, type Newcomer } from "../../support/cli/newcomer.ts";
+import { type QuickStart, runQuickStart } from "../../support/cli/newcomer.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
-import { followVersions } from "../../support/rollout/follow-versions.ts";
+import { watchVersions } from "../../support/rollout/follow-versions.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name: "web" };
@@ -16,24 +16,24 @@ const ELASTIC = [
   "/apis/kibana.k8s.elastic.co/v1/kibanas",
   "/apis/apm.k8s.elastic.co/v1/apmservers",
 ];
-const LEDGER = "lockstep/demo/example";
-const REPORT = `${LEDGER}:drift-reports/demo/example`;
+const REPORT_BRANCH = "lockstep/demo/example";
+const REPORT = `${REPORT_BRANCH}:drift-reports/demo/example`;
 
 /** The subjects of the report branch's commits, oldest first. */
-async function ledgerOf({ repository }: Newcomer): Promise<readonly string[]> {
-  const found = await git(repository, ["for-each-ref", `refs/heads/${LEDGER}`]);
+async function reportBranchOf({ repository }: QuickStart): Promise<readonly string[]> {
+  const found = await git(repository, ["for-each-ref", `refs/heads/${REPORT_BRANCH}`]);
   if (found === "") return [];
-  const subjects = await git(repository, ["log", "--reverse", "--format=%s", LEDGER]);
+  const subjects = await git(repository, ["log", "--reverse", "--format=%s", REPORT_BRANCH]);
   return subjects.trim().split("\n");
 }
 
-async function imageOf({ cluster }: Newcomer): Promise<string> {
+async function imageOf({ cluster }: QuickStart): Promise<string> {
   const web = await cluster.get(WEB);
   return textAt(web, "spec", "template", "spec", "containers", 0, "image") ?? "";
 }
 
 test("the first start serves the page and syncs; a kubectl edit is reverted and reported", async () => {
-  const newcomer = await becomeNewcomer();
+  const newcomer = await runQuickStart();
   const page = await request(newcomer.page);
   expect(page.statusCode).toBe(200);
   expect(await page.body.text()).toContain("in sync");
@@ -57,8 +57,8 @@ test("the first start serves the page and syncs; a kubectl edit is reverted and 
 });
 
 test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch, Kibana, then APM Server", async () => {
-  const newcomer = await becomeNewcomer();
-  const versions = await followVersions(newcomer.cluster.address, ELASTIC);
+  const newcomer = await runQuickStart();
+  const versions = await watchVersions(newcomer.cluster.address, ELASTIC);
 
   await raiseElastic(newcomer);
 
@@ -72,7 +72,7 @@ test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch,
 });
 
 test("on the embedded cluster, fields added by three other managers are removed, and nothing else changes", async () => {
-  const newcomer = await becomeNewcomer();
+  const newcomer = await runQuickStart();
   const { cluster } = newcomer;
   const before = await cluster.get(WEB);
 
@@ -108,21 +108,24 @@ test("on the embedded cluster, fields added by three other managers are removed,
 });
 
 test("on the embedded cluster, drift causes one report commit, and its end another", async () => {
-  const newcomer = await becomeNewcomer();
+  const newcomer = await runQuickStart();
   const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
   const data = objectAt(await newcomer.cluster.get(settings), "data") ?? {};
   const [key = ""] = Object.keys(data);
-  expect(await ledgerOf(newcomer)).toEqual([]);
+  expect(await reportBranchOf(newcomer)).toEqual([]);
 
   await newcomer.cluster.patch(settings, { merge: { data: { [key]: "odd" } } }, { as: "painter" });
 
-  await eventually("a report and its end", async () => (await ledgerOf(newcomer)).length === 2);
-  expect(await ledgerOf(newcomer)).toEqual([
+  await eventually(
+    "a report and its end",
+    async () => (await reportBranchOf(newcomer)).length === 2,
+  );
+  expect(await reportBranchOf(newcomer)).toEqual([
     `Drift of example on demo: ConfigMap/shop/settings data.${key} by painter`,
     expect.stringContaining("No drift of example on demo"),
   ]);
   const first: unknown = JSON.parse(
-    await git(newcomer.repository, ["show", `${LEDGER}~1:drift-reports/demo/example.json`]),
+    await git(newcomer.repository, ["show", `${REPORT_BRANCH}~1:drift-reports/demo/example.json`]),
   );
   expect(first).toMatchObject({
     entries: [{ path: `/data/${key}`, live: "odd", manager: "painter" }],
@@ -143,7 +146,7 @@ function essenceOf(object: JsonObject): JsonObject {
   return { ...rest, metadata: { ...metadata, annotations } };
 }
 
-async function raiseElastic({ repository }: Newcomer): Promise<void> {
+async function raiseElastic({ repository }: QuickStart): Promise<void> {
   for (const file of ["elasticsearch", "kibana", "apm-server"]) {
     const path = join(repository, "elastic", `${file}.yaml`);
     await writeFile(path, (await readFile(path, "utf8")).replace("8.19.2", "9.1.0"));

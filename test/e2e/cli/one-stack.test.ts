@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type Json, listAt, textAt } from "../../../src/core/object/json.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
@@ -21,9 +21,9 @@ function orphansIn({ stdout }: LockstepResult): readonly string[] {
 }
 
 describeReal("one stack of a config with two, in one repository", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     const { namespace } = place;
     const source = { url: "repository.git", path: "billing" };
     await place.configure({

@@ -9,7 +9,7 @@ import {
   valueAt,
 } from "../../../src/core/object/json.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, type Files, git } from "../../support/git/git-repository.ts";
@@ -54,10 +54,10 @@ function actionsIn({ stdout }: LockstepResult): readonly string[] {
 }
 
 describeReal("a plan of unmerged changes", () => {
-  let place: Workplace;
+  let place: Workspace;
   let topic = "";
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     await place.commit(manifestFiles(DB, WEB, COLOURS, GONE));
     await run("sync");
     await git(place.repository, ["branch", "topic", "main"]);

@@ -41,10 +41,10 @@ function chart(data: string): string {
 }
 
 describeReal("Previews on Gitea", () => {
-  const world = useGitea();
+  const fixture = useGitea();
 
   async function open({ onTestFinished }: TestContext, stack: JsonObject = {}) {
-    const shop = await openPreviewedStack(world(), { schedule: "*/2 * * * * *", ...stack });
+    const shop = await openPreviewedStack(fixture(), { schedule: "*/2 * * * * *", ...stack });
     onTestFinished(async () => shop.close());
     return shop;
   }
@@ -63,7 +63,7 @@ describeReal("Previews on Gitea", () => {
     shop.start();
     await shop.synced(first);
     const mark = await auditMark();
-    await world().openFromFork(shop.repository, "fork");
+    await fixture().openFromFork(shop.repository, "fork");
     const elsewhere = await shop.propose("docs", {
       "other/map.yaml": manifestText(settings("x", {})),
     });
@@ -88,9 +88,9 @@ describeReal("Previews on Gitea", () => {
       expect.soft(failures).toMatch(cause);
     }
     expect
-      .soft(await world().statusesOf(shop.repository, broken.head))
+      .soft(await fixture().statusesOf(shop.repository, broken.head))
       .toEqual([expect.stringMatching(/preview failure 4 errors/)]);
-    const writes = await auditSince(mark, { user: shop.place.user.name, isWrite: true });
+    const writes = await auditSince(mark, { user: shop.location.user.name, isWrite: true });
     // The running agent renews its Lease, and may still be recording the first rollout.
     expect(
       writes
@@ -111,7 +111,7 @@ describeReal("Previews on Gitea", () => {
     );
 
     await shop.stop();
-    await rm(join(shop.place.folder, ".lockstep"), { recursive: true });
+    await rm(join(shop.location.folder, ".lockstep"), { recursive: true });
     shop.start();
     const last = await shop.propose("last", {
       "shop/bad.yaml": "apiVersion: v1\nkind: ConfigMap\n",
@@ -122,14 +122,14 @@ describeReal("Previews on Gitea", () => {
       "no changes",
     );
     expect(shop.countRenders()).toBe(2);
-    expect(await world().commentsOf(shop.repository, bump.number)).toEqual([merged]);
-    expect(await world().statusesOf(shop.repository, head)).toEqual([
+    expect(await fixture().commentsOf(shop.repository, bump.number)).toEqual([merged]);
+    expect(await fixture().statusesOf(shop.repository, head)).toEqual([
       "lockstep/test/shop/preview success 2 to change",
     ]);
     for (const number of [1, elsewhere.number]) {
-      expect(await world().commentsOf(shop.repository, number)).toEqual([]);
+      expect(await fixture().commentsOf(shop.repository, number)).toEqual([]);
     }
-    expect(await world().statusesOf(shop.repository, elsewhere.head)).toEqual([]);
+    expect(await fixture().statusesOf(shop.repository, elsewhere.head)).toEqual([]);
   }, 150_000);
 
   test.concurrent("a change of a kustomize base outside the stack's folder is previewed", async (context) => {
@@ -155,7 +155,7 @@ describeReal("Previews on Gitea", () => {
       decryption: { ageKeyFile: "age.key" },
       substitute: { from: [{ kind: "Secret", name: "variables" }] },
     });
-    const { folder, namespace } = shop.place;
+    const { folder, namespace } = shop.location;
     await runTool("age-keygen", "-o age.key", folder);
     const recipient = (await runTool("age-keygen", "-y age.key", folder)).trim();
     async function encrypt(content: JsonObject, only = ""): Promise<string> {
@@ -180,7 +180,7 @@ describeReal("Previews on Gitea", () => {
     });
     shop.start();
     await shop.synced(first);
-    const markup = `@${world().gitea.admin.user} #1 **bold** [link](/x) <img src=x>\n\`\`\`\n</details>\n# heading\n`;
+    const markup = `@${fixture().gitea.admin.user} #1 **bold** [link](/x) <img src=x>\n\`\`\`\n</details>\n# heading\n`;
     const pull = await shop.propose("all", {
       "shop/web.yaml": app("web", "1.1.0", undefined, env),
       "shop/plain.yaml": manifestText(secret("plain", { a: "hidden-changed" })),
@@ -196,7 +196,9 @@ describeReal("Previews on Gitea", () => {
     });
     const text = await shop.previewOf(pull);
     const made = await admin().get({ apiVersion: "v1", kind: "Secret", namespace, name: "made" });
-    const published = [text, ...(await world().statusesOf(shop.repository, pull.head))].join("\n");
+    const published = [text, ...(await fixture().statusesOf(shop.repository, pull.head))].join(
+      "\n",
+    );
     expect(published).not.toMatch(/hidden|aGlkZGVu|untouched|Would fail/);
     expect(published).not.toContain(atob(made.data.a).slice(6));
     expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
@@ -214,7 +216,7 @@ describeReal("Previews on Gitea", () => {
     }
 
     const page = await (
-      await fetch(`${world().gitea.url}/${shop.repository}/pulls/${pull.number}`)
+      await fetch(`${fixture().gitea.url}/${shop.repository}/pulls/${pull.number}`)
     ).text();
     const [html] = /Lockstep preview: <code[^]*?<sub>/.exec(page) ?? [];
     expect(html).toContain("**bold**");

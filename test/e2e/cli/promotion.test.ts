@@ -2,7 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type TestContext, test } from "vitest";
 import { type JsonObject, listAt, numberAt, textAt } from "../../../src/core/object/json.ts";
 import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { versionedDeployment } from "../../support/manifests/versioned-deployment.ts";
@@ -11,17 +11,17 @@ import { eventually } from "../../support/runner/eventually.ts";
 const NEVER_READY = { "test.lockstep.dev/ready": "never" };
 
 describeReal("Promotion through Gitea", () => {
-  const world = useGitea();
+  const fixture = useGitea();
 
   async function openRepository({ onTestFinished }: TestContext) {
-    const { gitea, token } = world();
-    const repository = await world().makeRepository();
+    const { gitea, token } = fixture();
+    const repository = await fixture().makeRepository();
     const person = gitea.admin;
     const forge = { forge: "gitea", api: gitea.api, repository, tokenEnv: "TOKEN" };
 
     /** An agent with its own user, namespaces and work folder. */
     async function openCluster(name: string, branch: string, stack: JsonObject = {}) {
-      const place = await openWorkplace();
+      const place = await openWorkspace();
       onTestFinished(async () => place.close());
       await place.configure({
         cluster: { name },
@@ -35,7 +35,7 @@ describeReal("Promotion through Gitea", () => {
       });
       const options = { folder: place.folder, env: { TOKEN: token }, timeoutMs: 300_000 };
       return {
-        place,
+        location: place,
         start() {
           const agent = spawnLockstep(["run"], options);
           async function kill(): Promise<void> {
@@ -112,7 +112,7 @@ describeReal("Promotion through Gitea", () => {
     const number = numberAt(request, "number") ?? 0;
     const preview = await eventually(
       "the preview",
-      async () => (await world().commentsOf(repository, number))[0],
+      async () => (await fixture().commentsOf(repository, number))[0],
       { timeoutMs: 120_000 },
     );
     expect(preview).toContain("-   web:1.0.0\n+   web:1.1.0\n");
@@ -132,7 +132,7 @@ describeReal("Promotion through Gitea", () => {
     await admin().delete({
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
-      namespace: staging.place.agentNamespace,
+      namespace: staging.location.agentNamespace,
       name: "lockstep-shop",
     });
     staging.start();

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { listAt, textAt } from "../../../src/core/object/json.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
-import { type ConfigChange, openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { type ConfigChange, openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -19,7 +19,7 @@ const WRONG_TOKEN = "t0ken-that-nobody-knows";
 /** A request that Git or the cluster rejects. */
 interface Refused {
   readonly what: string;
-  readonly change: (place: Workplace) => Promise<ConfigChange> | ConfigChange;
+  readonly change: (place: Workspace) => Promise<ConfigChange> | ConfigChange;
   readonly code: string;
   readonly says: RegExp;
   /** The advice in the text output. */
@@ -80,7 +80,7 @@ const REFUSED: readonly Refused[] = [
 
 /** The user's kubeconfig with another server or token. */
 async function kubeconfigIn(
-  { folder, user }: Workplace,
+  { folder, user }: Workspace,
   change: { readonly url?: string; readonly token?: string },
 ): Promise<ConfigChange> {
   const { url, ca } = realCluster();
@@ -91,10 +91,10 @@ async function kubeconfigIn(
 }
 
 describeReal("errors from Git, the cluster and the machine", () => {
-  let place: Workplace;
+  let place: Workspace;
   let good = "";
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     good = await place.commit(manifestFiles(COLOURS));
     await lockstep(["sync"], { folder: place.folder });
   });

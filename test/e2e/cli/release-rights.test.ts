@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -21,9 +21,9 @@ const SKY = settings("sky", { colour: "blue" });
 const WEB = deployment("web");
 
 describeReal("lockstep release with the rights of the shipped rbac.yaml", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeEach(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     const kubeconfig = await grantShippedRights(place);
     await place.configure({ cluster: { kubeconfig } });
     await place.commit(manifestFiles(SKY, WEB));
@@ -130,11 +130,11 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
   });
 });
 
-function parentOf({ agentNamespace: namespace }: Workplace): Target {
+function parentOf({ agentNamespace: namespace }: Workspace): Target {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "lockstep-shop" };
 }
 
-function ownObjects(place: Workplace): readonly Target[] {
+function ownObjects(place: Workspace): readonly Target[] {
   const lease = { ...parentOf(place), apiVersion: "coordination.k8s.io/v1", kind: "Lease" };
   return [parentOf(place), lease];
 }

@@ -3,7 +3,7 @@ import { stringify } from "yaml";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/object/json.ts";
 import { uidOf } from "../../../src/core/object/live-object.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -35,9 +35,9 @@ function offFile(manifest: JsonObject): Files {
 }
 
 describeReal("lockstep release", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeEach(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
   });
   afterEach(async () => place.close());
 
@@ -262,6 +262,6 @@ function marksOf(object: JsonObject): readonly string[] {
   return keys.filter((key) => key.includes("lockstep.dev") || key.includes("applyset"));
 }
 
-function parentIn({ agentNamespace: namespace }: Workplace): Target {
+function parentIn({ agentNamespace: namespace }: Workspace): Target {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "lockstep-shop" };
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { textAt } from "../../../src/core/object/json.ts";
 import { startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
@@ -11,9 +11,9 @@ import { eventually } from "../../support/runner/eventually.ts";
 const COLOURS = settings("colours", { sky: "blue" });
 
 describeReal("A configuration that changes while the agent runs", () => {
-  let place: Workplace;
+  let place: Workspace;
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
   });
   afterAll(async () => place.close());
 

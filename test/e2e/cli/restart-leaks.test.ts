@@ -11,7 +11,7 @@ import {
 } from "../../../src/core/object/json.ts";
 import { digestNeedles, findLeaks, needlesOf } from "../../support/cli/leaks.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -62,7 +62,7 @@ describeReal("Secrets that restart workloads", () => {
   test("no output contains a Secret's value, an unkeyed digest of it, or a digest key", {
     timeout: 120_000,
   }, async () => {
-    const place = await openWorkplace();
+    const place = await openWorkspace();
     const { folder } = place;
     await place.configure({ stack: { secrets: { window: "300ms" } } });
     const planted = new Planted();
@@ -144,30 +144,30 @@ function base64(text: string): string {
 }
 
 /** Creates or changes a Secret that is not in Git. */
-async function change({ namespace }: Workplace, object: JsonObject): Promise<void> {
+async function change({ namespace }: Workspace, object: JsonObject): Promise<void> {
   const metadata = { ...objectAt(object, "metadata"), namespace };
   await admin().apply({ ...object, metadata }, { as: "person", force: true });
 }
 
-async function drift({ namespace }: Workplace, data: JsonObject): Promise<void> {
+async function drift({ namespace }: Workspace, data: JsonObject): Promise<void> {
   const target: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "own" };
   await admin().patch(target, { merge: { data } }, { as: "kubectl-edit" });
 }
 
 /** The status of the agent's only stack. */
-async function statusOf({ page }: Workplace): Promise<JsonObject> {
+async function statusOf({ page }: Workspace): Promise<JsonObject> {
   const text = await fetchText(`${page}/status.json`);
   const [stack = null] = listAt(checkSchema("status-document", text), "stacks");
   return isJsonObject(stack) ? stack : {};
 }
 
-async function until(place: Workplace, check: (status: JsonObject) => boolean): Promise<void> {
+async function until(place: Workspace, check: (status: JsonObject) => boolean): Promise<void> {
   await eventually(`the status shows it: ${check.toString()}`, async () =>
     check(await statusOf(place)),
   );
 }
 
-async function untilRestarted(place: Workplace, count: number): Promise<void> {
+async function untilRestarted(place: Workspace, count: number): Promise<void> {
   const id = `Secret/${place.namespace}/live`;
   await until(place, (status) => {
     const restarts = listAt(status, "restarts").filter((each) => textAt(each, "source") === id);
@@ -194,7 +194,7 @@ const COMMANDS = [
 
 const ASKED_AT_ONCE = 3;
 
-async function ask({ folder, namespace }: Workplace): Promise<Record<string, string>> {
+async function ask({ folder, namespace }: Workspace): Promise<Record<string, string>> {
   const limit = pLimit(ASKED_AT_ONCE);
   async function run(command: string): Promise<readonly [string, string]> {
     const typed = command.replace("@", namespace).split(" ");
@@ -210,7 +210,7 @@ async function list(apiVersion: string, kind: string, namespace: string): Promis
 }
 
 /** What the agent wrote into the cluster and the repository; the Secrets themselves left out. */
-async function readCluster(place: Workplace): Promise<Record<string, string>> {
+async function readCluster(place: Workspace): Promise<Record<string, string>> {
   const { agentNamespace, namespace, repository } = place;
   const events = await Promise.all(
     [namespace, agentNamespace, "default"].map(async (where) =>

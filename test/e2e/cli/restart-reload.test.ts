@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/object/json.ts";
 import { type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
@@ -23,10 +23,10 @@ function reader(name: string, annotations: JsonObject = {}): JsonObject {
 }
 
 describeReal("a change of the restart settings while restarts are due", () => {
-  let place: Workplace;
+  let place: Workspace;
   let agent: RunningLockstep;
   beforeEach(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
   });
   afterEach(async () => {
     agent.signal("SIGTERM");

@@ -7,7 +7,7 @@ import {
   textAt,
 } from "../../../src/core/object/json.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -29,10 +29,10 @@ const WEB = reader("web", "db");
 const SECRETS = { window: "300ms" } as const;
 
 describeReal("restarts with the rights of the shipped rbac.yaml", () => {
-  let place: Workplace;
+  let place: Workspace;
   let kubeconfig = "";
   beforeEach(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     kubeconfig = await grantShippedRights(place);
     await place.configure({ cluster: { kubeconfig }, stack: { secrets: SECRETS } });
     await place.commit(manifestFiles(SKY, WEB));
@@ -160,12 +160,12 @@ function watchedMap(value: string): JsonObject {
   return marked(map, { labels: WATCHED });
 }
 
-function secretIn({ namespace }: Workplace): Target {
+function secretIn({ namespace }: Workspace): Target {
   return { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
 }
 
 /** A Role from the shipped file, under the name that the tests give it. */
-function roleIn(place: Workplace, name: "own" | "sources"): Target {
+function roleIn(place: Workspace, name: "own" | "sources"): Target {
   const namespace = name === "own" ? place.agentNamespace : place.namespace;
   return {
     apiVersion: "rbac.authorization.k8s.io/v1",

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import {
   admin,
   describeReal,
@@ -52,16 +52,16 @@ async function grant(
 
 /** The agent has rights in its own namespace, and no others yet. */
 async function open() {
-  const place = await openWorkplace();
+  const place = await openWorkspace();
   onTestFinished(async () => place.close());
   const { name: agent, kubeconfig } = await takeUser({ isAdmin: false });
   await makeNamespace(place.agentNamespace);
   await grant(agent, place.agentNamespace, EVERYTHING);
   await place.configure({ cluster: { kubeconfig } });
-  return { place, agent, cluster: { kubeconfig } };
+  return { location: place, agent, cluster: { kubeconfig } };
 }
 
-async function sync(place: Workplace) {
+async function sync(place: Workspace) {
   const result = await lockstep(["sync", "--output", "json"], place);
   const stacks: StackStatus[] = JSON.parse(result.stdout).stacks;
   return {
@@ -77,7 +77,7 @@ function without(...objects: JsonObject[]): Record<string, null> {
 
 describeReal("limited rights", () => {
   test("rights in one namespace are enough to apply, revert, and prune after the state was lost", async () => {
-    const { place, cluster } = await open();
+    const { location: place, cluster } = await open();
     const namespace = place.agentNamespace;
     await place.configure({ cluster, stack: { namespace } });
     await place.commit(manifestFiles(SKY, DB, WEB));
@@ -101,7 +101,7 @@ describeReal("limited rights", () => {
   });
 
   test("a missing right names its rule, and Secrets need rights only where Git has them", async () => {
-    const { place, agent } = await open();
+    const { location: place, agent } = await open();
     const { namespace } = place;
     const other = await freshNamespace();
     await grant(
@@ -127,7 +127,7 @@ describeReal("limited rights", () => {
   });
 
   test("two tenants can neither write nor read each other's objects", async () => {
-    const { place, agent, cluster } = await open();
+    const { location: place, agent, cluster } = await open();
     const [shop, bank] = [place.namespace, await freshNamespace()];
     for (const namespace of [shop, bank]) {
       await grant(`system:serviceaccount:${namespace}:deployer`, namespace, EVERYTHING);
@@ -219,7 +219,7 @@ describeReal("limited rights", () => {
   });
 
   test("allow limits a stack whose agent is an administrator", async () => {
-    const { place } = await open();
+    const { location: place } = await open();
     await place.configure({
       stack: { allow: { namespaces: [place.namespace], kinds: ["ConfigMap"] } },
     });

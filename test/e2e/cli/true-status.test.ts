@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
@@ -20,14 +20,14 @@ import { eventually } from "../../support/runner/eventually.ts";
 
 const WEB = deployment("web");
 
-interface Place extends Workplace {
+interface Fixture extends Workspace {
   run(line: string): Promise<LockstepResult>;
   status(): Promise<StackStatus>;
   until(what: string, check: (status: StackStatus) => boolean): Promise<StackStatus>;
 }
 
-async function openPlace(): Promise<Place> {
-  const place = await openWorkplace();
+async function openFixture(): Promise<Fixture> {
+  const place = await openWorkspace();
   onTestFinished(async () => place.close());
   async function run(line: string): Promise<LockstepResult> {
     return lockstep(line.split(" "), { folder: place.folder });
@@ -57,7 +57,7 @@ function web(image: string): JsonObject {
 
 describeReal("status is either current or marked as stale", () => {
   test("an agent that starts without Git says that it is not enforcing, and shows a suspension", async () => {
-    const place = await openPlace();
+    const place = await openFixture();
     const git = await startGitServer({ root: place.folder });
     onTestFinished(async () => git.close());
     const source = { url: `${git.url}/repository.git`, caFile: git.caFile };
@@ -100,7 +100,7 @@ describeReal("status is either current or marked as stale", () => {
   });
 
   test("commands that need the stack are refused on a cluster that never had it", async () => {
-    const place = await openPlace();
+    const place = await openFixture();
     const commit = await place.commit(manifestFiles(settings("a", {})));
     const kubeconfig = JSON.parse(await readFile(place.user.kubeconfig, "utf8"));
     const contexts = [{ ...kubeconfig.contexts[0], name: "staging" }];
@@ -140,7 +140,7 @@ describeReal("status is either current or marked as stale", () => {
   ])(
     "kubectl rollout undo in a suspended stack of %s is one open drift",
     async (_, stack, image) => {
-      const place = await openPlace();
+      const place = await openFixture();
       await place.configure({ stack });
       startLockstep(["run"], { folder: place.folder });
       for (const [index, each] of [`${image}:1.0.0`, `${image}:2.0.0`].entries()) {
@@ -176,7 +176,7 @@ describeReal("status is either current or marked as stale", () => {
   );
 
   test("sync and wait report the timeout and the unschedulable pod", async () => {
-    const place = await openPlace();
+    const place = await openFixture();
     const pod = { nodeSelector: { disk: "none-has-this" } };
     const commit = await place.commit(manifestFiles(deployment("web", { pod })));
     for (const line of ["sync --timeout 8s", `wait --commit ${commit} --timeout 2s`]) {
@@ -192,7 +192,7 @@ describeReal("status is either current or marked as stale", () => {
   });
 
   test("warnings about manifests are text in a pipe", async () => {
-    const place = await openPlace();
+    const place = await openFixture();
     const spec = { externalIPs: ["010.0.0.1"] };
     await place.commit(manifestFiles({ ...WEB, status: { replicas: 1 } }, service("web", spec)));
     for (const command of ["validate", "plan", "sync"]) {
@@ -203,7 +203,7 @@ describeReal("status is either current or marked as stale", () => {
   });
 
   test("a large stack has a short plan and short progress, and a merge request can confirm its prune", async () => {
-    const place = await openPlace();
+    const place = await openFixture();
     const objects = Array.from({ length: 60 }, (_, index) =>
       settings(`c${index}`, { a: "content" }),
     );

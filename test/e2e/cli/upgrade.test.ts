@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
-import { openEmbeddedWorkplace } from "../../support/cli/embedded-workplace.ts";
+import { openEmbeddedWorkspace } from "../../support/cli/embedded-workplace.ts";
 import { lockstep, MAIN, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -88,7 +88,7 @@ const FILES: Files = {
 };
 
 /** Runs a command that must succeed. */
-async function run(main: string, { folder }: Workplace, line: string): Promise<void> {
+async function run(main: string, { folder }: Workspace, line: string): Promise<void> {
   const result = await lockstep(line.split(" "), {
     folder,
     main,
@@ -99,7 +99,7 @@ async function run(main: string, { folder }: Workplace, line: string): Promise<v
 
 /** `name uid` of each object of a kind that is not being deleted. */
 async function identities(
-  { namespace }: Workplace,
+  { namespace }: Workspace,
   apiVersion: string,
   kind: string,
 ): Promise<readonly string[]> {
@@ -108,7 +108,7 @@ async function identities(
     .map((each) => `${nameOf(each)} ${textAt(each, "metadata", "uid")}`);
 }
 
-async function workloads(place: Workplace): Promise<unknown> {
+async function workloads(place: Workspace): Promise<unknown> {
   return Promise.all([
     identities(place, "v1", "Pod"),
     identities(place, "apps/v1", "ReplicaSet"),
@@ -116,18 +116,18 @@ async function workloads(place: Workplace): Promise<unknown> {
   ]);
 }
 
-async function rollouts(place: Workplace): Promise<string> {
+async function rollouts(place: Workspace): Promise<string> {
   return (await identities(place, "apps/v1", "ReplicaSet"))
     .map((each) => each.split("-")[0])
     .join(" ");
 }
 
-async function editLevel({ namespace }: Workplace, level: string): Promise<void> {
+async function editLevel({ namespace }: Workspace, level: string): Promise<void> {
   await admin().patch(targetIn(namespace, SETTINGS), { merge: { data: { level } } }, { as: level });
 }
 
 /** Leaves a restarted workload, finished Jobs, a drift report and a suspension behind. */
-async function useRelease(place: Workplace): Promise<void> {
+async function useRelease(place: Workspace): Promise<void> {
   await place.configure({ stack: { secrets: { window: "0s" } } });
   await place.commit(FILES);
   await run(RELEASED_MAIN, place, "sync");
@@ -144,7 +144,7 @@ describeReal("an upgrade from the last release", () => {
   test("restarts no pod, reruns no Job and keeps the stack's state", {
     timeout: 240_000,
   }, async () => {
-    const place = await openWorkplace();
+    const place = await openWorkspace();
     onTestFinished(async () => place.close());
     const { folder, namespace, repository, user } = place;
     await useRelease(place);
@@ -192,7 +192,7 @@ describeReal("an upgrade from the last release", () => {
 });
 
 test("the embedded cluster keeps the objects that the last release stored", async () => {
-  const { folder, kubeconfig } = await openEmbeddedWorkplace();
+  const { folder, kubeconfig } = await openEmbeddedWorkspace();
   async function objectsUnder(main: string): Promise<string> {
     const agent = startLockstep(["run"], { folder, main });
     await eventually("the example is in sync", () => agent.said().includes("in sync at"), {

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { listAt, textAt } from "../../../src/core/object/json.ts";
 import {
-  type EmbeddedWorkplace,
-  openEmbeddedWorkplace,
+  type EmbeddedWorkspace,
+  openEmbeddedWorkspace,
 } from "../../support/cli/embedded-workplace.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -21,8 +21,8 @@ stringData: { user: hunter1 }
  * Syncs the example with a Secret added, then stops the agent. The cluster runs until the test
  * ends.
  */
-async function openChanged(): Promise<EmbeddedWorkplace> {
-  const place = await openEmbeddedWorkplace();
+async function openChanged(): Promise<EmbeddedWorkspace> {
+  const place = await openEmbeddedWorkspace();
   await writeFile(join(place.folder, "manifests-example/shop/login.yaml"), LOGIN);
   const agent = startLockstep(["run"], place);
   await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
@@ -33,7 +33,7 @@ async function openChanged(): Promise<EmbeddedWorkplace> {
   return place;
 }
 
-async function type(place: EmbeddedWorkplace, ...args: readonly string[]): Promise<void> {
+async function type(place: EmbeddedWorkspace, ...args: readonly string[]): Promise<void> {
   const { code, stderr } = await kubectl(["-n", "shop", ...args], place);
   expect([code, stderr]).toEqual([0, ""]);
 }
@@ -162,7 +162,7 @@ function withoutAges(text: string): string {
     .replaceAll(/\b(?:\d+m)?\d+s(?= )/g, "<age>");
 }
 
-async function versions({ kubeconfig }: EmbeddedWorkplace): Promise<string> {
+async function versions({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
   const path = "jsonpath={.items[*].metadata.resourceVersion}";
   const kinds = "deployments,configmaps,secrets,services";
   return (await kubectl(["get", kinds, "-A", "-o", path], { kubeconfig })).stdout;

@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkplace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workplace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
@@ -23,7 +23,7 @@ describeReal("starting without a configuration file", () => {
   let folder = "";
 
   beforeAll(async () => {
-    place = await openWorkplace();
+    place = await openWorkspace();
     folder = join(place.folder, "empty");
     await mkdir(folder);
     server = await startGitServer({ root: place.folder, token: TOKEN });

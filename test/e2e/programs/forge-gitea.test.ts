@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { ForgePort } from "../../../src/ports/forge-port.ts";
-import type { GiteaWorld } from "../../support/forge/forge-world.ts";
+import type { GiteaFixture } from "../../support/forge/forge-world.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
-import { makeFolderWorld } from "../../support/git/git-world.ts";
+import { makeFolderFixture } from "../../support/git/git-world.ts";
 import { BRANCH, change, hurriedClock } from "../../support/git/ledger-branch.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
@@ -15,7 +15,7 @@ describe("behaviour of a real Gitea", () => {
   const gitea = useGitea({ pageSize: 3 });
 
   async function setUp(): Promise<{
-    readonly here: GiteaWorld;
+    readonly here: GiteaFixture;
     readonly repository: string;
     readonly forge: ForgePort;
   }> {
@@ -83,21 +83,21 @@ describe("behaviour of a real Gitea", () => {
     const reader = await admin.makeUser("reader", ["read:repository", "read:issue"]);
     const port = here.open(repository, { surroundings: { token: reader.token } });
     expect(await port.findPullRequest(REQUEST)).toBeUndefined();
-    expect(await refusalOf(port.createPullRequest(REQUEST))).toMatch(
+    expect(await errorOf(port.createPullRequest(REQUEST))).toMatch(
       /^forbidden: .*: the token lacks permission to open a pull request \(403: .+\): grant it read and write/,
     );
     await admin.ask("PATCH", `/repos/${repository}`, { private: true });
-    expect(await refusalOf(port.findPullRequest(REQUEST))).toMatch(/^not-found: /);
+    expect(await errorOf(port.findPullRequest(REQUEST))).toMatch(/^not-found: /);
   });
 
   test("the report branch is pushed with the same token, and its commit gets a status", async () => {
     const { here, repository, forge } = await setUp();
-    const git = await makeFolderWorld();
-    const ledger = git.openLedger(`${here.gitea.url}/${repository}.git`, {
+    const git = await makeFolderFixture();
+    const reportBranch = git.openLedger(`${here.gitea.url}/${repository}.git`, {
       token: here.token,
       clock: hurriedClock,
     });
-    const commit = (await ledger.commit(change("# Drift"))) ?? "";
+    const commit = (await reportBranch.commit(change("# Drift"))) ?? "";
     await git.close();
     expect(await here.gitea.admin.tipOf(repository, encodeURIComponent(BRANCH))).toBe(commit);
     await forge.setCommitStatus(commit, STATUS);
@@ -107,7 +107,7 @@ describe("behaviour of a real Gitea", () => {
   test("Gitea responds with 500 for a missing commit or issue, which counts as unreachable", async () => {
     const { forge } = await setUp();
     const refused = [forge.setCommitStatus("0".repeat(40), STATUS), forge.comment(77, "x")];
-    const told = await Promise.all(refused.map(refusalOf));
+    const told = await Promise.all(refused.map(errorOf));
     expect(told.map((each) => each.split(":")[0])).toEqual(["unreachable", "unreachable"]);
   });
 
@@ -115,7 +115,7 @@ describe("behaviour of a real Gitea", () => {
     const { here, forge } = await setUp();
     await forge.findPullRequest(REQUEST);
     await here.gitea.stopServer();
-    expect(await refusalOf(forge.findPullRequest(REQUEST))).toBe(
+    expect(await errorOf(forge.findPullRequest(REQUEST))).toBe(
       `unreachable: ${here.gitea.api}: cannot be reached (ECONNREFUSED)`,
     );
     await here.gitea.startServer();

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PullRequest } from "../../../src/ports/forge-port.ts";
 import {
-  type ForgeWorld,
-  makeGiteaWorld,
-  makeGitHubWorld,
-  makeGitLabWorld,
+  type ForgeFixture,
+  makeGiteaFixture,
+  makeGitHubFixture,
+  makeGitLabFixture,
 } from "../../support/forge/forge-world.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 
@@ -26,28 +26,28 @@ function brief(found: PullRequest | undefined): string {
 }
 
 describe.each([
-  { name: "Gitea", make: async () => await makeGiteaWorld() },
-  { name: "GitHub", make: makeGitHubWorld },
-  { name: "GitLab", make: makeGitLabWorld },
+  { name: "Gitea", make: async () => await makeGiteaFixture() },
+  { name: "GitHub", make: makeGitHubFixture },
+  { name: "GitLab", make: makeGitLabFixture },
 ])("a pull request on $name", ({ name, make }) => {
-  let world: ForgeWorld | undefined;
+  let fixture: ForgeFixture | undefined;
   beforeAll(async () => {
-    world = await make();
+    fixture = await make();
   });
   afterAll(async () => {
-    await world?.close();
+    await fixture?.close();
   });
 
   async function setUp(): Promise<{
-    readonly here: ForgeWorld;
+    readonly here: ForgeFixture;
     readonly repository: string;
-    readonly forge: ReturnType<ForgeWorld["open"]>;
+    readonly forge: ReturnType<ForgeFixture["open"]>;
     readonly commit: string;
   }> {
-    if (world === undefined) throw new Error("no world");
-    const repository = await world.makeRepository();
-    const commit = await world.push(repository, HEAD);
-    return { here: world, repository, forge: world.open(repository), commit };
+    if (fixture === undefined) throw new Error("no world");
+    const repository = await fixture.makeRepository();
+    const commit = await fixture.push(repository, HEAD);
+    return { here: fixture, repository, forge: fixture.open(repository), commit };
   }
 
   test("is found once it is opened, with its head commit and URL", async () => {
@@ -216,7 +216,7 @@ describe.each([
       }),
     ];
     const codes = await Promise.all(
-      refused.map(async (work) => (await refusalOf(work)).split(":")[0]),
+      refused.map(async (work) => (await errorOf(work)).split(":")[0]),
     );
     expect(codes).toEqual(["too-large", "too-large", "too-large", "too-large"]);
     expect(await here.commentsOf(repository, 1)).toEqual([]);
@@ -234,7 +234,7 @@ describe.each([
         lost.createPullRequest(request()),
         forge.updatePullRequest(77, { title: "t", body: "b" }),
         forge.closePullRequest(77),
-      ].map(async (work) => (await refusalOf(work)).split(":")[0]),
+      ].map(async (work) => (await errorOf(work)).split(":")[0]),
     );
     expect(codes).toEqual([
       "unauthorized",
@@ -244,7 +244,7 @@ describe.each([
       "not-found",
       "not-found",
     ]);
-    const nothing = await refusalOf(forge.createPullRequest({ ...request(), head: "nothing" }));
+    const nothing = await errorOf(forge.createPullRequest({ ...request(), head: "nothing" }));
     expect(nothing.split(":")[0]).toBe(name === "Gitea" ? "not-found" : "refused");
   });
 });

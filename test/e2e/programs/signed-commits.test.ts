@@ -5,35 +5,35 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { openOfferBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
-import { openLedger } from "../../../src/adapters/git/branches/report-branch.ts";
+import { openProposalBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
+import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
 import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { BRANCH, change, hurriedClock } from "../../support/git/ledger-branch.ts";
 import { makeSshKey, verifyCommit } from "../../support/git/make-ssh-key.ts";
 
 const run = promisify(execFile);
 const COMMITTER = { name: "Bot of Zoë", email: "lockstep@demo" };
 
-let world: ServedWorld;
+let fixture: ServedFixture;
 let folder: string;
 beforeAll(async () => {
-  world = await makeServedWorld();
+  fixture = await makeServedFixture();
   folder = await mkdtemp(join(tmpdir(), "lockstep-keys-"));
 });
 afterAll(async () => {
-  await world.close();
+  await fixture.close();
   await rm(folder, { recursive: true });
 });
 
-function sourceOf(url: string): Parameters<typeof openLedger>[0] {
-  const caFile = world.server.caFile;
+function sourceOf(url: string): Parameters<typeof openReportBranch>[0] {
+  const caFile = fixture.server.caFile;
   const none = { username: undefined, tokenFile: undefined, tokenEnv: undefined };
   return { url, branch: "main", path: ".", caFile, ...none };
 }
 
-function surroundings(): Parameters<typeof openLedger>[2] {
+function surroundings(): Parameters<typeof openReportBranch>[2] {
   const none = { token: undefined, httpsProxy: undefined, noProxy: undefined, searchPath: "" };
   return { workDir: join(folder, "work"), configFolder: folder, clock: hurriedClock, ...none };
 }
@@ -53,11 +53,11 @@ describe("a signed commit", { timeout: 60_000 }, () => {
     async (options) => {
       const key = await makeSshKey(folder, options);
       const sign = openCommitSigner(key.path);
-      const { folder: repository, url } = await world.makeRepository();
+      const { folder: repository, url } = await fixture.makeRepository();
       const ledgers = [
         {
           branch: "here",
-          ledger: openLedger(
+          ledger: openReportBranch(
             sourceOf(repository),
             { branch: "here", committer: COMMITTER, sign },
             surroundings(),
@@ -65,20 +65,20 @@ describe("a signed commit", { timeout: 60_000 }, () => {
         },
         {
           branch: "there",
-          ledger: openLedger(
+          ledger: openReportBranch(
             sourceOf(url),
             { branch: "there", committer: COMMITTER, sign },
             surroundings(),
           ),
         },
       ];
-      for (const { branch, ledger } of ledgers) {
+      for (const { branch, ledger: reportBranch } of ledgers) {
         for (const text of ["1", "2"]) {
-          const commit = (await ledger.commit(change(text))) ?? "";
+          const commit = (await reportBranch.commit(change(text))) ?? "";
           expect(await verifyCommit(repository, commit, key)).toBe("G lockstep@demo");
           expect((await git(repository, ["rev-parse", branch])).trim()).toBe(commit);
         }
-        await ledger.close();
+        await reportBranch.close();
       }
       await git(repository, ["fsck", "--strict"]);
     },
@@ -87,9 +87,9 @@ describe("a signed commit", { timeout: 60_000 }, () => {
   test("on the pull request's branch is valid, and becomes invalid when its text changes", async () => {
     const key = await makeSshKey(folder, ["-t", "ed25519", "-a", "1"]);
     const sign = openCommitSigner(key.path);
-    const { folder: repository, url } = await world.makeRepository();
+    const { folder: repository, url } = await fixture.makeRepository();
     const base = await commitFiles(repository, { files: { "a.yaml": "a: 1\n" } });
-    const offer = openOfferBranch(
+    const offer = openProposalBranch(
       sourceOf(url),
       { branch: "adopt", committer: COMMITTER, sign },
       surroundings(),
@@ -170,14 +170,18 @@ describe("a signed commit", { timeout: 60_000 }, () => {
   });
 
   test("has the configured trailers after its own", async () => {
-    const { folder: repository } = await world.makeRepository();
+    const { folder: repository } = await fixture.makeRepository();
     const committer = { ...COMMITTER, trailers: ["Skip-CI: true", "Team: shop"] };
-    const ledger = openLedger(sourceOf(repository), { branch: BRANCH, committer }, surroundings());
-    await ledger.commit({
+    const reportBranch = openReportBranch(
+      sourceOf(repository),
+      { branch: BRANCH, committer },
+      surroundings(),
+    );
+    await reportBranch.commit({
       ...change("1"),
       message: "Drift: 1 change\n\nLockstep-Report: demo/shop\n",
     });
-    await ledger.commit({ ...change("2"), message: "Skip: nothing\n" });
+    await reportBranch.commit({ ...change("2"), message: "Skip: nothing\n" });
     const shown = await git(repository, [
       "log",
       "--format=%an <%ae> %cn <%ce>%n%B%(trailers:unfold,separator=%x7C)%n--",

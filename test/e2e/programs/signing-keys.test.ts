@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { makeSshKey } from "../../support/git/make-ssh-key.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 let folder: string;
 beforeAll(async () => {
@@ -16,7 +16,7 @@ afterAll(async () => {
 });
 
 async function refusal(path: string): Promise<string> {
-  const words = await refusalOf(openCommitSigner(path)("x"));
+  const words = await errorOf(openCommitSigner(path)("x"));
   return words.replace(`the signing key ${path} `, "… ");
 }
 

@@ -7,8 +7,8 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { type GitWorld, makeWorld } from "../../support/git/git-world.ts";
-import { refusalOf, textAt } from "../../support/git/source-texts.ts";
+import { type GitFixture, makeFixture } from "../../support/git/git-world.ts";
+import { errorOf, textAt } from "../../support/git/source-texts.ts";
 import { generateSshKey, type SshServer, startSshServer } from "../../support/git/ssh-server.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { programPath } from "../../support/real/programs.ts";
@@ -17,7 +17,7 @@ import { programPath } from "../../support/real/programs.ts";
 const HANG = "cat >/dev/null; exit";
 
 let server: SshServer;
-let world: GitWorld;
+let fixture: GitFixture;
 let shop: { readonly folder: string; readonly url: string };
 let tip: string;
 
@@ -25,13 +25,13 @@ beforeAll(async () => {
   server = await startSshServer();
   const root = await mkdtemp(join(tmpdir(), "ssh-world-"));
   const { sshKeyFile, knownHostsFile } = server;
-  world = makeWorld({
+  fixture = makeFixture({
     name: "ssh",
     root,
     urlOf: (name) => server.urlOf(join(root, name)),
     config: { sshKeyFile, knownHostsFile },
   });
-  shop = await world.makeRepository();
+  shop = await fixture.makeRepository();
   tip = await commitFiles(shop.folder, { files: { a: "1", bulk: randomBytes(300_000) } });
   const other = await generateSshKey(join(root, "other"));
   await generateSshKey(join(root, "locked"), "-N", "a passphrase");
@@ -40,7 +40,7 @@ beforeAll(async () => {
 });
 afterEach(async () => server.intercept(""));
 afterAll(async () => {
-  await world.close();
+  await fixture.close();
   await server.close();
 });
 
@@ -50,10 +50,10 @@ describe.each([
 ])("a server with protocol version $protocol", ({ script }) => {
   test("serves a clone, a new commit and a commit older than the clone", async () => {
     await server.intercept(script);
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const old = await commitFiles(folder, { files: { a: "old" } });
     const cloned = await commitFiles(folder, { files: { a: "cloned" } });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     expect(await source.findTip()).toBe(cloned);
     await commitFiles(folder, { files: { a: "new" } });
     expect(await textAt(source, await source.findTip(), "a")).toBe("new");
@@ -62,49 +62,51 @@ describe.each([
 
   test("serves annotated tags, also when only the commit is asked for", async () => {
     await server.intercept(script);
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "tagged" } });
     await git(folder, ["tag", "-am", "release", "v1.0.0"]);
     await commitFiles(folder, { files: { a: "unrelated" }, from: "none" });
-    expect(await world.openSource(url, { config: { semver: "1.x" } }).findTip()).toBe(commit);
-    expect(await textAt(world.openSource(url, { config: { commit } }), commit, "a")).toBe("tagged");
+    expect(await fixture.openSource(url, { config: { semver: "1.x" } }).findTip()).toBe(commit);
+    expect(await textAt(fixture.openSource(url, { config: { commit } }), commit, "a")).toBe(
+      "tagged",
+    );
   });
 });
 
 test("a pinned commit is found once it is pushed", async () => {
-  const { folder, url } = await world.makeRepository();
+  const { folder, url } = await fixture.makeRepository();
   await commitFiles(folder, { files: { a: "1" } });
   const commit = await commitFiles(folder, { files: { a: "2" } });
   const later = await commitFiles(folder, { files: { a: "3" } });
   await git(folder, ["update-ref", "refs/heads/main", "main~2"]);
-  const source = world.openSource(url, { config: { commit } });
-  expect(await refusalOf(source.findTip())).toMatch(/^lost-commit: /);
+  const source = fixture.openSource(url, { config: { commit } });
+  expect(await errorOf(source.findTip())).toMatch(/^lost-commit: /);
   await git(folder, ["update-ref", "refs/heads/main", later]);
   expect(await textAt(source, await source.findTip(), "a")).toBe("2");
 });
 
 test("pushes reports and pull request branches, and quotes a hook that rejects a push", async () => {
-  const { folder, url } = await world.makeRepository();
+  const { folder, url } = await fixture.makeRepository();
   const base = await commitFiles(folder, { files: { a: "1" } });
-  const ledger = world.openLedger(url);
-  await ledger.commit(change("first"));
-  await ledger.commit(change("second"));
-  await world.openOfferBranch(url).rebuild({ ...change("adopted"), base, expected: undefined });
+  const reportBranch = fixture.openLedger(url);
+  await reportBranch.commit(change("first"));
+  await reportBranch.commit(change("second"));
+  await fixture.openOfferBranch(url).rebuild({ ...change("adopted"), base, expected: undefined });
   expect(await git(folder, ["show", "lockstep/demo/shop:a"])).toBe("second");
   expect(await git(folder, ["show", "lockstep/demo/shop-adopt:a"])).toBe("adopted");
   await git(folder, ["fsck", "--strict"]);
   await writeFile(join(folder, "hooks/pre-receive"), "#!/bin/sh\necho frozen; exit 1\n", {
     mode: 0o755,
   });
-  expect(await refusalOf(ledger.commit(change("third")))).toMatch(/^push-refused: .*frozen/);
+  expect(await errorOf(reportBranch.commit(change("third")))).toMatch(/^push-refused: .*frozen/);
 });
 
 test("reads a rotated key with CRLF line ends and no final newline, and keeps no copy", async () => {
-  const sshKeyFile = join(world.root, "rotated");
-  const workDir = join(world.root, "work 100%");
+  const sshKeyFile = join(fixture.root, "rotated");
+  const workDir = join(fixture.root, "work 100%");
   await generateSshKey(sshKeyFile);
-  const source = world.openSource(shop.url, { workDir, config: { sshKeyFile } });
-  expect(await refusalOf(source.findTip())).toMatch(/^unauthorized: .*rejected the SSH key/);
+  const source = fixture.openSource(shop.url, { workDir, config: { sshKeyFile } });
+  expect(await errorOf(source.findTip())).toMatch(/^unauthorized: .*rejected the SSH key/);
   await writeFile(
     sshKeyFile,
     (await readFile(server.sshKeyFile, "utf8")).trim().replaceAll("\n", "\r\n"),
@@ -114,7 +116,7 @@ test("reads a rotated key with CRLF line ends and no final newline, and keeps no
 });
 
 test("user@host:path takes its port from ssh_config, which cannot turn off the host key check", async () => {
-  const searchPath = await mkdtemp(join(world.root, "bin-"));
+  const searchPath = await mkdtemp(join(fixture.root, "bin-"));
   await writeFile(
     join(searchPath, "config"),
     `Port ${server.port}\nStrictHostKeyChecking no\nNoHostAuthenticationForLocalhost yes\n`,
@@ -125,15 +127,15 @@ test("user@host:path takes its port from ssh_config, which cannot turn off the h
     { mode: 0o755 },
   );
   const url = `${userInfo().username}@127.0.0.1:${shop.folder}`;
-  expect(await world.openSource(url, { searchPath }).findTip()).toBe(tip);
-  const unknown = world.openSource(url, { searchPath, config: { knownHostsFile: "empty" } });
-  expect(await refusalOf(unknown.findTip())).toMatch(/^host-key-rejected: /);
+  expect(await fixture.openSource(url, { searchPath }).findTip()).toBe(tip);
+  const unknown = fixture.openSource(url, { searchPath, config: { knownHostsFile: "empty" } });
+  expect(await errorOf(unknown.findTip())).toMatch(/^host-key-rejected: /);
 });
 
 test("shell characters in the path stay text", async () => {
-  const folder = await makeRepository(join(world.root, "it's $HOME; ok!.git"));
+  const folder = await makeRepository(join(fixture.root, "it's $HOME; ok!.git"));
   const commit = await commitFiles(folder, { files: { a: "1" } });
-  expect(await world.openSource(server.urlOf(folder)).findTip()).toBe(commit);
+  expect(await fixture.openSource(server.urlOf(folder)).findTip()).toBe(commit);
 });
 
 test.each([
@@ -176,15 +178,15 @@ test.each([
   ["a missing ssh program", { searchPath: "" }, /^program-missing: .*install openssh-client/],
   ["a clone over the limit", { limits: { cloneBytesMax: 100_000 } }, /^too-large: /],
 ])("reports %s in one line", async (_, options, expected) => {
-  const error = await refusalOf(world.openSource(shop.url, options).findTip());
+  const error = await errorOf(fixture.openSource(shop.url, options).findTip());
   expect(error).toMatch(expected);
   expect(error).not.toContain("\n");
 });
 
 test("tells a missing repository from an empty one", async () => {
-  const { url } = await world.makeRepository();
-  expect(await refusalOf(world.openSource(url).findTip())).toMatch(/^no-such-branch: .*is empty/);
-  expect(await refusalOf(world.openSource(`${url}/missing`).findTip())).toMatch(/^not-found: /);
+  const { url } = await fixture.makeRepository();
+  expect(await errorOf(fixture.openSource(url).findTip())).toMatch(/^no-such-branch: .*is empty/);
+  expect(await errorOf(fixture.openSource(`${url}/missing`).findTip())).toMatch(/^not-found: /);
 });
 
 test.each([
@@ -203,17 +205,17 @@ test.each([
   ],
 ])("reports a server that %s, and recovers", async (_, script, expected) => {
   await server.intercept(script);
-  const source = world.openSource(shop.url);
-  expect(await refusalOf(source.findTip())).toMatch(expected);
+  const source = fixture.openSource(shop.url);
+  expect(await errorOf(source.findTip())).toMatch(expected);
   await server.intercept("");
   expect(await source.findTip()).toBe(tip);
 });
 
-test.each([{ silenceTimeoutMs: 800 }, { shortTimeoutMs: 800 }])(
+test.each([{ idleTimeoutMs: 800 }, { shortTimeoutMs: 800 }])(
   "a server that hangs after login times out with %o",
   async (limits) => {
     await server.intercept(HANG);
-    expect(await refusalOf(world.openSource(shop.url, { limits }).findTip())).toMatch(
+    expect(await errorOf(fixture.openSource(shop.url, { limits }).findTip())).toMatch(
       /^timed-out: .*0\.8s/,
     );
   },
@@ -224,17 +226,17 @@ test("a server that never greets times out", async () => {
   const silent = createServer((socket) => socket.resume()).listen(port, "127.0.0.1");
   onTestFinished(() => void silent.close());
   await once(silent, "listening");
-  const source = world.openSource(`ssh://127.0.0.1:${port}/shop`, {
+  const source = fixture.openSource(`ssh://127.0.0.1:${port}/shop`, {
     limits: { connectTimeoutMs: 1_000 },
   });
-  expect(await refusalOf(source.findTip())).toMatch(/^timed-out: .*banner/);
+  expect(await errorOf(source.findTip())).toMatch(/^timed-out: .*banner/);
 });
 
 test("closing the source ends a hanging request", async () => {
-  const marker = join(world.root, "logged-in");
+  const marker = join(fixture.root, "logged-in");
   await server.intercept(`touch ${marker}; ${HANG}`);
-  const source = world.openSource(shop.url);
-  const error = refusalOf(source.findTip());
+  const source = fixture.openSource(shop.url);
+  const error = errorOf(source.findTip());
   await expect.poll(() => existsSync(marker), { timeout: 30_000 }).toBe(true);
   await source.close();
   expect(await error).toMatch(/^unreachable: .*closed/);

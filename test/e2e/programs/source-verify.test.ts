@@ -4,15 +4,15 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { signTip } from "../../support/git/signed-tip.ts";
-import { refusalOf, textAt } from "../../support/git/source-texts.ts";
+import { errorOf, textAt } from "../../support/git/source-texts.ts";
 import { generateSshKey } from "../../support/git/ssh-server.ts";
 import { programPath } from "../../support/real/programs.ts";
 
 type Format = "ssh" | "openpgp";
 
-let world: ServedWorld;
+let fixture: ServedFixture;
 let home: string;
 let sshKey: string;
 /** Both formats in one file, each with another key before the one that signs. */
@@ -27,8 +27,8 @@ function exportKey(name: string): string {
 }
 
 beforeAll(async () => {
-  world = await makeServedWorld();
-  home = await mkdtemp(join(world.root, "g"));
+  fixture = await makeServedFixture();
+  home = await mkdtemp(join(fixture.root, "g"));
   // Keys and signatures are dated 2020, so that a key can sign and have expired since.
   await writeFile(
     join(home, "gpg"),
@@ -55,14 +55,14 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   execFileSync("gpgconf", ["--homedir", home, "--kill", "gpg-agent"]);
-  await world.close();
+  await fixture.close();
 });
 
 async function signed(
   format: Format,
   key = "signer",
 ): Promise<{ folder: string; url: string; commit: string }> {
-  const { folder, url } = await world.makeRepository();
+  const { folder, url } = await fixture.makeRepository();
   await commitFiles(folder, { files: { a: "signed" } });
   const commit = await (format === "ssh"
     ? signTip(folder, join(home, key))
@@ -71,8 +71,8 @@ async function signed(
 }
 
 async function open(url: string, keys = trusted, options = {}): Promise<SourcePort> {
-  await writeFile(join(world.root, "keys"), keys);
-  return world.openSource(url, { ...options, config: { verify: { keysFile: "keys" } } });
+  await writeFile(join(fixture.root, "keys"), keys);
+  return fixture.openSource(url, { ...options, config: { verify: { keysFile: "keys" } } });
 }
 
 describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
@@ -85,7 +85,7 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
       const unsigned = await commitFiles(repository.folder, { files: { a: "unsigned" } });
       const error = `unverified-commit: commit ${unsigned} is not signed`;
       for (const read of ["findTip", "readTree", "readRepositoryTree", "readCommit"] as const) {
-        expect(await refusalOf(source[read](unsigned))).toBe(error);
+        expect(await errorOf(source[read](unsigned))).toBe(error);
       }
       expect(await textAt(source, repository.commit, "a")).toBe("signed");
     },
@@ -93,7 +93,7 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
 
   test("an unknown key is rejected and named", async () => {
     const source = await open((await signed(format, "outsider")).folder);
-    expect(await refusalOf(source.findTip())).toMatch(/^unverified-commit: .*its key is \S{16,}$/);
+    expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: .*its key is \S{16,}$/);
   });
 
   test("a commit changed after signing is rejected", async () => {
@@ -101,7 +101,7 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
     const text = Buffer.from(`${await git(folder, ["cat-file", "commit", commit])}more\n`);
     const changed = await git(folder, ["hash-object", "-w", "-t", "commit", "--stdin"], text);
     const source = await open(folder);
-    expect(await refusalOf(source.readTree(changed.trim()))).toMatch(
+    expect(await errorOf(source.readTree(changed.trim()))).toMatch(
       /^unverified-commit: .*does not match/,
     );
   });
@@ -110,19 +110,19 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
     const { folder, commit } = await signed(format);
     const source = await open(folder);
     expect(await source.findTip()).toBe(commit);
-    await writeFile(join(world.root, "keys"), exportKey("outsider"));
-    expect(await refusalOf(source.findTip())).toMatch(/^unverified-commit: /);
+    await writeFile(join(fixture.root, "keys"), exportKey("outsider"));
+    expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: /);
   });
 
   test("a missing program is an error that says how to install it", async () => {
     const source = await open((await signed(format)).folder, trusted, { searchPath: "" });
-    expect(await refusalOf(source.findTip())).toMatch(/^program-missing: .*apt-get install/);
+    expect(await errorOf(source.findTip())).toMatch(/^program-missing: .*apt-get install/);
   });
 });
 
 test("an expired OpenPGP key is rejected", async () => {
   const source = await open((await signed("openpgp", "expired")).folder);
-  expect(await refusalOf(source.findTip())).toMatch(/^unverified-commit: .*expired key/);
+  expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: .*expired key/);
 });
 
 test("a revoked OpenPGP key is rejected", async () => {
@@ -132,7 +132,7 @@ test("a revoked OpenPGP key is rejected", async () => {
   await writeFile(path, (await readFile(path, "utf8")).replace(":-----BEGIN", "-----BEGIN"));
   gpg("--import", path);
   const source = await open(folder, exportKey("revoked"));
-  expect(await refusalOf(source.findTip())).toMatch(/^unverified-commit: .*revoked key/);
+  expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: .*revoked key/);
 });
 
 test("the options of an allowed-signers line apply", async () => {
@@ -141,7 +141,7 @@ test("the options of an allowed-signers line apply", async () => {
   expect(await allowed.findTip()).toBe(commit);
   for (const option of ['namespaces="file"', 'valid-before="20200101"']) {
     const source = await open(folder, `ci@example.com ${option} ${sshKey}`);
-    expect(await refusalOf(source.findTip())).toMatch(/^unverified-commit: /);
+    expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: /);
   }
 });
 
@@ -150,5 +150,5 @@ test.each([
   ["\n# comment\nnonsense\n", /^cannot-verify: .*keys:3 is not a public key/],
 ])("the keys file %j is an error", async (keys, expected) => {
   const source = await open((await signed("ssh")).folder, keys);
-  expect(await refusalOf(source.findTip())).toMatch(expected);
+  expect(await errorOf(source.findTip())).toMatch(expected);
 });

@@ -17,8 +17,8 @@ describe("The command line, without a cluster", () => {
     folder = await mkdtemp(join(tmpdir(), "lockstep-arguments-"));
     await writeFile(join(folder, "agent.config.yaml"), CONFIG);
     await writeFile(join(folder, "typo.yaml"), CONFIG.replace("url:", "ulr:"));
-    const ledger = "    reports: { branch: main }\n";
-    await writeFile(join(folder, "ledger.yaml"), `${CONFIG}${ledger}`);
+    const reportBranch = "    reports: { branch: main }\n";
+    await writeFile(join(folder, "ledger.yaml"), `${CONFIG}${reportBranch}`);
     await writeFile(join(folder, "broken.yaml"), "cluster: [");
   });
   afterAll(async () => rm(folder, { recursive: true, force: true }));

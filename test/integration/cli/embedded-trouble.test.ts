@@ -5,10 +5,10 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
 import { encodeStateLine } from "../../../simulator/src/store/state-format.ts";
 import { isJsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
-import { openEmbeddedWorkplace } from "../../support/cli/embedded-workplace.ts";
+import { openEmbeddedWorkspace } from "../../support/cli/embedded-workplace.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { readAddress } from "../../support/cluster/read-address.ts";
-import { askCluster } from "../../support/embedded/ask-cluster.ts";
+import { requestCluster } from "../../support/embedded/ask-cluster.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const COMMANDS = ["cluster", "run"] as const;
@@ -42,14 +42,14 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     });
     const address = blocker.address();
     const port = typeof address === "object" ? address?.port : undefined;
-    const { folder } = await openEmbeddedWorkplace({ listen: `127.0.0.1:${port}` });
+    const { folder } = await openEmbeddedWorkspace({ listen: `127.0.0.1:${port}` });
     expect(await refusalOf(command, folder)).toBe(
       `error: the embedded cluster cannot listen on 127.0.0.1:${port}: the port is already in use: stop the process that uses it, or set cluster.embedded.listen to a free port (port-in-use)`,
     );
   });
 
   test("in a work folder that cannot be created", async () => {
-    const { folder } = await openEmbeddedWorkplace();
+    const { folder } = await openEmbeddedWorkspace();
     await writeFile(join(folder, ".lockstep"), "a file");
     const says = {
       cluster:
@@ -60,7 +60,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
   });
 
   test("where its kubeconfig cannot be written", async () => {
-    const { folder, kubeconfig } = await openEmbeddedWorkplace();
+    const { folder, kubeconfig } = await openEmbeddedWorkspace();
     await mkdir(kubeconfig, { recursive: true });
     expect(await refusalOf(command, folder)).toMatch(
       /^error: .*\.lockstep\/kubeconfig.*\(folder-not-writable\)$/,
@@ -73,7 +73,7 @@ describe("`run` cannot load the embedded cluster's state", () => {
     ["an older", 0, "state-older"],
     ["a newer", 2, "state-newer"],
   ])("from the state of %s Lockstep", async (which, version, code) => {
-    const { folder } = await openEmbeddedWorkplace();
+    const { folder } = await openEmbeddedWorkspace();
     const state = join(folder, ".lockstep/cluster/state.jsonl");
     await mkdir(join(folder, ".lockstep/cluster"), { recursive: true });
     const written = encodeStateLine({ format: "lockstep-embedded-state", version });
@@ -87,7 +87,7 @@ describe("`run` cannot load the embedded cluster's state", () => {
   });
 
   test("from a state file that is corrupt in the middle", async () => {
-    const { folder } = await openEmbeddedWorkplace();
+    const { folder } = await openEmbeddedWorkspace();
     const cluster = await startCluster(folder);
     cluster.signal("SIGINT");
     await cluster.ended;
@@ -102,7 +102,7 @@ describe("`run` cannot load the embedded cluster's state", () => {
 });
 
 test("a cluster that is killed during concurrent writes keeps every acknowledged write", async () => {
-  const { folder, kubeconfig } = await openEmbeddedWorkplace();
+  const { folder, kubeconfig } = await openEmbeddedWorkspace();
   const first = await startCluster(folder);
   const address = await readAddress(kubeconfig);
   const acknowledged = new Map<string, string>();
@@ -124,7 +124,7 @@ test("a cluster that is killed during concurrent writes keeps every acknowledged
 });
 
 test("when two processes start at once, one runs the cluster and the other joins it", async () => {
-  const { folder } = await openEmbeddedWorkplace();
+  const { folder } = await openEmbeddedWorkspace();
   const both = [startLockstep(["cluster"], { folder }), startLockstep(["cluster"], { folder })];
   const joined = await Promise.race(both.map(async (each) => each.ended));
   expect(joined).toMatchObject({ code: 0, stderr: "" });
@@ -146,7 +146,7 @@ async function writeOnAndOn(
     const body = JSON.stringify({ metadata: { name }, data: { text: name.repeat(100) } });
     const headers = { "content-type": "application/json" };
     try {
-      const answer = await askCluster(address, { path: MAPS, method: "POST", headers, body });
+      const answer = await requestCluster(address, { path: MAPS, method: "POST", headers, body });
       if (answer.status !== 201) return;
       acknowledged.set(name, versionOf(JSON.parse(answer.body)));
     } catch {
@@ -157,7 +157,7 @@ async function writeOnAndOn(
 }
 
 async function listed(address: ClusterAddress): Promise<ReadonlyMap<string, string>> {
-  const { body } = await askCluster(address, { path: MAPS });
+  const { body } = await requestCluster(address, { path: MAPS });
   const list: unknown = JSON.parse(body);
   const items = isJsonObject(list) ? listAt(list, "items") : [];
   return new Map(

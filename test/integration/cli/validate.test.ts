@@ -2,7 +2,7 @@ import { access, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { openEmbeddedWorkplace } from "../../support/cli/embedded-workplace.ts";
+import { openEmbeddedWorkspace } from "../../support/cli/embedded-workplace.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
@@ -137,7 +137,7 @@ describe("before the first start", () => {
   test.each(["validate", "graph", "plan", "status", "sync"])(
     "`lockstep %s` creates no repository, and names the command that does",
     async (command) => {
-      const { folder, repository } = await openEmbeddedWorkplace();
+      const { folder, repository } = await openEmbeddedWorkspace();
       const { code, stdout, stderr } = await lockstep([command], { folder });
       expect(code).toBe(3);
       expect(stdout + stderr).toContain(

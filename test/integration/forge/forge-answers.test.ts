@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { Json } from "../../../src/core/object/json.ts";
 import type { ForgePort } from "../../../src/ports/forge-port.ts";
-import { forgeRefusal } from "../../support/forge/forge-refusal.ts";
+import { forgeErrorOf } from "../../support/forge/forge-refusal.ts";
 import {
-  makeGitHubWorld,
-  makeGitLabWorld,
-  type PlayedWorld,
+  type MockForgeFixture,
+  makeGitHubFixture,
+  makeGitLabFixture,
 } from "../../support/forge/forge-world.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
@@ -27,31 +27,31 @@ function secondsIn(seconds: number): string {
 }
 
 describe.each([
-  { name: "GitHub", make: makeGitHubWorld },
-  { name: "GitLab", make: makeGitLabWorld },
+  { name: "GitHub", make: makeGitHubFixture },
+  { name: "GitLab", make: makeGitLabFixture },
 ])("responses from $name", ({ make }) => {
-  let world: PlayedWorld;
+  let fixture: MockForgeFixture;
   let forge: ForgePort;
   let repository: string;
   beforeAll(async () => {
-    world = await make();
+    fixture = await make();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
   beforeEach(async () => {
-    world.forge.intercept = () => false;
-    repository = await world.makeRepository();
-    await world.push(repository, HEAD);
-    forge = world.open(repository, { surroundings: { now: () => NOW_MS } });
+    fixture.forge.intercept = () => false;
+    repository = await fixture.makeRepository();
+    await fixture.push(repository, HEAD);
+    forge = fixture.open(repository, { surroundings: { now: () => NOW_MS } });
   });
 
   /** `TOKEN` in a body is replaced by the token. */
   function answerWith({ status, headers = {}, body = "" }: Answer): void {
-    world.forge.intercept = (_request, response) => {
+    fixture.forge.intercept = (_request, response) => {
       const text = typeof body === "string" ? body : JSON.stringify(body);
       response.writeHead(status, { date: dateIn(0), ...headers });
-      response.end(text.replaceAll("TOKEN", world.token));
+      response.end(text.replaceAll("TOKEN", fixture.token));
       return true;
     };
   }
@@ -86,9 +86,9 @@ describe.each([
     ["nothing", { status: 200 }, "bad-answer"],
   ])("%s", async (_title, answer, code) => {
     answerWith(answer);
-    const error = await forgeRefusal(forge.createPullRequest(REQUEST), world.token);
+    const error = await forgeErrorOf(forge.createPullRequest(REQUEST), fixture.token);
     expect(error.code).toBe(code);
-    expect(error.message).toMatch(new RegExp(`^${world.forge.api}: [^\n]{20,400}$`));
+    expect(error.message).toMatch(new RegExp(`^${fixture.forge.api}: [^\n]{20,400}$`));
     expect(error.retryAtMs).toBeUndefined();
   });
 
@@ -143,7 +143,7 @@ describe.each([
     ["a time beyond reason", { status: 429, headers: { "retry-after": "99999999" } }, 86400],
   ])("too many requests: %s", async (_title, answer, seconds) => {
     answerWith(answer);
-    const error = await forgeRefusal(forge.findPullRequest(REQUEST), world.token);
+    const error = await forgeErrorOf(forge.findPullRequest(REQUEST), fixture.token);
     expect(error).toMatchObject({ code: "rate-limited", retry: "after-wait" });
     expect(error.retryAtMs).toBe(NOW_MS + seconds * 1_000);
     expect(error.message).toContain(`rate limited by the forge for ${seconds} s`);
@@ -164,7 +164,7 @@ describe.each([
       status: 400,
       body: { message: `Bearer abcdefghijklmnop https://u:p@x/ ${message}` },
     });
-    const error = await forgeRefusal(forge.createPullRequest(REQUEST), "abcdefghijklmnop");
+    const error = await forgeErrorOf(forge.createPullRequest(REQUEST), "abcdefghijklmnop");
     expect(error.message).not.toMatch(/u:p@|[\n\r\u202e]/);
     expect(error.message.length).toBeLessThan(450);
   });

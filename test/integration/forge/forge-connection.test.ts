@@ -4,18 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { ForgePort } from "../../../src/ports/forge-port.ts";
-import { forgeRefusal } from "../../support/forge/forge-refusal.ts";
+import { forgeErrorOf } from "../../support/forge/forge-refusal.ts";
 import {
-  makeGitHubWorld,
-  makeGitLabWorld,
-  type PlayedWorld,
+  type MockForgeFixture,
+  makeGitHubFixture,
+  makeGitLabFixture,
 } from "../../support/forge/forge-world.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
 /** Too short for a real response on a slow machine, so use it only where none comes. */
-const HURRIED = { silenceTimeoutMs: 300, timeoutMs: 600 };
+const HURRIED = { idleTimeoutMs: 300, timeoutMs: 600 };
 
 let folder: string;
 beforeAll(async () => {
@@ -26,23 +26,23 @@ afterAll(async () => {
 });
 
 describe.each([
-  { name: "GitHub", make: makeGitHubWorld },
-  { name: "GitLab", make: makeGitLabWorld },
+  { name: "GitHub", make: makeGitHubFixture },
+  { name: "GitLab", make: makeGitLabFixture },
 ])("the connection to $name", ({ name, make }) => {
-  let world: PlayedWorld;
+  let fixture: MockForgeFixture;
   let forge: ForgePort;
   let repository: string;
   beforeAll(async () => {
-    world = await make();
+    fixture = await make();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
   beforeEach(async () => {
-    world.forge.intercept = () => false;
-    repository = await world.makeRepository();
-    await world.push(repository, HEAD);
-    forge = world.open(repository);
+    fixture.forge.intercept = () => false;
+    repository = await fixture.makeRepository();
+    await fixture.push(repository, HEAD);
+    forge = fixture.open(repository);
   });
 
   test.each<[string, string, (request: IncomingMessage, response: ServerResponse) => void]>([
@@ -81,18 +81,18 @@ describe.each([
       },
     ],
   ])("%s", async (_title, code, play) => {
-    world.forge.intercept = (request, response) => {
+    fixture.forge.intercept = (request, response) => {
       play(request, response);
       return true;
     };
     const limits = code === "timed-out" ? HURRIED : {};
-    const port = world.open(repository, { surroundings: { limits } });
-    expect((await forgeRefusal(port.findPullRequest(REQUEST), world.token)).code).toBe(code);
+    const port = fixture.open(repository, { surroundings: { limits } });
+    expect((await forgeErrorOf(port.findPullRequest(REQUEST), fixture.token)).code).toBe(code);
   });
 
   test("a redirect to another origin, or to a path outside the API, does not get the token", async () => {
     const other = await make();
-    const { origin, pathname } = new URL(world.forge.api);
+    const { origin, pathname } = new URL(fixture.forge.api);
     const tokens: unknown[] = [];
     other.forge.intercept = (request) => tokens.push(request.headers.authorization) === 0;
     for (const location of [
@@ -103,15 +103,15 @@ describe.each([
       "http://localhost:1/x",
       "https://[",
     ]) {
-      world.forge.intercept = (_request, response) => {
+      fixture.forge.intercept = (_request, response) => {
         response.writeHead(307, { location }).end();
         return true;
       };
-      world.forge.requests.splice(0);
-      const error = await forgeRefusal(forge.createPullRequest(REQUEST), world.token);
+      fixture.forge.requests.splice(0);
+      const error = await forgeErrorOf(forge.createPullRequest(REQUEST), fixture.token);
       expect(error.code).toBe("bad-answer");
       expect(error.message).not.toContain("hunter2secret");
-      expect(world.forge.requests).toHaveLength(1);
+      expect(fixture.forge.requests).toHaveLength(1);
     }
     expect(tokens).toEqual([]);
     await other.close();
@@ -119,7 +119,7 @@ describe.each([
 
   test.each([301, 307, 308])("a redirect inside of the API is followed: %s", async (status) => {
     let isFirst = true;
-    world.forge.intercept = (request, response) => {
+    fixture.forge.intercept = (request, response) => {
       if (!isFirst) return false;
       isFirst = false;
       response.writeHead(status, { location: request.url ?? "" }).end("{}");
@@ -129,73 +129,73 @@ describe.each([
   });
 
   test("a redirect loop is an error", async () => {
-    world.forge.intercept = (request, response) => {
+    fixture.forge.intercept = (request, response) => {
       response.writeHead(302, { location: request.url ?? "" }).end();
       return true;
     };
-    world.forge.requests.splice(0);
-    expect((await forgeRefusal(forge.findPullRequest(REQUEST), world.token)).code).toBe(
+    fixture.forge.requests.splice(0);
+    expect((await forgeErrorOf(forge.findPullRequest(REQUEST), fixture.token)).code).toBe(
       "bad-answer",
     );
-    expect(world.forge.requests).toHaveLength(4);
+    expect(fixture.forge.requests).toHaveLength(4);
   });
 
   test("endless pagination stops at a limit", async () => {
-    world.forge.intercept = (_request, response) => {
-      response.writeHead(200, { link: `<${world.forge.api}/x?page=2>; rel="next"` }).end("[{}]");
+    fixture.forge.intercept = (_request, response) => {
+      response.writeHead(200, { link: `<${fixture.forge.api}/x?page=2>; rel="next"` }).end("[{}]");
       return true;
     };
-    world.forge.requests.splice(0);
+    fixture.forge.requests.splice(0);
     expect(await forge.findPullRequest(REQUEST)).toBeUndefined();
-    expect(world.forge.requests).toHaveLength(20);
+    expect(fixture.forge.requests).toHaveLength(20);
   });
 
   test("a token file is read at each use, and the token is never shown", async () => {
     const tokenFile = join(folder, `token-${name}`);
-    const port = world.open(repository, { config: { tokenFile } });
-    expect(await refusalOf(port.findPullRequest(REQUEST))).toBe(
+    const port = fixture.open(repository, { config: { tokenFile } });
+    expect(await errorOf(port.findPullRequest(REQUEST))).toBe(
       `unauthorized: the token file ${tokenFile} cannot be read`,
     );
     await writeFile(tokenFile, "an-old-token\n");
-    expect((await forgeRefusal(port.findPullRequest(REQUEST), "an-old-token")).code).toBe(
+    expect((await forgeErrorOf(port.findPullRequest(REQUEST), "an-old-token")).code).toBe(
       "unauthorized",
     );
-    await writeFile(tokenFile, `${world.token}\n`);
+    await writeFile(tokenFile, `${fixture.token}\n`);
     expect(await port.findPullRequest(REQUEST)).toBeUndefined();
     await writeFile(tokenFile, "two lines\nof hunter2secret");
-    const error = await forgeRefusal(port.findPullRequest(REQUEST), "hunter2secret");
+    const error = await forgeErrorOf(port.findPullRequest(REQUEST), "hunter2secret");
     expect(error.code).toBe("unauthorized");
   });
 
   test("reports an unset variable, an untrusted certificate and a missing CA file", async () => {
-    const unset = world.open(repository, { surroundings: { token: undefined } });
-    expect(await refusalOf(unset.findPullRequest(REQUEST))).toBe(
+    const unset = fixture.open(repository, { surroundings: { token: undefined } });
+    expect(await errorOf(unset.findPullRequest(REQUEST))).toBe(
       "unauthorized: the environment variable FORGE_TOKEN (reports.pullRequest.tokenEnv) is not set: set it to the forge's token",
     );
-    const distrusting = world.open(repository, { config: { caFile: undefined } });
-    expect(await refusalOf(distrusting.findPullRequest(REQUEST))).toMatch(
+    const distrusting = fixture.open(repository, { config: { caFile: undefined } });
+    expect(await errorOf(distrusting.findPullRequest(REQUEST))).toMatch(
       /^unreachable: .*the server's certificate is not trusted/,
     );
     const caFile = join(folder, `ca-${name}.pem`);
-    const lost = world.open(repository, { config: { caFile } });
-    expect(await refusalOf(lost.findPullRequest(REQUEST))).toBe(
+    const lost = fixture.open(repository, { config: { caFile } });
+    expect(await errorOf(lost.findPullRequest(REQUEST))).toBe(
       `unreachable: the CA file ${caFile} cannot be read: check reports.pullRequest.caFile`,
     );
     await writeFile(caFile, "no certificate");
-    expect(await refusalOf(lost.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
+    expect(await errorOf(lost.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
   });
 
   test("uses the proxy for hosts that are not in NO_PROXY", async () => {
     const httpsProxy = "http://127.0.0.1:1";
-    const proxied = world.open(repository, { surroundings: { httpsProxy } });
-    expect(await refusalOf(proxied.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
-    const direct = world.open(repository, { surroundings: { httpsProxy, noProxy: "localhost" } });
+    const proxied = fixture.open(repository, { surroundings: { httpsProxy } });
+    expect(await errorOf(proxied.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
+    const direct = fixture.open(repository, { surroundings: { httpsProxy, noProxy: "localhost" } });
     expect(await direct.findPullRequest(REQUEST)).toBeUndefined();
   });
 
   test("a closed client sends no request", async () => {
     await forge.close();
-    expect((await forgeRefusal(forge.findPullRequest(REQUEST), world.token)).code).toBe(
+    expect((await forgeErrorOf(forge.findPullRequest(REQUEST), fixture.token)).code).toBe(
       "unreachable",
     );
     await forge.close();

@@ -1,17 +1,17 @@
 import { json } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
-import { makeGitHubWorld, makeGitLabWorld } from "../../support/forge/forge-world.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { makeGitHubFixture, makeGitLabFixture } from "../../support/forge/forge-world.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
 
 describe("GitLab", () => {
   test("a commit status names its branch", async () => {
-    const world = await makeGitLabWorld();
-    const repository = await world.makeRepository();
+    const fixture = await makeGitLabFixture();
+    const repository = await fixture.makeRepository();
     let sent: unknown;
-    world.forge.intercept = (request, response) => {
+    fixture.forge.intercept = (request, response) => {
       void json(request).then((body) => {
         sent = body;
         return response.writeHead(201, { "content-type": "application/json" }).end("{}");
@@ -19,88 +19,88 @@ describe("GitLab", () => {
       return true;
     };
     const status = { context: "c", state: "success", description: "d", branch: "staging" } as const;
-    await world.open(repository).setCommitStatus("c0ffee", status);
+    await fixture.open(repository).setCommitStatus("c0ffee", status);
     expect(sent).toMatchObject({ ref: "staging" });
-    await world.close();
+    await fixture.close();
   });
 
   test("a write to a renamed project names the setting to change", async () => {
-    const world = await makeGitLabWorld();
-    const repository = await world.makeRepository();
-    world.forge.intercept = (_, response) => {
+    const fixture = await makeGitLabFixture();
+    const repository = await fixture.makeRepository();
+    fixture.forge.intercept = (_, response) => {
       response.writeHead(405, { "content-type": "application/json" }).end("{}");
       return true;
     };
-    expect(await refusalOf(world.open(repository).comment(1, "b"))).toContain(
+    expect(await errorOf(fixture.open(repository).comment(1, "b"))).toContain(
       "renamed or moved, update reports.pullRequest.repository",
     );
-    await world.close();
+    await fixture.close();
   });
 
   test("lines that start with a slash are not run as quick actions", async () => {
-    const world = await makeGitLabWorld();
-    const repository = await world.makeRepository();
-    await world.push(repository, HEAD);
-    const forge = world.open(repository);
+    const fixture = await makeGitLabFixture();
+    const repository = await fixture.makeRepository();
+    await fixture.push(repository, HEAD);
+    const forge = fixture.open(repository);
     const body = "/merge\nsee /close\n  /approve now\r\n/spec/replicas\n/label ~x\n/";
     await forge.createPullRequest({ ...REQUEST, body });
     await forge.comment(1, body);
     const escaped = "\\/merge\nsee /close\n  \\/approve now\r\n/spec/replicas\n\\/label ~x\n/";
-    expect(world.find(repository).pulls[0]).toMatchObject({ body: escaped, comments: [escaped] });
-    await world.close();
+    expect(fixture.find(repository).pulls[0]).toMatchObject({ body: escaped, comments: [escaped] });
+    await fixture.close();
   });
 
   test("a rejected pending status is an error unless the commit is already pending", async () => {
-    const world = await makeGitLabWorld();
-    const repository = await world.makeRepository();
-    const commit = await world.push(repository, "main");
-    world.forge.intercept = (request, response) => {
+    const fixture = await makeGitLabFixture();
+    const repository = await fixture.makeRepository();
+    const commit = await fixture.push(repository, "main");
+    fixture.forge.intercept = (request, response) => {
       if (request.method !== "POST") return false;
       response.writeHead(400, { "content-type": "application/json" });
       response.end(JSON.stringify({ message: "name is too long" }));
       return true;
     };
     const status = { context: "c", state: "pending", description: "d" } as const;
-    expect(await refusalOf(world.open(repository).setCommitStatus(commit, status))).toMatch(
+    expect(await errorOf(fixture.open(repository).setCommitStatus(commit, status))).toMatch(
       /^refused: .*400: name is too long/,
     );
-    await world.close();
+    await fixture.close();
   });
 });
 
 describe("GitHub", () => {
   test("rejected labels are reported", async () => {
-    const world = await makeGitHubWorld();
-    const repository = await world.makeRepository();
-    await world.push(repository, HEAD);
-    const forge = world.open(repository);
-    world.forge.intercept = (request, response) => {
+    const fixture = await makeGitHubFixture();
+    const repository = await fixture.makeRepository();
+    await fixture.push(repository, HEAD);
+    const forge = fixture.open(repository);
+    fixture.forge.intercept = (request, response) => {
       if (request.url?.endsWith("/labels") !== true) return false;
       response.writeHead(403, { "content-type": "application/json" });
       response.end(JSON.stringify({ message: "Resource not accessible" }));
       return true;
     };
     await forge.createPullRequest(REQUEST);
-    expect(await refusalOf(forge.addLabels(1, ["drift"]))).toMatch(
+    expect(await errorOf(forge.addLabels(1, ["drift"]))).toMatch(
       /^forbidden: .*the token lacks permission to label pull request 1 \(403/,
     );
-    await world.close();
+    await fixture.close();
   });
 
   test("another branch's pull request is not returned when the server ignores the filter", async () => {
-    const world = await makeGitHubWorld();
-    const repository = await world.makeRepository();
-    const forge = world.open(repository);
+    const fixture = await makeGitHubFixture();
+    const repository = await fixture.makeRepository();
+    const forge = fixture.open(repository);
     for (let index = 0; index < 120; index += 1) {
-      await world.push(repository, `b${index}`);
+      await fixture.push(repository, `b${index}`);
       await forge.createPullRequest({ ...REQUEST, head: `b${index}` });
     }
-    world.forge.intercept = (request) => {
+    fixture.forge.intercept = (request) => {
       request.url = request.url?.replace(/head=[^&]*&/, "") ?? "";
       return false;
     };
     expect(await forge.findPullRequest(REQUEST)).toBeUndefined();
     expect((await forge.findPullRequest({ head: "b3", base: "main" }))?.number).toBe(4);
-    await world.close();
+    await fixture.close();
   });
 });

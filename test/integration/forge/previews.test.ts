@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { openForge } from "../../../src/adapters/forge/connection.ts";
 import { GITHUB } from "../../support/forge/play-github.ts";
 import { GITLAB } from "../../support/forge/play-gitlab.ts";
-import { startPlayedForge } from "../../support/forge/played-forge.ts";
+import { startMockForge } from "../../support/forge/played-forge.ts";
 
 const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
 
@@ -81,7 +81,7 @@ test.each([
         ? { status: 403, json: { message: "Forbidden" } }
         : { status: 200, json };
     }
-    const server = await startPlayedForge({ ...dialect, answer }, "token");
+    const server = await startMockForge({ ...dialect, answer }, "token");
     const port = openForge(
       { forge, api: server.api, caFile: server.caFile, repository: "a/b" },
       { configFolder: "/", token: "token" },

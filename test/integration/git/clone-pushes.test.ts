@@ -1,30 +1,30 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { openRemoteClone } from "../../../src/adapters/git/remote/clone-settings.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { BRANCH } from "../../support/git/ledger-branch.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 /** More than the number of pushes after which the clone is recreated. */
 const PUSHES = 501;
 
-let world: ServedWorld;
+let fixture: ServedFixture;
 beforeAll(async () => {
-  world = await makeServedWorld();
+  fixture = await makeServedFixture();
 });
 afterAll(async () => {
-  await world.close();
+  await fixture.close();
 });
 
 test("after many pushes, a missing branch is reported as missing, not as an incomplete pack", async () => {
-  const { url } = await world.makeRepository();
-  const { caFile } = world.server;
+  const { url } = await fixture.makeRepository();
+  const { caFile } = fixture.server;
   const clone = openRemoteClone(
     { url, branch: "main", path: ".", username: undefined, ...NO_TOKEN, caFile },
     { url, ref: { branch: BRANCH } },
     {
-      workDir: join(world.root, "pushes"),
-      configFolder: world.root,
+      workDir: join(fixture.root, "pushes"),
+      configFolder: fixture.root,
       searchPath: "",
       token: undefined,
       httpsProxy: undefined,
@@ -32,16 +32,16 @@ test("after many pushes, a missing branch is reported as missing, not as an inco
     },
   );
   await clone.prepare();
-  world.server.intercept = (_request, response) => {
+  fixture.server.intercept = (_request, response) => {
     response.writeHead(403);
     response.end();
     return true;
   };
   const commit = { commit: "0".repeat(40), made: new Set<string>() };
   for (let count = 0; count < PUSHES; count += 1) {
-    expect(await refusalOf(clone.push({ commit, expected: undefined }))).toMatch(/^forbidden/);
+    expect(await errorOf(clone.push({ commit, expected: undefined }))).toMatch(/^forbidden/);
   }
-  world.server.intercept = () => false;
+  fixture.server.intercept = () => false;
   expect(await clone.findTip()).toBeUndefined();
   await clone.close();
 });

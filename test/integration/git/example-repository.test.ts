@@ -148,7 +148,7 @@ test.each([
     verifier: undefined,
     path: ".",
     clock: createSystemClock(),
-    madeFrom: join(folder, "manifests-example"),
+    seedFolder: join(folder, "manifests-example"),
   });
   await expect(source.findTip()).rejects.toThrow(says);
   await source.close();

@@ -2,33 +2,33 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { git } from "../../support/git/git-repository.ts";
-import { type GitWorld, makeFolderWorld } from "../../support/git/git-world.ts";
+import { type GitFixture, makeFolderFixture } from "../../support/git/git-world.ts";
 import { BRANCH, change, hurriedClock, PATH } from "../../support/git/ledger-branch.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 describe("a report branch in a local repository", { timeout: 60_000 }, () => {
-  let world: GitWorld;
+  let fixture: GitFixture;
   beforeAll(async () => {
-    world = await makeFolderWorld();
+    fixture = await makeFolderFixture();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
   test("does not commit to a branch that is checked out", async () => {
-    await git(world.root, ["init", "--quiet", "-b", BRANCH, "tree"]);
-    await expect(world.openLedger("tree").commit(change("1"))).rejects.toMatchObject({
+    await git(fixture.root, ["init", "--quiet", "-b", BRANCH, "tree"]);
+    await expect(fixture.openLedger("tree").commit(change("1"))).rejects.toMatchObject({
       code: "push-refused",
     });
   });
 
   test("waits for another process's lock file, leaves it in place, and names it", async () => {
-    const { folder, url } = await world.makeRepository();
-    await world.openLedger(url).commit(change("1"));
+    const { folder, url } = await fixture.makeRepository();
+    await fixture.openLedger(url).commit(change("1"));
     const lock = join(folder, `refs/heads/${BRANCH}.lock`);
     await writeFile(lock, "");
-    const refusal = await refusalOf(
-      world.openLedger(url, { clock: hurriedClock }).commit(change("2")),
+    const refusal = await errorOf(
+      fixture.openLedger(url, { clock: hurriedClock }).commit(change("2")),
     );
     expect(refusal).toMatch(/^lost-race: /);
     expect(refusal).toContain(`${BRANCH}.lock`);

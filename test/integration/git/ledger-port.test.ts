@@ -2,7 +2,11 @@ import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { type GitWorld, makeFolderWorld, makeServedWorld } from "../../support/git/git-world.ts";
+import {
+  type GitFixture,
+  makeFolderFixture,
+  makeServedFixture,
+} from "../../support/git/git-world.ts";
 import {
   BRANCH,
   change,
@@ -13,47 +17,47 @@ import {
 } from "../../support/git/ledger-branch.ts";
 
 describe.each([
-  { place: "a folder", make: makeFolderWorld },
-  { place: "https", make: makeServedWorld },
+  { location: "a folder", make: makeFolderFixture },
+  { location: "https", make: makeServedFixture },
 ])("a report branch in $place", { timeout: 60_000 }, ({ make }) => {
-  let world: GitWorld;
+  let fixture: GitFixture;
   beforeAll(async () => {
-    world = await make();
+    fixture = await make();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
   test("creates an orphan branch, and reads back what it wrote", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "web.yaml": "1" } });
-    const ledger = world.openLedger(url, { clock: hurriedClock });
-    expect(await ledger.readFiles([PATH])).toEqual(new Map());
-    const commit = await ledger.commit(change("# Drift ü\n"));
+    const reportBranch = fixture.openLedger(url, { clock: hurriedClock });
+    expect(await reportBranch.readFiles([PATH])).toEqual(new Map());
+    const commit = await reportBranch.commit(change("# Drift ü\n"));
     expect(await show(folder, "%H|%an|%ae|%cn|%at %ai|%P|%B")).toBe(
       `${commit}|Lockstep lockstep|lockstep@demo|Lockstep lockstep|1700000000 2023-11-14 22:13:20 +0000||Report drift`,
     );
     expect(await contents(folder)).toEqual([`${PATH}: # Drift ü`]);
-    expect(await ledger.readFiles([PATH, "drift-reports", "none/x.md"])).toEqual(
+    expect(await reportBranch.readFiles([PATH, "drift-reports", "none/x.md"])).toEqual(
       new Map([[PATH, "# Drift ü\n"]]),
     );
     await git(folder, ["fsck", "--strict"]);
   });
 
   test("makes no commit for the same files, and one for each change", async () => {
-    const { folder, url } = await world.makeRepository();
-    const ledger = world.openLedger(url);
-    await ledger.commit(change("1"));
-    expect(await ledger.commit(change("1"))).toBeUndefined();
-    expect(await world.openLedger(url).commit(change("1"))).toBeUndefined();
-    await ledger.commit(change("2"));
+    const { folder, url } = await fixture.makeRepository();
+    const reportBranch = fixture.openLedger(url);
+    await reportBranch.commit(change("1"));
+    expect(await reportBranch.commit(change("1"))).toBeUndefined();
+    expect(await fixture.openLedger(url).commit(change("1"))).toBeUndefined();
+    await reportBranch.commit(change("2"));
     expect(await show(folder, "%s", ["--reverse"])).toBe("Report drift\nReport drift");
   });
 
   test("keeps other authors' files and commits, whatever the tree contains", async () => {
-    const { folder, url } = await world.makeRepository();
-    const ledger = world.openLedger(url);
-    await ledger.commit(change("1"));
+    const { folder, url } = await fixture.makeRepository();
+    const reportBranch = fixture.openLedger(url);
+    await reportBranch.commit(change("1"));
     const files = {
       "README.md": "hello",
       "drift-reports/demo.txt": "a",
@@ -62,7 +66,7 @@ describe.each([
       link: { symlink: "README.md" },
     };
     const foreign = await commitFiles(folder, { branch: BRANCH, files });
-    const commit = await ledger.commit(change("2"));
+    const commit = await reportBranch.commit(change("2"));
     expect(await show(folder, "%H %P", ["-1"])).toBe(`${commit} ${foreign}`);
     expect(await contents(folder)).toEqual([
       "README.md: hello",
@@ -76,40 +80,40 @@ describe.each([
   });
 
   test("accepts a branch that was rewritten, deleted, or that has a file where our folder belongs", async () => {
-    const { folder, url } = await world.makeRepository();
-    const ledger = world.openLedger(url);
-    await ledger.commit(change("1"));
+    const { folder, url } = await fixture.makeRepository();
+    const reportBranch = fixture.openLedger(url);
+    await reportBranch.commit(change("1"));
     const rewritten = await commitFiles(folder, {
       branch: BRANCH,
       files: { "drift-reports": "a file" },
       from: "none",
     });
-    const commit = await ledger.commit(change("1"));
+    const commit = await reportBranch.commit(change("1"));
     expect(await show(folder, "%H %P", ["-1"])).toBe(`${commit} ${rewritten}`);
     expect(await contents(folder)).toEqual([`${PATH}: 1`]);
     await git(folder, ["update-ref", "-d", `refs/heads/${BRANCH}`]);
-    await ledger.commit(change("1"));
+    await reportBranch.commit(change("1"));
     expect(await show(folder, "%P|%s")).toBe("|Report drift");
   });
 
   test("writes to an empty repository, and beside a packed branch", async () => {
-    const { folder, url } = await world.makeRepository();
-    await world.openLedger(url).commit(change("1"));
+    const { folder, url } = await fixture.makeRepository();
+    await fixture.openLedger(url).commit(change("1"));
     await git(folder, ["pack-refs", "--all"]);
     await git(folder, ["gc", "--quiet"]);
-    await world.openLedger(url).commit(change("2"));
+    await fixture.openLedger(url).commit(change("2"));
     expect(await contents(folder)).toEqual([`${PATH}: 2`]);
   });
 
   test("commits several files at once", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const files = new Map([
       ["r/a.md", "1"],
       ["r/a.json", "2"],
       ["r/b/c.md", "3"],
       ["top.md", "4"],
     ]);
-    await world.openLedger(url).commit({ files, message: "four" });
+    await fixture.openLedger(url).commit({ files, message: "four" });
     expect(await contents(folder)).toEqual([
       "r/a.json: 2",
       "r/a.md: 1",
@@ -121,29 +125,29 @@ describe.each([
   test.each(["../x", "a//b", "/a", ".git/config", "a/.GIT/b"])(
     "refuses the path %s",
     async (path) => {
-      const { url } = await world.makeRepository();
-      const commit = world.openLedger(url).commit({ files: new Map([[path, ""]]), message: "x" });
+      const { url } = await fixture.makeRepository();
+      const commit = fixture.openLedger(url).commit({ files: new Map([[path, ""]]), message: "x" });
       await expect(commit).rejects.toMatchObject({ code: "unsupported" });
     },
   );
 
   test("after losing five push races, commits on top without a merge and keeps all other commits", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commits = await foreignCommits(folder, 6);
-    const ledger = world.openLedger(url, { clock: raceClock(world, folder, commits) });
-    raceRequests(world, folder, commits);
-    const commit = await ledger.commit(change("1"));
+    const reportBranch = fixture.openLedger(url, { clock: raceClock(fixture, folder, commits) });
+    raceRequests(fixture, folder, commits);
+    const commit = await reportBranch.commit(change("1"));
     expect((await show(folder, "%H")).split("\n")).toEqual([commit, ...commits.toReversed()]);
     expect(await show(folder, "%H", ["--merges"])).toBe("");
     expect(await contents(folder)).toEqual([`${PATH}: 1`, "foreign: 5"]);
   });
 
   test("gives up after eight lost races", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commits = await foreignCommits(folder, 10);
-    const ledger = world.openLedger(url, { clock: raceClock(world, folder, commits) });
-    raceRequests(world, folder, commits);
-    await expect(ledger.commit(change("1"))).rejects.toMatchObject({
+    const reportBranch = fixture.openLedger(url, { clock: raceClock(fixture, folder, commits) });
+    raceRequests(fixture, folder, commits);
+    await expect(reportBranch.commit(change("1"))).rejects.toMatchObject({
       code: "lost-race",
       retry: "after-wait",
     });
@@ -151,28 +155,28 @@ describe.each([
   });
 
   test("a branch whose name is a prefix of ours causes push-refused", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { branch: "lockstep", files: { a: "1" } });
-    const ledger = world.openLedger(url, { clock: hurriedClock });
-    await expect(ledger.commit(change("1"))).rejects.toMatchObject({ code: "push-refused" });
+    const reportBranch = fixture.openLedger(url, { clock: hurriedClock });
+    await expect(reportBranch.commit(change("1"))).rejects.toMatchObject({ code: "push-refused" });
     await git(folder, ["pack-refs", "--all", "--prune"]);
-    await expect(ledger.commit(change("1"))).rejects.toMatchObject({ code: "push-refused" });
+    await expect(reportBranch.commit(change("1"))).rejects.toMatchObject({ code: "push-refused" });
   });
 
   test("refuses the source branch", async () => {
-    const { url } = await world.makeRepository();
-    expect(() => world.openLedger(url, { ledgerBranch: "main" })).toThrow(
+    const { url } = await fixture.makeRepository();
+    expect(() => fixture.openLedger(url, { ledgerBranch: "main" })).toThrow(
       /to the source branch main/,
     );
   });
 
   test("concurrent writers to one repository lose no commit", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const paths = ["a.md", "b.md", "c.md"];
     await Promise.all(
       paths.map(async (path) => {
-        const ledger = world.openLedger(url);
-        await ledger.commit({ files: new Map([[path, path]]), message: path });
+        const reportBranch = fixture.openLedger(url);
+        await reportBranch.commit({ files: new Map([[path, path]]), message: path });
       }),
     );
     expect(await contents(folder)).toEqual(["a.md: a.md", "b.md: b.md", "c.md: c.md"]);
@@ -195,8 +199,8 @@ async function foreignCommits(folder: string, count: number): Promise<readonly s
  * Simulates races in a local repository: the clock is read between reading the tip and moving the
  * branch, so it commits then.
  */
-function raceClock(world: GitWorld, folder: string, commits: readonly string[]): ClockPort {
-  if (world.server !== undefined) return hurriedClock;
+function raceClock(fixture: GitFixture, folder: string, commits: readonly string[]): ClockPort {
+  if (fixture.server !== undefined) return hurriedClock;
   const waiting = commits.slice(1);
   return {
     ...hurriedClock,
@@ -214,8 +218,8 @@ function raceClock(world: GitWorld, folder: string, commits: readonly string[]):
  * Simulates races on a server: another push lands just before ours, or, every second time, before
  * the refs are advertised.
  */
-function raceRequests(world: GitWorld, folder: string, commits: readonly string[]): void {
-  const { server } = world;
+function raceRequests(fixture: GitFixture, folder: string, commits: readonly string[]): void {
+  const { server } = fixture;
   if (server === undefined) return;
   const waiting = commits.slice(1);
   server.intercept = async (request) => {

@@ -1,25 +1,25 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { OfferBranchPort } from "../../../src/ports/offer-branch-port.ts";
+import type { ProposalBranchPort } from "../../../src/ports/offer-branch-port.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 
 const BRANCH = "lockstep/demo/shop-adopt";
 const FILES = { "shop/web.yaml": "replicas: 1\n", "shop/db.yaml": "size: 1\n", README: "hello\n" };
 const EDIT = new Map([["shop/web.yaml", "replicas: 3\n"]]);
 
 describe("The branch of a pull request", { timeout: 60_000 }, () => {
-  let world: ServedWorld;
+  let fixture: ServedFixture;
   beforeAll(async () => {
-    world = await makeServedWorld();
+    fixture = await makeServedFixture();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
-  async function open(): Promise<{ folder: string; base: string; branch: OfferBranchPort }> {
-    const { folder, url } = await world.makeRepository();
+  async function open(): Promise<{ folder: string; base: string; branch: ProposalBranchPort }> {
+    const { folder, url } = await fixture.makeRepository();
     const base = await commitFiles(folder, { files: FILES });
-    return { folder, base, branch: world.openOfferBranch(url) };
+    return { folder, base, branch: fixture.openOfferBranch(url) };
   }
 
   test("is one commit on top of the synced branch, and changes nothing else", async () => {
@@ -78,14 +78,14 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
     const ours = await rebuild(branch, { base, files: EDIT });
     const theirs = await commitFiles(folder, { branch: BRANCH, files: { README: "mine\n" } });
     await git(folder, ["update-ref", `refs/heads/${BRANCH}`, ours]);
-    world.server.intercept = async (request) => {
+    fixture.server.intercept = async (request) => {
       const isPush = request.method === "POST" && request.url?.endsWith("/git-receive-pack");
       if (isPush === true) await git(folder, ["update-ref", `refs/heads/${BRANCH}`, theirs]);
       return false;
     };
     const files = new Map([["README", "ours\n"]]);
     const rebuilt = await branch.rebuild({ base, files, message: "x", expected: ours });
-    world.server.intercept = () => false;
+    fixture.server.intercept = () => false;
     expect(rebuilt).toEqual({ kind: "lost" });
     expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${theirs}\n`);
   });
@@ -93,29 +93,29 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
   test("is recognised as Lockstep's by another agent", async () => {
     const { folder, base, branch } = await open();
     const commit = await rebuild(branch, { base, files: EDIT });
-    const url = `${world.server.url}/${folder.split("/").at(-1)}`;
-    const other = world.openOfferBranch(url);
+    const url = `${fixture.server.url}/${folder.split("/").at(-1)}`;
+    const other = fixture.openOfferBranch(url);
     expect(await other.findTip()).toEqual({ commit, isOurs: true });
     const again = { base, files: EDIT, message: "Adopt", expected: commit };
     expect(await other.rebuild(again)).toEqual({ kind: "same", commit });
   });
 
   test("uploads only the objects of the new commit", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const many = Object.fromEntries(
       Array.from({ length: 500 }, (_, index) => [`m/${index % 20}/${index}.yaml`, `n: ${index}\n`]),
     );
     const base = await commitFiles(folder, { files: many });
     const sizes: number[] = [];
-    world.server.intercept = (request) => {
+    fixture.server.intercept = (request) => {
       if (request.url?.endsWith("/git-receive-pack") === true) {
         sizes.push(Number(request.headers["content-length"] ?? 0));
       }
       return false;
     };
     const files = new Map([["m/7/7.yaml", "n: 8\n"]]);
-    await rebuild(world.openOfferBranch(url), { base, files });
-    world.server.intercept = () => false;
+    await rebuild(fixture.openOfferBranch(url), { base, files });
+    fixture.server.intercept = () => false;
     expect(sizes.filter((size) => size > 0)).toHaveLength(1);
     expect(Math.max(...sizes)).toBeLessThan(3_000);
     expect(await git(folder, ["show", `${BRANCH}:m/8/8.yaml`])).toBe("n: 8\n");
@@ -123,7 +123,7 @@ describe("The branch of a pull request", { timeout: 60_000 }, () => {
 });
 
 async function rebuild(
-  branch: OfferBranchPort,
+  branch: ProposalBranchPort,
   change: { base: string; files: ReadonlyMap<string, string>; expected?: string },
 ): Promise<string> {
   const rebuilt = await branch.rebuild({ expected: undefined, message: "Adopt", ...change });

@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { change, hurriedClock } from "../../support/git/ledger-branch.ts";
 
 const REF = "refs/heads/lockstep/demo/shop";
@@ -22,26 +22,26 @@ function report(...lines: readonly string[]): Buffer {
 const END = Buffer.from("0000");
 
 describe("a server's response to a push", { timeout: 60_000 }, () => {
-  let world: ServedWorld;
+  let fixture: ServedFixture;
   beforeAll(async () => {
-    world = await makeServedWorld({ token: "t0ken-of-a-push" });
+    fixture = await makeServedFixture({ token: "t0ken-of-a-push" });
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
   async function push(answer: { get?: Buffer; post?: Buffer }): Promise<unknown> {
-    const { url } = await world.makeRepository();
-    const ledger = world.openLedger(url, { clock: hurriedClock, token: "t0ken-of-a-push" });
-    world.server.intercept = (request, response) => {
+    const { url } = await fixture.makeRepository();
+    const reportBranch = fixture.openLedger(url, { clock: hurriedClock, token: "t0ken-of-a-push" });
+    fixture.server.intercept = (request, response) => {
       if (request.url?.includes("git-receive-pack") !== true) return false;
       const body = request.method === "POST" ? answer.post : answer.get;
       return body === undefined ? false : end(response, body);
     };
     try {
-      return await ledger.commit(change("1")).catch((error: unknown) => error);
+      return await reportBranch.commit(change("1")).catch((error: unknown) => error);
     } finally {
-      world.server.intercept = () => false;
+      fixture.server.intercept = () => false;
     }
   }
 

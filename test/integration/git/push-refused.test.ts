@@ -2,16 +2,16 @@ import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { BRANCH, change, contents, PATH } from "../../support/git/ledger-branch.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
-let world: ServedWorld;
+let fixture: ServedFixture;
 beforeAll(async () => {
-  world = await makeServedWorld();
+  fixture = await makeServedFixture();
 });
 afterAll(async () => {
-  await world.close();
+  await fixture.close();
 });
 
 /** What forges print when a rule rejects a push, and the advice that Lockstep adds. */
@@ -57,7 +57,7 @@ test.each(RULES)(
   "%s: the error has the branch, the server's message and advice",
   async (...row) => {
     const [, words, advice] = row;
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });
     const hook = join(folder, "hooks", "pre-receive");
     await writeFile(
@@ -65,7 +65,7 @@ test.each(RULES)(
       `#!/bin/sh\nwhile IFS= read -r line; do echo "$line"; done >&2 <<'END'\n${words}\nEND\nexit 1\n`,
     );
     await chmod(hook, 0o755);
-    const said = await refusalOf(world.openLedger(url).commit(change("1")));
+    const said = await errorOf(fixture.openLedger(url).commit(change("1")));
     const spoken = words.replaceAll("\n", " ").replace(/\.$/, "");
     expect(said).toBe(
       `push-refused: ${url}: the server rejected the push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${spoken}; ${advice}`,
@@ -77,32 +77,32 @@ test.each(RULES)(
 );
 
 test("a hook's output is reassembled from its chunks", async () => {
-  const { folder, url } = await world.makeRepository();
+  const { folder, url } = await fixture.makeRepository();
   const hook = join(folder, "hooks", "pre-receive");
   const pieces = ["not on Fri", "days, Zo\\303", "\\253 says"];
   const lines = pieces.map((piece) => `printf '${piece}' >&2\nnode -e 'setTimeout(Date, 100)'`);
   await writeFile(hook, ["#!/bin/sh", ...lines, "exit 1", ""].join("\n"));
   await chmod(hook, 0o755);
-  expect(await refusalOf(world.openLedger(url).commit(change("1")))).toContain(
+  expect(await errorOf(fixture.openLedger(url).commit(change("1")))).toContain(
     "not on Fridays, Zoë says; allow",
   );
 });
 
 test("a server that denies force pushes accepts reports, but rejects a rebuilt pull request branch", async () => {
-  const { folder, url } = await world.makeRepository();
+  const { folder, url } = await fixture.makeRepository();
   await git(folder, ["config", "receive.denyNonFastForwards", "true"]);
   const base = await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });
-  const ledger = world.openLedger(url);
-  await ledger.commit(change("1"));
-  await ledger.commit(change("2"));
+  const reportBranch = fixture.openLedger(url);
+  await reportBranch.commit(change("1"));
+  await reportBranch.commit(change("2"));
   expect(await contents(folder)).toEqual([`${PATH}: 2`]);
 
-  const offer = world.openOfferBranch(url);
+  const offer = fixture.openOfferBranch(url);
   const first = { base, files: new Map([["a.yaml", "a: 2\n"]]), message: "A", expected: undefined };
   const rebuilt = await offer.rebuild(first);
   const expected = "commit" in rebuilt ? rebuilt.commit : "";
   const next = { ...first, files: new Map([["a.yaml", "a: 3\n"]]), expected };
-  expect(await refusalOf(offer.rebuild(next))).toMatch(
+  expect(await errorOf(offer.rebuild(next))).toMatch(
     /^push-refused: .* rejected the push to lockstep\/demo\/shop-adopt: ng .*non-fast-forward.*; allow the account to force-push to that branch, because the pull request branch is rewritten$/,
   );
 });

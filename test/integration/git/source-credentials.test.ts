@@ -2,26 +2,26 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 
 describe("a source over HTTPS that requires credentials", { timeout: 60_000 }, () => {
   const TOKEN = "s3cret-token/+=";
-  let world: ServedWorld;
+  let fixture: ServedFixture;
   beforeAll(async () => {
-    world = await makeServedWorld({ token: TOKEN });
+    fixture = await makeServedFixture({ token: TOKEN });
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
   test("accepts a token directly, or from a file that is rotated", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "1" } });
-    expect(await world.openSource(url, { token: `${TOKEN}\n` }).findTip()).toBe(commit);
-    const tokenFile = join(world.root, "token");
+    expect(await fixture.openSource(url, { token: `${TOKEN}\n` }).findTip()).toBe(commit);
+    const tokenFile = join(fixture.root, "token");
     await writeFile(tokenFile, "old-token\n");
-    const source = world.openSource(url, { config: { tokenFile: "token" } });
+    const source = fixture.openSource(url, { config: { tokenFile: "token" } });
     await expect(source.findTip()).rejects.toMatchObject({ code: "unauthorized" });
     await writeFile(tokenFile, `${TOKEN}\n`);
     expect(await source.findTip()).toBe(commit);
@@ -37,18 +37,18 @@ describe("a source over HTTPS that requires credentials", { timeout: 60_000 }, (
     { what: "a wrong user", options: { token: TOKEN, config: { username: "eve" } } },
     { what: "a missing file", options: { config: { tokenFile: "no-such-file" } } },
   ])("$what: unauthorized, and no credential in the message", async ({ options }) => {
-    const { url } = await world.makeRepository();
-    const refusal = await refusalOf(world.openSource(url, options).findTip());
+    const { url } = await fixture.makeRepository();
+    const refusal = await errorOf(fixture.openSource(url, options).findTip());
     expect(refusal).toMatch(/^unauthorized: /);
     expect(refusal).not.toMatch(/wrong-token|s3cret/);
   });
 
   test("follows a moved repository on one server, and takes no credentials to another", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "1" } });
-    const other = await makeServedWorld();
-    const bothCas = join(world.root, "both.pem");
-    const pems = [world.server.caFile, other.server.caFile].map(
+    const other = await makeServedFixture();
+    const bothCas = join(fixture.root, "both.pem");
+    const pems = [fixture.server.caFile, other.server.caFile].map(
       async (file) => await readFile(file, "utf8"),
     );
     await writeFile(bothCas, (await Promise.all(pems)).join(""));
@@ -58,7 +58,7 @@ describe("a source over HTTPS that requires credentials", { timeout: 60_000 }, (
       response.writeHead(404).end();
       return true;
     };
-    world.server.intercept = (request, response) => {
+    fixture.server.intercept = (request, response) => {
       const path = request.url ?? "";
       if (path.startsWith("/old/")) {
         response.writeHead(301, { location: path.replace("/old/", "/") }).end();
@@ -72,13 +72,13 @@ describe("a source over HTTPS that requires credentials", { timeout: 60_000 }, (
         .end();
       return true;
     };
-    const moved = world.openSource(url.replace(/([^/]+)$/, "old/$1"), { token: TOKEN });
+    const moved = fixture.openSource(url.replace(/([^/]+)$/, "old/$1"), { token: TOKEN });
     expect(await moved.findTip()).toBe(commit);
-    const away = world.openSource(url.replace(/([^/]+)$/, "away/$1"), {
+    const away = fixture.openSource(url.replace(/([^/]+)$/, "away/$1"), {
       token: TOKEN,
       config: { caFile: bothCas },
     });
-    expect(await refusalOf(away.findTip())).toMatch(/^not-found: /);
+    expect(await errorOf(away.findTip())).toMatch(/^not-found: /);
     expect(seen).toEqual([undefined]);
     await other.close();
   });

@@ -5,38 +5,38 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { renderPktLine } from "../../../src/adapters/git/transport/pkt-line.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
-import { refusalOf } from "../../support/git/source-texts.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
+import { errorOf } from "../../support/git/source-texts.ts";
 import { makeCertificate } from "../../support/network/make-certificate.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 
 const token = "s3cret-value";
-let world: ServedWorld;
+let fixture: ServedFixture;
 let url: string;
 let tip: string;
 
 beforeAll(async () => {
-  world = await makeServedWorld({ token });
-  const repository = await world.makeRepository();
+  fixture = await makeServedFixture({ token });
+  const repository = await fixture.makeRepository();
   url = repository.url;
   tip = await commitFiles(repository.folder, { files: { a: "1" } });
 });
 afterEach(() => {
-  world.server.intercept = () => false;
+  fixture.server.intercept = () => false;
 });
-afterAll(async () => world.close());
+afterAll(async () => fixture.close());
 
 test.each([
   ["text/plain", "(HTTP 403: Authorize *** for single sign-on)"],
   ["text/html", "(HTTP 403)"],
 ])("a 403 in %s is reported as %s", async (type, expected) => {
-  world.server.intercept = (_, response) => {
+  fixture.server.intercept = (_, response) => {
     response
       .writeHead(403, { "content-type": type })
       .end(`Authorize ${token}\nfor single sign-on.\n`);
     return true;
   };
-  expect(await refusalOf(world.openSource(url, { token }).findTip())).toBe(
+  expect(await errorOf(fixture.openSource(url, { token }).findTip())).toBe(
     `forbidden: ${url}: access denied ${expected}`,
   );
 });
@@ -44,13 +44,13 @@ test.each([
 test.each(["GET", "POST"])(
   "an ERR packet in the response to a %s is quoted and masked",
   async (method) => {
-    world.server.intercept = (request, response) => {
+    fixture.server.intercept = (request, response) => {
       if (request.method === method) {
         response.end(renderPktLine(`ERR ${token} is over its quota\n`));
       }
       return request.method === method;
     };
-    expect(await refusalOf(world.openSource(url, { token }).findTip())).toMatch(
+    expect(await errorOf(fixture.openSource(url, { token }).findTip())).toMatch(
       /: \*\*\* is over its quota$/,
     );
   },
@@ -63,12 +63,12 @@ test("a failing proxy is named, without its password", async () => {
     socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n"),
   );
   await once(proxy, "listening");
-  const source = world.openSource(url, { httpsProxy: `http://bot:hunter2@127.0.0.1:${port}` });
-  const error = await refusalOf(source.findTip());
+  const source = fixture.openSource(url, { httpsProxy: `http://bot:hunter2@127.0.0.1:${port}` });
+  const error = await errorOf(source.findTip());
   await once(proxy.close(), "close");
   expect(error).toContain(`proxy 127.0.0.1:${port} requires authentication (HTTP 407)`);
   expect(error).not.toContain("hunter2");
-  expect(await refusalOf(source.findTip())).toContain(`cannot connect to proxy 127.0.0.1:${port}`);
+  expect(await errorOf(source.findTip())).toContain(`cannot connect to proxy 127.0.0.1:${port}`);
 });
 
 test.each([
@@ -76,13 +76,13 @@ test.each([
   [{ config: { tokenEnv: "GIT_TOKEN" } }, "GIT_TOKEN (source.tokenEnv) is unset"],
   [{}, "set source.tokenFile or source.tokenEnv"],
 ])("a 401 with %j mentions %s", async (options, advice) => {
-  expect(await refusalOf(world.openSource(url, options).findTip())).toContain(advice);
+  expect(await errorOf(fixture.openSource(url, options).findTip())).toContain(advice);
 });
 
 test("caFile adds to NODE_EXTRA_CA_CERTS", async () => {
-  const { caFile } = await makeCertificate(await mkdtemp(join(world.root, "ca-")));
+  const { caFile } = await makeCertificate(await mkdtemp(join(fixture.root, "ca-")));
   const options = { token, config: { caFile } };
-  expect(await refusalOf(world.openSource(url, options).findTip())).toContain("not trusted");
-  const extraCaFile = world.server.caFile;
-  expect(await world.openSource(url, { ...options, extraCaFile }).findTip()).toBe(tip);
+  expect(await errorOf(fixture.openSource(url, options).findTip())).toContain("not trusted");
+  const extraCaFile = fixture.server.caFile;
+  expect(await fixture.openSource(url, { ...options, extraCaFile }).findTip()).toBe(tip);
 });

@@ -3,23 +3,23 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { type GitWorld, makeFolderWorld } from "../../support/git/git-world.ts";
-import { briefTree, refusalOf, textAt } from "../../support/git/source-texts.ts";
+import { type GitFixture, makeFolderFixture } from "../../support/git/git-world.ts";
+import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 import { realClock } from "../../support/time/real-clock.ts";
 
 describe("a source in a folder", { timeout: 60_000 }, () => {
-  let world: GitWorld;
+  let fixture: GitFixture;
   beforeAll(async () => {
-    world = await makeFolderWorld();
+    fixture = await makeFolderFixture();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
   test("reads a work tree and a linked work tree, whatever they have checked out", async () => {
     const tree = await makeWorkTree("tree");
     await git(tree, ["worktree", "add", "--quiet", "../linked", "-b", "other"]);
-    await git(join(world.root, "linked"), [
+    await git(join(fixture.root, "linked"), [
       "commit",
       "--quiet",
       "--allow-empty",
@@ -28,7 +28,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     ]);
     const commit = (await git(tree, ["rev-parse", "main"])).trim();
     for (const folder of ["tree", "linked", "tree/.git"]) {
-      const source = world.openSource(folder);
+      const source = fixture.openSource(folder);
       expect([folder, await source.findTip(), briefTree(await source.readTree(commit))]).toEqual([
         folder,
         commit,
@@ -50,34 +50,34 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
       message: /does not exist/,
     },
   ])("a folder that is $what is not-found", async ({ what, make, message }) => {
-    await make(join(world.root, `no-${what}`));
-    const source = world.openSource(`no-${what}`);
-    const refusal = await refusalOf(source.findTip());
+    await make(join(fixture.root, `no-${what}`));
+    const source = fixture.openSource(`no-${what}`);
+    const refusal = await errorOf(source.findTip());
     expect(refusal).toContain("not-found");
     expect(refusal).toMatch(message);
   });
 
   test("gives advice for a repository that uses alternates", async () => {
-    const { folder } = await world.makeRepository();
+    const { folder } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
-    await git(world.root, ["clone", "--quiet", "--bare", "--shared", folder, "borrowing.git"]);
-    const source = world.openSource("borrowing.git");
-    expect(await refusalOf(source.findTip())).toMatch(/^unsupported: .*git repack -a -d/);
+    await git(fixture.root, ["clone", "--quiet", "--bare", "--shared", folder, "borrowing.git"]);
+    const source = fixture.openSource("borrowing.git");
+    expect(await errorOf(source.findTip())).toMatch(/^unsupported: .*git repack -a -d/);
   });
 
   test("a damaged object is not-found, with its location", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const blob = (await git(folder, ["rev-parse", "main:a.yaml"])).trim();
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     await rm(join(folder, "objects", blob.slice(0, 2), blob.slice(2)), { force: true });
     await expect(textAt(source, commit, "a.yaml")).rejects.toMatchObject({ code: "not-found" });
   });
 
   test("goes on reading while git gc moves the objects", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     expect(await textAt(source, one, "a.yaml")).toBe("1");
     const two = await commitFiles(folder, { files: { "a.yaml": "2", "b.yaml": "3" } });
     await git(folder, ["gc", "--quiet", "--prune=now"]);
@@ -99,7 +99,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
       act: async (folder: string) => await rename(folder, `${folder}.away`),
     },
   ])("notifies when the branch changes by $how, but not for other changes", async ({ act }) => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
     const calls = await watchCalls(url, eventsOnly);
     await commitFiles(folder, { files: { a: "1" }, branch: "other" });
@@ -113,7 +113,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
 
   test("notifies when the repository is created, and not after stop", async () => {
     const calls = await watchCalls("later.git", realClock);
-    const folder = await makeRepository(join(world.root, "later.git"));
+    const folder = await makeRepository(join(fixture.root, "later.git"));
     await commitFiles(folder, { files: { a: "1" } });
     await expect.poll(() => calls.count).toBeGreaterThan(0);
     calls.stop();
@@ -124,9 +124,9 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
   });
 
   test("notifies of a commit that the watch's first read already sees", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
-    const source = world.openSource(url, { clock: eventsOnly });
+    const source = fixture.openSource(url, { clock: eventsOnly });
     await source.findTip();
     // The watch starts in the background, so a fetch and a commit can both precede its first read.
     const missed = await commitFiles(folder, { files: { a: "2" } });
@@ -142,7 +142,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     clock: ClockPort,
   ): Promise<{ readonly count: number; stop(): void }> {
     const state = { count: 0 };
-    const stop = world.openSource(url, { clock }).watch(() => {
+    const stop = fixture.openSource(url, { clock }).watch(() => {
       state.count += 1;
     });
     await expect.poll(() => state.count).toBe(1);
@@ -156,7 +156,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
   }
 
   async function makeWorkTree(name: string): Promise<string> {
-    const folder = join(world.root, name);
+    const folder = join(fixture.root, name);
     await mkdir(folder);
     await git(folder, ["init", "--quiet", "-b", "main"]);
     await writeFile(join(folder, "a.yaml"), "1");

@@ -3,54 +3,54 @@ import { appendFile, chmod, readdir, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
-import { briefTree, refusalOf, textAt } from "../../support/git/source-texts.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
+import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 
 describe("a source over HTTPS", { timeout: 60_000 }, () => {
-  let world: ServedWorld;
+  let fixture: ServedFixture;
   beforeAll(async () => {
-    world = await makeServedWorld();
+    fixture = await makeServedFixture();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
   test("an unchanged tip costs two small requests and no pack, also after a restart", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
-    const workDir = join(world.root, "restarted");
-    const source = world.openSource(url, { workDir });
+    const workDir = join(fixture.root, "restarted");
+    const source = fixture.openSource(url, { workDir });
     await source.findTip();
-    world.server.requests.splice(0);
+    fixture.server.requests.splice(0);
     await source.findTip();
     await source.readTree(commit);
-    expect(world.server.requests.splice(0)).toHaveLength(2);
-    const restarted = world.openSource(url, { workDir });
+    expect(fixture.server.requests.splice(0)).toHaveLength(2);
+    const restarted = fixture.openSource(url, { workDir });
     await restarted.findTip();
     await restarted.readTree(commit);
-    expect(world.server.requests.splice(0)).toHaveLength(2);
+    expect(fixture.server.requests.splice(0)).toHaveLength(2);
   });
 
   test("a new commit fetches only the new objects", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const noise = Buffer.from(Array.from({ length: 200_000 }, (_, index) => (index * 7919) % 251));
     await commitFiles(folder, { files: { "big.bin": noise, "a.yaml": "1" } });
-    const source = world.openSource(url, { limits: { fetchBytesMax: 2_000 } });
+    const source = fixture.openSource(url, { limits: { fetchBytesMax: 2_000 } });
     await source.findTip();
     const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
-    world.server.requests.splice(0);
+    fixture.server.requests.splice(0);
     expect(await source.findTip()).toBe(two);
     // Above the limit it would have cloned again, with two more requests.
-    expect(world.server.requests).toHaveLength(4);
+    expect(fixture.server.requests).toHaveLength(4);
   });
 
   test("merging a branch older than the clone does not bring in a large deleted file", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { big: randomText(7_000_000, 0) } });
     const fork = await commitFiles(folder, { files: { big: null, a: "1" } });
     const cloned = await commitFiles(folder, { files: { a: "2" } });
-    const workDir = join(world.root, "merged");
-    const source = world.openSource(url, { workDir });
+    const workDir = join(fixture.root, "merged");
+    const source = fixture.openSource(url, { workDir });
     await source.findTip();
     await commitFiles(folder, { branch: "topic", from: fork, files: { a: "3" } });
     const merge = await git(folder, [
@@ -72,14 +72,14 @@ describe("a source over HTTPS", { timeout: 60_000 }, () => {
   });
 
   test("a rewritten branch is cloned again shallowly, instead of fetching all history", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
     for (let index = 0; index < 3; index += 1) {
       await commitFiles(folder, { files: { "bulk.txt": randomText(20_000, index) } });
     }
     await git(folder, ["update-ref", "refs/heads/side", "refs/heads/main"]);
     await commitFiles(folder, { files: { "a.yaml": "old" }, from: base });
-    const source = world.openSource(url, { limits: { fetchBytesMax: 20_000 } });
+    const source = fixture.openSource(url, { limits: { fetchBytesMax: 20_000 } });
     await source.findTip();
     const side = await commitFiles(folder, {
       files: { "bulk.txt": "small" },
@@ -97,12 +97,12 @@ describe("a source over HTTPS", { timeout: 60_000 }, () => {
       packs: 3,
     },
   ])("a commit lost with the clone is fetched again: the server $server", async ({ config }) => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await git(folder, ["config", ...config]);
     const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
     await commitFiles(folder, { files: { "a.yaml": "2" } });
     const three = await commitFiles(folder, { files: { "a.yaml": "3" } });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     await source.findTip();
     expect(await textAt(source, one, "a.yaml")).toBe("1");
     expect(await source.relate(one, three)).toBe("ancestor");
@@ -110,12 +110,12 @@ describe("a source over HTTPS", { timeout: 60_000 }, () => {
   });
 
   test("an unreferenced commit is fetched if the server allows fetching by id", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await git(folder, ["config", "uploadpack.allowAnySHA1InWant", "true"]);
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
     const lost = await commitFiles(folder, { files: { "a.yaml": "1" } });
     await commitFiles(folder, { files: { "a.yaml": "2" }, from: base });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     await source.findTip();
     expect(await textAt(source, lost, "a.yaml")).toBe("1");
   });
@@ -142,17 +142,17 @@ describe("a source over HTTPS", { timeout: 60_000 }, () => {
       harm: async (path: string) => await appendFile(path, "xx"),
     },
   ])("heals a clone with $damage", async ({ files, harm }) => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
-    const workDir = join(world.root, `damaged-${commit.slice(0, 8)}-${Math.random()}`);
-    const first = world.openSource(url, { workDir });
+    const workDir = join(fixture.root, `damaged-${commit.slice(0, 8)}-${Math.random()}`);
+    const first = fixture.openSource(url, { workDir });
     await first.findTip();
     const clone = join(workDir, "git", (await readdir(join(workDir, "git")))[0] ?? "");
     for (const name of await readdir(join(clone, "objects/pack"))) {
       const path = join(clone, "objects/pack", name);
       if (name.endsWith(files)) await harmFile(path, harm);
     }
-    const source = world.openSource(url, { workDir });
+    const source = fixture.openSource(url, { workDir });
     // Reads without fetching the tip first, as after a kill -9 between the two.
     expect(await textAt(source, commit, "a.yaml")).toBe("1");
     expect(await source.findTip()).toBe(commit);
@@ -161,11 +161,11 @@ describe("a source over HTTPS", { timeout: 60_000 }, () => {
   });
 
   test("a transfer that breaks off is unreachable, and the next one succeeds", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     let packs = 0;
-    world.server.intercept = (request, response) => {
+    fixture.server.intercept = (request, response) => {
       const isPack = request.method === "POST" && request.headers["git-protocol"] === undefined;
       if (!isPack || packs > 0) return false;
       packs += 1;
@@ -189,53 +189,53 @@ describe("a source over HTTPS", { timeout: 60_000 }, () => {
     { answer: "503", status: 503, code: "unreachable" },
     { answer: "a web page", status: 200, code: "not-found" },
   ])("a server that responds with $answer: $code", async ({ status, code }) => {
-    const { url } = await world.makeRepository();
-    world.server.intercept = (_, response) => {
+    const { url } = await fixture.makeRepository();
+    fixture.server.intercept = (_, response) => {
       response.writeHead(status, { "content-type": "text/html" }).end("<html>Sign in</html>");
       return true;
     };
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     await expect(source.findTip()).rejects.toMatchObject({ code });
-    world.server.intercept = () => false;
+    fixture.server.intercept = () => false;
   });
 
   test.each([
-    { part: "before the answer", limits: { silenceTimeoutMs: 100 } },
+    { part: "before the answer", limits: { idleTimeoutMs: 100 } },
     {
       part: "inside the answer",
-      limits: { silenceTimeoutMs: 100 },
+      limits: { idleTimeoutMs: 100 },
       begin: "001e# service=git-upload-pack\n",
     },
     { part: "in all", limits: { shortTimeoutMs: 100 } },
   ])("a server that hangs $part: timed-out", async ({ limits, begin }) => {
-    const { url } = await world.makeRepository();
-    world.server.intercept = (_, response) => {
+    const { url } = await fixture.makeRepository();
+    fixture.server.intercept = (_, response) => {
       if (begin !== undefined) response.writeHead(200).write(begin);
       return true;
     };
-    const source = world.openSource(url, { limits });
+    const source = fixture.openSource(url, { limits });
     await expect(source.findTip()).rejects.toMatchObject({ code: "timed-out" });
-    world.server.intercept = () => false;
+    fixture.server.intercept = () => false;
   });
 
   test("a repository over the limit is too-large and leaves nothing behind", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "bulk.txt": randomText(50_000, 1) } });
-    const workDir = join(world.root, "too-large");
-    const source = world.openSource(url, { workDir, limits: { cloneBytesMax: 10_000 } });
+    const workDir = join(fixture.root, "too-large");
+    const source = fixture.openSource(url, { workDir, limits: { cloneBytesMax: 10_000 } });
     await expect(source.findTip()).rejects.toMatchObject({ code: "too-large" });
     expect(await readdir(join(workDir, "git"))).toEqual([]);
   });
 
   test("an unknown certificate is unreachable and names caFile; so is a server that is down", async () => {
-    const { url } = await world.makeRepository();
-    const untrusting = world.openSource(url, { config: { caFile: undefined } });
-    expect(await refusalOf(untrusting.findTip())).toMatch(
+    const { url } = await fixture.makeRepository();
+    const untrusting = fixture.openSource(url, { config: { caFile: undefined } });
+    expect(await errorOf(untrusting.findTip())).toMatch(
       /^unreachable: .*certificate is not trusted.*caFile/,
     );
-    const down = world.openSource("https://localhost:1/shop.git");
+    const down = fixture.openSource("https://localhost:1/shop.git");
     await expect(down.findTip()).rejects.toMatchObject({ code: "unreachable" });
-    const noCa = world.openSource(url, { config: { caFile: "missing.pem" } });
+    const noCa = fixture.openSource(url, { config: { caFile: "missing.pem" } });
     await expect(noCa.findTip()).rejects.toMatchObject({ code: "not-found" });
   });
 
@@ -250,8 +250,8 @@ describe("a source over HTTPS", { timeout: 60_000 }, () => {
     },
     { url: "https://", message: /invalid URL/ },
   ])("$url is unsupported, and the error suggests an alternative", ({ url, message }) => {
-    expect(() => world.openSource(url)).toThrow(message);
-    expect(() => world.openSource(url)).toThrow(expect.objectContaining({ code: "unsupported" }));
+    expect(() => fixture.openSource(url)).toThrow(message);
+    expect(() => fixture.openSource(url)).toThrow(expect.objectContaining({ code: "unsupported" }));
   });
 });
 

@@ -1,31 +1,31 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const token = "s3cret";
-let world: ServedWorld;
+let fixture: ServedFixture;
 beforeAll(async () => {
-  world = await makeServedWorld({ token });
+  fixture = await makeServedFixture({ token });
 });
-afterAll(async () => world.close());
+afterAll(async () => fixture.close());
 
 async function openStacks(isLocal = false) {
-  const { folder, url } = await world.makeRepository();
+  const { folder, url } = await fixture.makeRepository();
   const commit = await commitFiles(folder, { files: { "a/x": "1", "b/y": "2" } });
   const pool = new SourcePool();
   const [a, b] = ["a", "b"].map((path) =>
-    world.openSource(isLocal ? folder : url, { pool, token, config: { path } }),
+    fixture.openSource(isLocal ? folder : url, { pool, token, config: { path } }),
   );
   return { folder, url, commit, pool, a, b };
 }
 
 test("two stacks send the requests of one, and each reads its own path", async () => {
   const { url, commit, a, b } = await openStacks();
-  const { requests } = world.server;
+  const { requests } = fixture.server;
   requests.length = 0;
-  await world.openSource(url, { token }).findTip();
+  await fixture.openSource(url, { token }).findTip();
   const ofOne = requests.splice(0);
   expect(await Promise.all([a.findTip(), b.findTip()])).toEqual([commit, commit]);
   expect(await a.readTree(commit)).toMatchObject([{ path: "a/x" }]);
@@ -38,7 +38,7 @@ test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(
   async (credentials) => {
     const { url, commit, pool, a } = await openStacks();
     await a.findTip();
-    const other = world.openSource(url, { pool, ...credentials });
+    const other = fixture.openSource(url, { pool, ...credentials });
     await expect(other.readTree(commit)).rejects.toMatchObject({ code: "unauthorized" });
   },
 );
@@ -47,7 +47,7 @@ test("a stack that requests the tip during a fetch sees a push made in the meant
   const { folder, a, b } = await openStacks();
   let pushed: string | undefined;
   let asked: Promise<string> | undefined;
-  world.server.intercept = async ({ method, headers }) => {
+  fixture.server.intercept = async ({ method, headers }) => {
     const isPackRequest = method === "POST" && headers["git-protocol"] === undefined;
     if (isPackRequest && asked === undefined) {
       pushed = await commitFiles(folder, { files: { "b/y": "3" } });
@@ -66,7 +66,7 @@ test("the clone stays open until its last stack closes, and can be opened again"
   await a.close();
   expect(await b.findTip()).toBe(commit);
   await b.close();
-  expect(await world.openSource(url, { pool, token }).findTip()).toBe(commit);
+  expect(await fixture.openSource(url, { pool, token }).findTip()).toBe(commit);
 });
 
 test("a local commit reaches the stacks that still watch", async () => {

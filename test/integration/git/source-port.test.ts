@@ -1,25 +1,29 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { type GitWorld, makeFolderWorld, makeServedWorld } from "../../support/git/git-world.ts";
-import { briefTree, refusalOf, textAt } from "../../support/git/source-texts.ts";
+import {
+  type GitFixture,
+  makeFolderFixture,
+  makeServedFixture,
+} from "../../support/git/git-world.ts";
+import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 
 const NOWHERE = "0123456789abcdef0123456789abcdef01234567";
 
 describe.each([
-  { place: "a folder", make: makeFolderWorld },
-  { place: "https", make: makeServedWorld },
+  { location: "a folder", make: makeFolderFixture },
+  { location: "https", make: makeServedFixture },
 ])("a source in $place", { timeout: 60_000 }, ({ make }) => {
-  let world: GitWorld;
+  let fixture: GitFixture;
   beforeAll(async () => {
-    world = await make();
+    fixture = await make();
   });
   afterAll(async () => {
-    await world.close();
+    await fixture.close();
   });
 
   test("reads the tip: its files, symlinks and submodules, a text, the message", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const files = {
       "shop/web.yaml": "kind: Deployment # ü\n",
       "db.yaml": "",
@@ -29,7 +33,7 @@ describe.each([
       files,
       message: "Start the shop\n\nSigned-off-by: Ada\n",
     });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     expect(await source.findTip()).toBe(commit);
     const tree = await source.readTree(commit);
     expect(briefTree(tree)).toEqual(["file db.yaml", "file shop/web.yaml", "symlink link.yaml"]);
@@ -43,11 +47,11 @@ describe.each([
   });
 
   test("lists only what is under the path, with paths from the root", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, {
       files: { "a/b/c.yaml": "1", "a/d.yaml": "2", "e.yaml": "3" },
     });
-    const source = world.openSource(url, { config: { path: "a" } });
+    const source = fixture.openSource(url, { config: { path: "a" } });
     await source.findTip();
     expect(briefTree(await source.readTree(commit))).toEqual(["file a/b/c.yaml", "file a/d.yaml"]);
   });
@@ -55,17 +59,17 @@ describe.each([
   test.each(["missing", "a/file.yaml/x"])(
     "a path that does not exist is not-found: %s",
     async (path) => {
-      const { folder, url } = await world.makeRepository();
+      const { folder, url } = await fixture.makeRepository();
       const commit = await commitFiles(folder, { files: { "a/file.yaml": "1", "file.yaml": "1" } });
-      const source = world.openSource(url, { config: { path } });
+      const source = fixture.openSource(url, { config: { path } });
       await source.findTip();
       await expect(source.readTree(commit)).rejects.toMatchObject({ code: "not-found" });
     },
   );
 
   test("follows new commits; older ones stay readable and are related", async () => {
-    const { folder, url } = await world.makeRepository();
-    const source = world.openSource(url);
+    const { folder, url } = await fixture.makeRepository();
+    const source = fixture.openSource(url);
     const one = await commitFiles(folder, { files: { "a.yaml": "1", "b.yaml": "same" } });
     expect(await source.findTip()).toBe(one);
     const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
@@ -82,8 +86,8 @@ describe.each([
   });
 
   test("accepts a rewritten branch", async () => {
-    const { folder, url } = await world.makeRepository();
-    const source = world.openSource(url);
+    const { folder, url } = await fixture.makeRepository();
+    const source = fixture.openSource(url);
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
     const lost = await commitFiles(folder, { files: { "a.yaml": "1" } });
     expect(await source.findTip()).toBe(lost);
@@ -98,12 +102,12 @@ describe.each([
   });
 
   test("reads packed refs and branches with slashes", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" }, branch: "team/one" });
     await commitFiles(folder, { files: { "a.yaml": "2" }, branch: "team/one-more" });
     await git(folder, ["pack-refs", "--all"]);
     await git(folder, ["gc", "--quiet"]);
-    const source = world.openSource(url, { config: { branch: "team/one" } });
+    const source = fixture.openSource(url, { config: { branch: "team/one" } });
     expect(await source.findTip()).toBe(commit);
     expect(briefTree(await source.readTree(commit))).toEqual(["file a.yaml"]);
   });
@@ -122,34 +126,34 @@ describe.each([
       message: /is empty; push a commit to branch prod/,
     },
   ])("$what: $code", async ({ branches, code, message }) => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     for (const branch of branches) {
       await commitFiles(folder, { files: { a: "1" }, branch });
     }
-    const source = world.openSource(url, { config: { branch: "prod" } });
-    const refusal = await refusalOf(source.findTip());
+    const source = fixture.openSource(url, { config: { branch: "prod" } });
+    const refusal = await errorOf(source.findTip());
     expect(refusal).toContain(code);
     expect(refusal).toMatch(message);
   });
 
   test("a missing repository is not-found", async () => {
-    const { url } = await world.makeRepository();
-    const source = world.openSource(url.replace("shop", "none"));
+    const { url } = await fixture.makeRepository();
+    const source = fixture.openSource(url.replace("shop", "none"));
     await expect(source.findTip()).rejects.toMatchObject({ code: "not-found" });
   });
 
   test("an unknown commit is lost-commit", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     await source.findTip();
     await expect(source.readTree(NOWHERE)).rejects.toMatchObject({ code: "lost-commit" });
   });
 
   test("refuses a SHA-256 repository", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const name = `sha256-${folder.split("/").at(-1)}`;
-    await git(world.root, [
+    await git(fixture.root, [
       "init",
       "--quiet",
       "--bare",
@@ -158,27 +162,27 @@ describe.each([
       "main",
       name,
     ]);
-    await commitFiles(join(world.root, name), { files: { a: "1" } });
-    const source = world.openSource(url.replace(/[^/]+$/, name));
-    expect(await refusalOf(source.findTip())).toMatch(/^unsupported: .*SHA-256/);
+    await commitFiles(join(fixture.root, name), { files: { a: "1" } });
+    const source = fixture.openSource(url.replace(/[^/]+$/, name));
+    expect(await errorOf(source.findTip())).toMatch(/^unsupported: .*SHA-256/);
   });
 
   test.each([
     { what: "over 4 MiB", content: Buffer.alloc(4 * 1024 * 1024 + 1, "a"), code: "too-large" },
     { what: "not UTF-8", content: Buffer.from([0x61, 0xff, 0x62]), code: "unsupported" },
   ])("a text $what is $code", async ({ content, code }) => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, {
       files: { "big.yaml": content, "full.yaml": Buffer.alloc(4 * 1024 * 1024, "a") },
     });
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     await source.findTip();
     await expect(textAt(source, commit, "big.yaml")).rejects.toMatchObject({ code });
     expect(await textAt(source, commit, "full.yaml")).toHaveLength(4 * 1024 * 1024);
   });
 
   test("lists a large tree in full, and gives up on a tree that contains itself many times", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const blob = (await git(folder, ["hash-object", "-w", "--stdin"])).trim();
     const files = await makeTree(folder, 300, `100644 blob ${blob}`);
     const wide = await makeTree(folder, 300, `040000 tree ${files}`);
@@ -194,16 +198,16 @@ describe.each([
     );
     const commit = (await git(folder, ["commit-tree", "-m", "x", root.trim()])).trim();
     await git(folder, ["update-ref", "refs/heads/main", commit]);
-    const source = world.openSource(url, { config: { path: "wide" } });
+    const source = fixture.openSource(url, { config: { path: "wide" } });
     await source.findTip();
     expect(await source.readTree(commit)).toHaveLength(90_000);
-    const bombed = world.openSource(url, { config: { path: "bomb" } });
+    const bombed = fixture.openSource(url, { config: { path: "bomb" } });
     await bombed.findTip();
     await expect(bombed.readTree(commit)).rejects.toMatchObject({ code: "too-large" });
   });
 
   test("refuses file names that are not UTF-8 or that Git forbids", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const blob = (await git(folder, ["hash-object", "-w", "--stdin"])).trim();
     const line = Buffer.concat([
       Buffer.from(`100644 blob ${blob}\ta`),
@@ -214,14 +218,14 @@ describe.each([
       await git(folder, ["commit-tree", "-m", "x", (await git(folder, ["mktree"], line)).trim()])
     ).trim();
     await git(folder, ["update-ref", "refs/heads/main", commit]);
-    const source = world.openSource(url);
+    const source = fixture.openSource(url);
     await source.findTip();
     await expect(source.readTree(commit)).rejects.toMatchObject({ code: "unsupported" });
   });
 
   test("serves concurrent readers while the branch moves", async () => {
-    const { folder, url } = await world.makeRepository();
-    const source = world.openSource(url);
+    const { folder, url } = await fixture.makeRepository();
+    const source = fixture.openSource(url);
     const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
     await source.findTip();
     const two = await commitFiles(folder, { files: { "a.yaml": "2" } });

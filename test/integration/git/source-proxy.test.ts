@@ -3,9 +3,9 @@ import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 
-let world: ServedWorld;
+let fixture: ServedFixture;
 let proxy: {
   readonly url: string;
   readonly tunnels: string[];
@@ -14,11 +14,11 @@ let proxy: {
 };
 
 beforeAll(async () => {
-  world = await makeServedWorld();
+  fixture = await makeServedFixture();
   proxy = await startProxy();
 });
 afterAll(async () => {
-  await world.close();
+  await fixture.close();
   for (const socket of proxy.sockets) socket.destroy();
   proxy.server.close();
 });
@@ -30,9 +30,9 @@ test.each([
   "a repository behind HTTPS_PROXY with NO_PROXY=$noProxy is read $goes",
   async ({ noProxy, goes }) => {
     proxy.tunnels.splice(0);
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "1" } });
-    const source = world.openSource(url, {
+    const source = fixture.openSource(url, {
       httpsProxy: proxy.url,
       ...(noProxy === undefined ? {} : { noProxy }),
     });
@@ -43,8 +43,8 @@ test.each([
 );
 
 test("a proxy that is down is unreachable", async () => {
-  const { url } = await world.makeRepository();
-  const source = world.openSource(url, { httpsProxy: "http://127.0.0.1:1" });
+  const { url } = await fixture.makeRepository();
+  const source = fixture.openSource(url, { httpsProxy: "http://127.0.0.1:1" });
   await expect(source.findTip()).rejects.toMatchObject({ code: "unreachable" });
 });
 
@@ -74,12 +74,12 @@ async function startProxy(): Promise<typeof proxy> {
 
 test("a proxy needs no scheme, and an invalid one is reported without its password", async () => {
   proxy.tunnels.splice(0);
-  const { folder, url } = await world.makeRepository();
+  const { folder, url } = await fixture.makeRepository();
   await commitFiles(folder, { files: { a: "1" } });
-  await world.openSource(url, { httpsProxy: new URL(proxy.url).host }).findTip();
+  await fixture.openSource(url, { httpsProxy: new URL(proxy.url).host }).findTip();
   expect(proxy.tunnels).toContain(new URL(url).host);
   await expect(
-    world.openSource(url, { httpsProxy: "u:secret@127.0.0.1:port" }).findTip(),
+    fixture.openSource(url, { httpsProxy: "u:secret@127.0.0.1:port" }).findTip(),
   ).rejects.toMatchObject({
     message: `${url}: HTTPS_PROXY: invalid proxy URL; expected host:port, or an http, https or socks5 URL`,
   });

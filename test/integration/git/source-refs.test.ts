@@ -2,8 +2,12 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { type GitWorld, makeFolderWorld, makeServedWorld } from "../../support/git/git-world.ts";
-import { refusalOf, textAt } from "../../support/git/source-texts.ts";
+import {
+  type GitFixture,
+  makeFolderFixture,
+  makeServedFixture,
+} from "../../support/git/git-world.ts";
+import { errorOf, textAt } from "../../support/git/source-texts.ts";
 
 async function release(folder: string, tag: string, ...options: string[]): Promise<string> {
   const commit = await commitFiles(folder, { files: { version: tag } });
@@ -12,21 +16,21 @@ async function release(folder: string, tag: string, ...options: string[]): Promi
 }
 
 describe.each([
-  { place: "a folder", make: makeFolderWorld },
-  { place: "https", make: makeServedWorld },
+  { location: "a folder", make: makeFolderFixture },
+  { location: "https", make: makeServedFixture },
 ])("tags and commits in $place", ({ make }) => {
-  let world: GitWorld;
+  let fixture: GitFixture;
   beforeAll(async () => {
-    world = await make();
+    fixture = await make();
   });
-  afterAll(async () => world.close());
+  afterAll(async () => fixture.close());
 
   test("a tag resolves to its commit: lightweight, moved, annotated, nested and packed", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const first = await release(folder, "env/prod");
     await release(folder, "env/prod-eu");
     await git(folder, ["branch", "env/prod"]);
-    const source = world.openSource(url, { config: { tag: "env/prod" } });
+    const source = fixture.openSource(url, { config: { tag: "env/prod" } });
     expect(await source.findTip()).toBe(first);
     const second = await release(folder, "inner", "-mrelease");
     await git(folder, ["tag", "--force", "-mnested", "env/prod", "inner"]);
@@ -36,11 +40,11 @@ describe.each([
   });
 
   test("a range follows the highest matching tag, up and down", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await release(folder, "v1.8.0", "-mrelease");
     const nine = await release(folder, "v1.9.0");
     await git(folder, ["pack-refs", "--all"]);
-    const source = world.openSource(url, { config: { semver: "1.x" } });
+    const source = fixture.openSource(url, { config: { semver: "1.x" } });
     expect(await source.findTip()).toBe(nine);
     await release(folder, "v1.10.0", "-mrelease");
     await release(folder, "v2.0.0");
@@ -50,57 +54,57 @@ describe.each([
   });
 
   test("a missing tag is an error, and the last good commit can still be read", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await release(folder, "v1.0.0");
-    const source = world.openSource(url, { config: { tag: "v1" } });
-    expect(await refusalOf(source.findTip())).toMatch(
+    const source = fixture.openSource(url, { config: { tag: "v1" } });
+    expect(await errorOf(source.findTip())).toMatch(
       /^no-such-tag: .*tag v1 not found; existing tags: v1.0.0$/,
     );
     expect(await textAt(source, commit, "version")).toBe("v1.0.0");
-    const range = world.openSource(url, { config: { semver: "2.x" } });
-    expect(await refusalOf(range.findTip())).toMatch(/^no-such-tag: .*no tag matches 2.x/);
+    const range = fixture.openSource(url, { config: { semver: "2.x" } });
+    expect(await errorOf(range.findTip())).toMatch(/^no-such-tag: .*no tag matches 2.x/);
   });
 
   test("a tag of a tree is an error", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     await release(folder, "v1");
     await git(folder, ["tag", "-mtree", "tree", "main^{tree}"]);
-    const source = world.openSource(url, { config: { tag: "tree" } });
-    expect(await refusalOf(source.findTip())).toContain("tag tree does not point to a commit");
+    const source = fixture.openSource(url, { config: { tag: "tree" } });
+    expect(await errorOf(source.findTip())).toContain("tag tree does not point to a commit");
   });
 
   test("a pinned commit ignores the branch and survives the loss of the work folder", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { version: "pinned" } });
     await release(folder, "v2");
-    const workDir = join(world.root, "pinned");
-    const source = world.openSource(url, { workDir, config: { commit } });
+    const workDir = join(fixture.root, "pinned");
+    const source = fixture.openSource(url, { workDir, config: { commit } });
     expect(await source.findTip()).toBe(commit);
     await rm(workDir, { recursive: true, force: true });
     expect(await textAt(source, commit, "version")).toBe("pinned");
-    const missing = world.openSource(url, { config: { commit: "1".repeat(40) } });
-    expect(await refusalOf(missing.findTip())).toMatch(/^lost-commit: /);
+    const missing = fixture.openSource(url, { config: { commit: "1".repeat(40) } });
+    expect(await errorOf(missing.findTip())).toMatch(/^lost-commit: /);
   });
 
   test("a previewed name is a branch if there is one, and otherwise a tag", async () => {
-    const { folder, url } = await world.makeRepository();
+    const { folder, url } = await fixture.makeRepository();
     const tagged = await release(folder, "next", "-mrelease");
-    const source = world.openSource(url, { config: { branch: "next", mayBeTag: true } });
+    const source = fixture.openSource(url, { config: { branch: "next", mayBeTag: true } });
     expect(await source.findTip()).toBe(tagged);
-    const strict = world.openSource(url, { config: { branch: "next" } });
-    expect(await refusalOf(strict.findTip())).toMatch(/^no-such-branch: /);
+    const strict = fixture.openSource(url, { config: { branch: "next" } });
+    expect(await errorOf(strict.findTip())).toMatch(/^no-such-branch: /);
     const branched = await commitFiles(folder, { branch: "next", files: { version: "branch" } });
     expect(await source.findTip()).toBe(branched);
   });
 });
 
 test("a new matching tag in a local repository triggers the watch", async () => {
-  const world = await makeFolderWorld();
-  onTestFinished(async () => world.close());
-  const { folder, url } = await world.makeRepository();
+  const fixture = await makeFolderFixture();
+  onTestFinished(async () => fixture.close());
+  const { folder, url } = await fixture.makeRepository();
   const commit = await release(folder, "a");
   const onChange = vi.fn<() => void>();
-  world.openSource(url, { config: { semver: "1.x" } }).watch(onChange);
+  fixture.openSource(url, { config: { semver: "1.x" } }).watch(onChange);
   await vi.waitFor(() => expect(onChange).toHaveBeenCalledTimes(1), { timeout: 20_000 });
   await git(folder, ["tag", "v1.1.0", commit]);
   await vi.waitFor(() => expect(onChange).toHaveBeenCalledTimes(2), { timeout: 20_000 });

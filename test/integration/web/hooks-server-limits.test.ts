@@ -1,13 +1,17 @@
 import { connect, type Socket } from "node:net";
 import { beforeEach, describe, expect, test } from "vitest";
-import { HOOK_SECRET, type HookBench, openHookBench } from "../../support/web/hook-bench.ts";
+import {
+  HOOK_SECRET,
+  openWebhookFixture,
+  type WebhookFixture,
+} from "../../support/web/hook-bench.ts";
 import { githubHeaders, sendHook } from "../../support/web/send-hook.ts";
 
 const MIB = 1024 * 1024;
 
-let bench: HookBench;
+let bench: WebhookFixture;
 beforeEach(async () => {
-  bench = await openHookBench();
+  bench = await openWebhookFixture();
 });
 
 test.each([

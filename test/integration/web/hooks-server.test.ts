@@ -4,7 +4,11 @@ import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { HOOK_SECRET, type HookBench, openHookBench } from "../../support/web/hook-bench.ts";
+import {
+  HOOK_SECRET,
+  openWebhookFixture,
+  type WebhookFixture,
+} from "../../support/web/hook-bench.ts";
 import {
   forgejoHeaders,
   giteaHeaders,
@@ -34,9 +38,9 @@ const GITLAB_PUSH = JSON.stringify({
   repository: { homepage: "https://gitlab.example/group/team/stack" },
 });
 
-let bench: HookBench;
+let bench: WebhookFixture;
 beforeEach(async () => {
-  bench = await openHookBench();
+  bench = await openWebhookFixture();
 });
 
 const FORM = `payload=${encodeURIComponent(GITHUB_PUSH)}`;
@@ -205,7 +209,7 @@ describe("the secret", () => {
   ] as const)(
     "that is %s rejects all webhooks, and is logged at startup",
     async (_, secret, words) => {
-      const { port, folder, rung, logged } = await openHookBench(secret);
+      const { port, folder, rung, logged } = await openWebhookFixture(secret);
       expect(logged).toEqual([
         `rejecting all webhooks {"why":"the webhook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
       ]);

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
-import type { HubPace } from "../../../src/web/events/hub.ts";
+import type { HubTiming } from "../../../src/web/events/hub.ts";
 import { startPageServer } from "../../../src/web/page-server.ts";
 import { type FakeView, fakeView } from "../../support/agent/fake-view.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
-import { ask } from "../../support/web/ask.ts";
+import { httpRequest } from "../../support/web/ask.ts";
 import { type EventStream, openEventStream } from "../../support/web/event-stream.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 
@@ -19,7 +19,7 @@ interface Served extends FakeView {
   readonly stop: () => Promise<void>;
 }
 
-async function serve(pace: Partial<HubPace> = {}): Promise<Served> {
+async function serve(pace: Partial<HubTiming> = {}): Promise<Served> {
   const fake = fakeView(shop("a"));
   const server = await startPageServer(
     { host: "127.0.0.1", port: 0 },
@@ -27,7 +27,7 @@ async function serve(pace: Partial<HubPace> = {}): Promise<Served> {
       view: fake.view,
       assets: new Map(),
       now: () => NOW_MS,
-      pace: { coalesceMs: 10, beatMs: 60_000, ...pace },
+      pace: { coalesceMs: 10, heartbeatMs: 60_000, ...pace },
     },
   );
   closing.push(async () => server.close());
@@ -105,7 +105,7 @@ describe("/events", () => {
     ],
   ])("%s gets a heartbeat, and then only changes", async (_, open) => {
     const { port, show } = await serve();
-    const html = await ask(port, "/");
+    const html = await httpRequest(port, "/");
     const id = /data-frame="([^"]+)"/.exec(html.body)?.[1] ?? "";
     const stream = await open(id, port);
     expect(await came(stream, 1)).toEqual(["beat"]);
@@ -123,7 +123,7 @@ describe("/events", () => {
   );
 
   test("sends heartbeats repeatedly", async () => {
-    const { port } = await serve({ beatMs: 20 });
+    const { port } = await serve({ heartbeatMs: 20 });
     const stream = await listen(port);
     await expect.poll(() => brief(stream).slice(0, 3)).toEqual(["whole frame", "beat", "beat"]);
     expect(stream.events[1]?.data).toBe(`{"nowMs":${NOW_MS}}`);
@@ -132,26 +132,26 @@ describe("/events", () => {
   test("rejects a reader above the limit, and accepts it once another has left", async () => {
     const { port } = await serve({ readersMax: 2 });
     const streams = [await listen(port), await listen(port)];
-    const refused = await ask(port, "/events");
+    const refused = await httpRequest(port, "/events");
     expect([refused.status, refused.headers["retry-after"], refused.body]).toEqual([
       503,
       "10",
       "Too many open connections to this page. Close another tab and retry.\n",
     ]);
-    expect((await ask(port, "/")).status).toBe(200);
+    expect((await httpRequest(port, "/")).status).toBe(200);
     streams[0]?.close();
     await expect.poll(async () => (await listen(port)).status).toBe(200);
   });
 
   test("ends a stream at its maximum lifetime", async () => {
-    const { port } = await serve({ beatMs: 20, lifeMs: 0 });
+    const { port } = await serve({ heartbeatMs: 20, streamLifetimeMs: 0 });
     const stream = await listen(port);
     await expect.poll(() => stream.isEnded()).toBe(true);
   });
 
   test("HEAD returns only headers, and does not count as a reader", async () => {
     const { port } = await serve({ readersMax: 1 });
-    const head = await ask(port, "/events", { method: "HEAD" });
+    const head = await httpRequest(port, "/events", { method: "HEAD" });
     expect([head.status, head.body]).toEqual([200, ""]);
     expect((await listen(port)).status).toBe(200);
   });

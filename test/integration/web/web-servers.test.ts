@@ -8,7 +8,7 @@ import { startProbesServer } from "../../../src/web/servers.ts";
 import { fakeView } from "../../support/agent/fake-view.ts";
 import { driftStatus, NOW_MS, stackStatus } from "../../support/documents/status-builder.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
-import { ask } from "../../support/web/ask.ts";
+import { httpRequest } from "../../support/web/ask.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
@@ -63,17 +63,17 @@ describe("the probes", () => {
     ["POST", "/healthz", true, 405, "Method not allowed. Use GET or HEAD.\n"],
     ["DELETE", "/metrics", true, 405, "Method not allowed. Use GET or HEAD.\n"],
   ] as const)("%s %s (ready: %s) -> %s", async (...[method, path, isReady, status, body]) => {
-    const answer = await ask(await probes(isReady), path, { method });
+    const answer = await httpRequest(await probes(isReady), path, { method });
     expect([answer.status, answer.body]).toEqual([status, body]);
   });
 
   test("metrics have the content type of their format", async () => {
-    const answer = await ask(await probes(), "/metrics");
+    const answer = await httpRequest(await probes(), "/metrics");
     expect(answer.headers["content-type"]).toBe("text/plain; version=0.0.4");
   });
 
   test("an oversized header is refused", async () => {
-    const answer = await ask(await probes(), `/${"x".repeat(20_000)}`);
+    const answer = await httpRequest(await probes(), `/${"x".repeat(20_000)}`);
     expect(answer.status).toBe(431);
   });
 });
@@ -84,7 +84,7 @@ describe("the page", () => {
     ["/assets/page.css", "text/css; charset=utf-8", "p{}"],
     ["/status.json", "application/json; charset=utf-8", "ConfigMap/shop/<b>"],
   ])("%s serves the status, read-only and without external resources", async (path, type, text) => {
-    const answer = await ask(await page(), path);
+    const answer = await httpRequest(await page(), path);
     expect([answer.status, answer.headers["content-type"]]).toEqual([200, type]);
     expect(answer.body).toContain(text);
     expect(answer.headers["content-security-policy"]).toBe(
@@ -102,7 +102,7 @@ describe("the page", () => {
     "/favicon.ico",
     "//evil.example/",
   ])("%s is not found", async (path) => {
-    const answer = await ask(await page(), path);
+    const answer = await httpRequest(await page(), path);
     expect([answer.status, answer.body]).toEqual([
       404,
       "Not found. Available paths: /, /events and /status.json.\n",
@@ -122,7 +122,7 @@ describe("the page", () => {
     const port = await page();
     const answers = await Promise.all(
       ["/", "/status.json", "/assets/page.css", "/x"].map(async (path) =>
-        ask(port, path, { host }),
+        httpRequest(port, path, { host }),
       ),
     );
     expect(answers.map((answer) => answer.status)).toEqual([
@@ -175,7 +175,7 @@ describe("closing", () => {
     }
     const [first, second] = sockets;
     if (first === undefined || second === undefined) throw new Error("no sockets");
-    expect(await ask(port, "/healthz")).toMatchObject({ status: 200 });
+    expect(await httpRequest(port, "/healthz")).toMatchObject({ status: 200 });
     await ended(first);
     expect(second.closed).toBe(false);
     for (const socket of sockets) socket.destroy();
@@ -190,7 +190,7 @@ describe("closing", () => {
     const sockets = await Promise.all(Array.from({ length: 100 }, async () => halfSent(port)));
     for (const socket of sockets) socket.write("Host: x\r\n\r\n");
     await expect.poll(() => asked).toBe(100);
-    await expect(ask(port, "/")).rejects.toThrow(/hang up|ECONNRESET/);
+    await expect(httpRequest(port, "/")).rejects.toThrow(/hang up|ECONNRESET/);
     for (const socket of sockets) socket.destroy();
   });
 
@@ -247,7 +247,10 @@ async function listenOnce(port: number): Promise<string> {
 }
 
 test("/healthz fails and names a loop that is stuck", async () => {
-  const answer = await ask(await probes(true, ["the source loop of stack shop"]), "/healthz");
+  const answer = await httpRequest(
+    await probes(true, ["the source loop of stack shop"]),
+    "/healthz",
+  );
   expect([answer.status, answer.body.trim()]).toEqual([
     503,
     "stuck: the source loop of stack shop",

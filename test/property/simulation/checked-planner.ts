@@ -2,11 +2,11 @@ import { deepStrictEqual } from "node:assert";
 import { dequal } from "dequal";
 import type { Manifest } from "../../../src/core/manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
-import type { Look } from "../../../src/core/plan/model/look.ts";
+import type { Snapshot } from "../../../src/core/plan/model/look.ts";
 import type { Plan } from "../../../src/core/plan/model/plan.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import {
-  type PassRecord,
+  type PassResult,
   type PassSummary,
   StatusSummarizer,
 } from "../../../src/core/status/summary.ts";
@@ -23,18 +23,18 @@ export class CheckedPlanner {
     this.#source = source;
   }
 
-  *planInSteps(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
-    const plan = yield* this.#planner.planInSteps(look, changed);
+  *planInSteps(snapshot: Snapshot, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
+    const plan = yield* this.#planner.planInSteps(snapshot, changed);
     if (changed === "all") return plan;
     const earlier = {
-      keys: () => look.earlier.keys(),
-      get: (key: string) => look.earlier.get(key) ?? this.#findUnasked(key, plan),
+      keys: () => snapshot.earlier.keys(),
+      get: (key: string) => snapshot.earlier.get(key) ?? this.#findUnasked(key, plan),
     };
-    assertSame(plan, planPass({ ...look, earlier }));
+    assertSame(plan, planPass({ ...snapshot, earlier }));
     return plan;
   }
 
-  summarize(record: PassRecord): PassSummary {
+  summarize(record: PassResult): PassSummary {
     const summary = this.#summarizer.summarize(record);
     const plan = { ...record.plan, active: record.plan.objects };
     assertSame(summary.status, summarizePass({ ...record, plan }).status);
@@ -42,9 +42,9 @@ export class CheckedPlanner {
   }
 
   /** The planner remembers manifests of revisions that were active. Where it does not ask, the full plan gets what Git has. */
-  #findUnasked(text: string, { questions }: Plan): Manifest | undefined {
+  #findUnasked(text: string, { queries }: Plan): Manifest | undefined {
     const [key, commit] = text.split("\n");
-    if (questions.some(({ ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
+    if (queries.some(({ ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
       return undefined;
     }
     return this.#source.commits

@@ -4,25 +4,25 @@ import { buildGraph } from "../../../src/core/graph/graph.ts";
 import type { Manifest } from "../../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
-import type { Desired } from "../../../src/core/plan/model/look.ts";
-import type { Dice } from "./dice.ts";
+import type { DesiredState } from "../../../src/core/plan/model/look.ts";
+import type { Random } from "./dice.ts";
 import {
+  type DesiredSpec,
   isHidden,
   manifestOf,
   type Role,
   type SimEdge,
   type SimKind,
   versionText,
-  type Wish,
 } from "./wish.ts";
 
 /** What Git says at one commit. */
 export interface Commit {
   readonly revision: string;
   /** By index; `undefined`: Git does not have it. */
-  readonly wishes: readonly (Wish | undefined)[];
+  readonly edits: readonly (DesiredSpec | undefined)[];
   readonly manifests: readonly Manifest[];
-  readonly desired: Desired;
+  readonly desired: DesiredState;
 }
 
 const KINDS: readonly [SimKind, ...SimKind[]] = [
@@ -39,16 +39,16 @@ const CONFIGS = 3;
 const VERSION_MAX = 4;
 
 /** Two to six objects; smaller stacks are looked at more often, because they show more in less time. */
-export function drawRoles(dice: Dice): readonly Role[] {
+export function drawRoles(dice: Random): readonly Role[] {
   const count = dice.chance(0.9) ? 2 + dice.int(2) : 2 + dice.int(5);
   return Array.from({ length: count }, (_, index) => ({ index, kind: dice.pick(KINDS) }));
 }
 
-export function drawVersion(dice: Dice): number {
+export function drawVersion(dice: Random): number {
   return 1 + dice.int(VERSION_MAX);
 }
 
-export interface CommitWish {
+export interface CommitOptions {
   /** Versions that can be had together. */
   readonly isSatisfiable: boolean;
   /** Nothing in it hangs for good. */
@@ -64,12 +64,12 @@ export interface CommitWish {
 
 /** Another commit. */
 export function drawCommit(
-  dice: Dice,
+  dice: Random,
   roles: readonly Role[],
-  { before, ...asked }: CommitWish & { readonly before: Commit | undefined },
+  { before, ...asked }: CommitOptions & { readonly before: Commit | undefined },
 ): Commit {
-  if (asked.isEmpty === true) return commitOf(roles, roles.map(noWish));
-  const isOfConfigs = before !== undefined && !isEmpty(before.wishes) && dice.chance(0.1);
+  if (asked.isEmpty === true) return commitOf(roles, roles.map(noSpec));
+  const isOfConfigs = before !== undefined && !isEmpty(before.edits) && dice.chance(0.1);
   return isOfConfigs
     ? drawConfigs(dice, roles, { before, asked })
     : drawChanges(dice, roles, { before, asked });
@@ -77,15 +77,15 @@ export function drawCommit(
 
 /** Most wishes change a little, some objects go, and some come back. */
 function drawChanges(
-  dice: Dice,
+  dice: Random,
   roles: readonly Role[],
-  { before, asked }: { readonly before: Commit | undefined; readonly asked: CommitWish },
+  { before, asked }: { readonly before: Commit | undefined; readonly asked: CommitOptions },
 ): Commit {
-  const wishes: (Wish | undefined)[] = [];
+  const wishes: (DesiredSpec | undefined)[] = [];
   const cut = before !== undefined && dice.chance(0.15) ? drawCut(dice, before) : undefined;
   for (const role of roles) {
-    const last = before?.wishes[role.index];
-    const one = { role, last, cut, wishes, asked };
+    const last = before?.edits[role.index];
+    const one = { role, last, cut, edits: wishes, asked };
     const goes = isToGo(dice, one, before === undefined);
     // A source without any object is a commit that cannot be had: nothing is deleted for it.
     const isKept = asked.isSatisfiable && wishes.length === roles.length - 1 && isEmpty(wishes);
@@ -96,13 +96,13 @@ function drawChanges(
 
 /** The configuration alone changes: versions and edges stay as they are, where they can be had together. */
 function drawConfigs(
-  dice: Dice,
+  dice: Random,
   roles: readonly Role[],
-  { before, asked }: { readonly before: Commit; readonly asked: CommitWish },
+  { before, asked }: { readonly before: Commit; readonly asked: CommitOptions },
 ): Commit {
-  const wishes: (Wish | undefined)[] = [];
+  const wishes: (DesiredSpec | undefined)[] = [];
   for (const { index } of roles) {
-    const last = before.wishes[index];
+    const last = before.edits[index];
     const moved = dice.chance(0.8) ? 1 + dice.int(CONFIGS - 1) : 0;
     const wish = last && { ...last, config: (last.config + moved) % CONFIGS };
     const good = wish && asked.isGood ? { ...wish, isBad: false, isPaused: false } : wish;
@@ -111,33 +111,33 @@ function drawConfigs(
   return commitOf(roles, wishes);
 }
 
-function noWish(): undefined {
+function noSpec(): undefined {
   return undefined;
 }
 
-function isEmpty(wishes: readonly (Wish | undefined)[]): boolean {
+function isEmpty(wishes: readonly (DesiredSpec | undefined)[]): boolean {
   return wishes.every((wish) => wish === undefined);
 }
 
 /** What is there mostly stays; what is gone comes back now and then. The target of a cut stays, to be lowered. */
-function isToGo(dice: Dice, { role, last, cut }: OneWish, isFirst: boolean): boolean {
+function isToGo(dice: Random, { role, last, cut }: SpecOptions, isFirst: boolean): boolean {
   const stays = dice.chance(isFirst || last !== undefined ? 0.87 : 0.35);
   if (cut?.target === role.index) return false;
   return !stays || (cut?.isWhole === true && cut.dependent === role.index);
 }
 
-interface OneWish {
+interface SpecOptions {
   readonly role: Role;
-  readonly last: Wish | undefined;
+  readonly last: DesiredSpec | undefined;
   readonly cut: Cut | undefined;
   /** Of the objects before it. */
-  readonly wishes: readonly (Wish | undefined)[];
-  readonly asked: CommitWish;
+  readonly edits: readonly (DesiredSpec | undefined)[];
+  readonly asked: CommitOptions;
 }
 
-function drawOne(dice: Dice, one: OneWish): Wish {
+function drawOne(dice: Random, one: SpecOptions): DesiredSpec {
   const { role, last, cut, asked } = one;
-  const drawn = withCut(dice, { role, last, cut }, drawWish(dice, role, last));
+  const drawn = withCut(dice, { role, last, cut }, drawSpec(dice, role, last));
   const wish = asked.isGood ? { ...drawn, isBad: false, isPaused: false } : drawn;
   return asked.isSatisfiable ? satisfiable(dice, wish, one) : wish;
 }
@@ -149,7 +149,7 @@ interface Cut {
   readonly isWhole: boolean;
 }
 
-function drawCut(dice: Dice, { wishes }: Commit): Cut | undefined {
+function drawCut(dice: Random, { edits: wishes }: Commit): Cut | undefined {
   const pairs = wishes.flatMap((wish, dependent) =>
     (wish?.edges ?? []).map(({ target }) => ({ dependent, target })),
   );
@@ -159,17 +159,17 @@ function drawCut(dice: Dice, { wishes }: Commit): Cut | undefined {
 }
 
 function withCut(
-  dice: Dice,
-  { role, last, cut }: Pick<OneWish, "role" | "last" | "cut">,
-  wish: Wish,
-): Wish {
+  dice: Random,
+  { role, last, cut }: Pick<SpecOptions, "role" | "last" | "cut">,
+  wish: DesiredSpec,
+): DesiredSpec {
   if (cut?.target === role.index) return { ...wish, version: 1 + dice.int(last?.version ?? 1) };
   if (cut?.dependent !== role.index) return wish;
   return { ...wish, edges: wish.edges.filter(({ target }) => target !== cut.target) };
 }
 
-function drawWish(dice: Dice, role: Role, last: Wish | undefined): Wish {
-  const base = last ?? firstWish(dice, role);
+function drawSpec(dice: Random, role: Role, last: DesiredSpec | undefined): DesiredSpec {
+  const base = last ?? firstSpec(dice, role);
   return {
     version: dice.chance(0.5) ? drawVersion(dice) : base.version,
     config: dice.chance(0.3) ? dice.int(CONFIGS) : base.config,
@@ -180,7 +180,7 @@ function drawWish(dice: Dice, role: Role, last: Wish | undefined): Wish {
   };
 }
 
-function firstWish(dice: Dice, role: Role): Wish {
+function firstSpec(dice: Random, role: Role): DesiredSpec {
   return {
     version: drawVersion(dice),
     config: dice.int(CONFIGS),
@@ -193,7 +193,7 @@ function firstWish(dice: Dice, role: Role): Wish {
 
 const OTHER_GATES = ["rolled-out", "rolled-out", "exists", "range"] as const;
 
-function drawEdges(dice: Dice, { index }: Role): readonly SimEdge[] {
+function drawEdges(dice: Random, { index }: Role): readonly SimEdge[] {
   const edges: SimEdge[] = [];
   for (let target = 0; target < index; target += 1) {
     const isNear = target === index - 1;
@@ -206,7 +206,11 @@ function drawEdges(dice: Dice, { index }: Role): readonly SimEdge[] {
 }
 
 /** As high as its targets let it, or lower; were it never raised with them, everything would sink to the lowest version. */
-function satisfiable(dice: Dice, wish: Wish, { wishes, asked }: OneWish): Wish {
+function satisfiable(
+  dice: Random,
+  wish: DesiredSpec,
+  { edits: wishes, asked }: SpecOptions,
+): DesiredSpec {
   const limits = limitsOf(wish, wishes);
   const isRaised = limits.length > 0 && dice.chance(0.4);
   const raised = isRaised ? { ...wish, version: Math.min(VERSION_MAX, ...limits) } : wish;
@@ -215,10 +219,10 @@ function satisfiable(dice: Dice, wish: Wish, { wishes, asked }: OneWish): Wish {
 
 /** No higher than its targets let it, and without edges to what is not there. */
 function lowered(
-  wish: Wish,
-  earlier: readonly (Wish | undefined)[],
-  { running = [] }: CommitWish,
-): Wish {
+  wish: DesiredSpec,
+  earlier: readonly (DesiredSpec | undefined)[],
+  { running = [] }: CommitOptions,
+): DesiredSpec {
   const known = wish.edges.filter(({ target }) => earlier[target] !== undefined);
   const edges = known.map((edge) => {
     const version = earlier[edge.target]?.version ?? edge.from;
@@ -228,7 +232,10 @@ function lowered(
   return { ...wish, version: Math.min(wish.version, ...limitsOf(wish, earlier)), edges };
 }
 
-function limitsOf({ edges }: Wish, earlier: readonly (Wish | undefined)[]): readonly number[] {
+function limitsOf(
+  { edges }: DesiredSpec,
+  earlier: readonly (DesiredSpec | undefined)[],
+): readonly number[] {
   return edges
     .filter(({ gate }) => gate === "lockstep")
     .flatMap(({ target }) => earlier[target]?.version ?? []);
@@ -237,7 +244,7 @@ function limitsOf({ edges }: Wish, earlier: readonly (Wish | undefined)[]): read
 /** One list for all: the catalogue is resolved once for each. */
 const NO_ASSOCIATIONS: readonly Association[] = [];
 
-function commitOf(roles: readonly Role[], wishes: readonly (Wish | undefined)[]): Commit {
+function commitOf(roles: readonly Role[], wishes: readonly (DesiredSpec | undefined)[]): Commit {
   const manifests = wishes.flatMap((wish, index) => {
     const role = roles[index];
     return role === undefined || wish === undefined ? [] : [manifestOf(role, wish, roles)];
@@ -245,11 +252,11 @@ function commitOf(roles: readonly Role[], wishes: readonly (Wish | undefined)[])
   const revision = hash("sha1", JSON.stringify(manifests));
   const sorted = manifests.toSorted((a, b) => (objectKey(a.id) < objectKey(b.id) ? -1 : 1));
   const graph = buildGraph({ manifests: sorted, associations: NO_ASSOCIATIONS });
-  return { revision, wishes, manifests, desired: { revision, manifests: sorted, graph } };
+  return { revision, edits: wishes, manifests, desired: { revision, manifests: sorted, graph } };
 }
 
 /** Somebody else's patch of a live spec. */
-export function drawEdit(dice: Dice, role: Role): JsonObject {
+export function drawEdit(dice: Random, role: Role): JsonObject {
   const what = dice.int(10);
   if (what < 6) return editVersion(role, drawVersion(dice));
   if (what < 8) return editConfig(role, `edited-${dice.int(3)}`);

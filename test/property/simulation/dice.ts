@@ -1,5 +1,5 @@
 /** All randomness of one story, from its seed alone. */
-export interface Dice {
+export interface Random {
   /** A whole number in [0, below). */
   int(below: number): number;
   chance(probability: number): boolean;
@@ -7,7 +7,7 @@ export interface Dice {
 }
 
 /** A xorshift generator: small, fast, and the same on every machine. @see https://www.jstatsoft.org/article/view/v008i14 */
-export function takeDice(seed: number): Dice {
+export function seededRandom(seed: number): Random {
   // Never zero, where the generator would stay; far apart for neighbours.
   let state = Math.imul(seed + 1, 0x9e3779b1) || 1;
   function next(): number {

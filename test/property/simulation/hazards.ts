@@ -1,17 +1,17 @@
 import { ClusterError } from "../../../src/core/base/errors.ts";
-import type { Dice } from "./dice.ts";
-import { LateRequests, serveUnheard } from "./late-requests.ts";
+import type { Random } from "./dice.ts";
+import { LateRequests, serveLateRequests } from "./late-requests.ts";
 import { Killed, type RequestLine, WRITES } from "./sim-port.ts";
 
 /** What goes wrong with the agent's requests, and with its process in the middle of one. */
-export class Hazards {
+export class FaultInjector {
   readonly late = new LateRequests();
   isCalm = false;
-  readonly #dice: Dice;
+  readonly #dice: Random;
   #killIn: number | undefined;
   #refusing: string | undefined;
 
-  constructor(dice: Dice) {
+  constructor(dice: Random) {
     this.#dice = dice;
   }
 
@@ -39,7 +39,7 @@ export class Hazards {
     this.#killIn = undefined;
     port.isDead = true;
     const fate = WRITES.has(line.verb) ? this.#dice.int(3) : 0;
-    if (fate === 1) serveUnheard(line.send);
+    if (fate === 1) serveLateRequests(line.send);
     if (fate === 2) this.late.add(line.send);
     throw new Killed();
   }

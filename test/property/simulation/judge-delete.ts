@@ -6,7 +6,7 @@ import type { SimObject } from "./sim-object.ts";
 import { revisionText } from "./wish.ts";
 
 /** A delete of ours as the observer sees it, just before it takes effect. */
-export interface SeenDelete {
+export interface ObservedDelete {
   readonly object: SimObject;
   /** In force when it was decided. */
   readonly commit: Commit | undefined;
@@ -21,10 +21,10 @@ export interface SeenDelete {
  * What is wrong with a delete: only members go that Git no longer has, none for an empty source, and none before everything that
  * depends on it is gone or runs without it.
  */
-export function judgeDelete(seen: SeenDelete): readonly string[] {
+export function checkDelete(seen: ObservedDelete): readonly string[] {
   const { object, commit, isGuarded } = seen;
   const { index } = object.role;
-  const wishes = commit?.wishes ?? [];
+  const wishes = commit?.edits ?? [];
   return [
     ...(isGuarded ? [] : ["without a guard"]),
     ...(isMember(object) ? [] : ["although it is not ours"]),
@@ -40,11 +40,11 @@ export function isMember({ live }: SimObject): boolean {
 }
 
 function judgeDependent(
-  { object, commit, since }: SeenDelete,
+  { object, commit, since }: ObservedDelete,
   other: SimObject,
 ): readonly string[] {
   const { index } = object.role;
-  const wish = commit?.wishes[other.role.index];
+  const wish = commit?.edits[other.role.index];
   if (wish?.edges.some(({ target }) => target === index) === true) {
     return [`although o${other.role.index} depends on it in Git`];
   }

@@ -15,12 +15,12 @@ export class LateRequests {
   arrive(): void {
     const all = this.#waiting;
     this.#waiting = [];
-    for (const send of all) serveUnheard(send);
+    for (const send of all) serveLateRequests(send);
   }
 }
 
 /** Serves a request whose answer nobody hears, not even a refusal. */
-export function serveUnheard(send: () => void): void {
+export function serveLateRequests(send: () => void): void {
   try {
     send();
   } catch (error) {

@@ -31,7 +31,7 @@ export interface Wanted {
 }
 
 /** A write of ours as the observer sees it. */
-export interface SeenWrite {
+export interface ObservedWrite {
   readonly object: SimObject;
   /** How the object was just before. */
   readonly before: Moment;
@@ -67,7 +67,7 @@ export class Observer {
     for (const [object, list] of this.#history) this.#history.set(object, list.slice(-1));
   }
 
-  judge(write: SeenWrite): readonly string[] {
+  judge(write: ObservedWrite): readonly string[] {
     const { version } = write;
     const name = nameOf(write.object);
     // What the write itself made of it is the last moment, and no excuse.
@@ -83,7 +83,7 @@ export class Observer {
     ].map((text) => `${name} to ${version}: ${text}`);
   }
 
-  #judgeRise(write: SeenWrite, version: number): readonly string[] {
+  #judgeRise(write: ObservedWrite, version: number): readonly string[] {
     return write.edges.flatMap(({ target: index, gate }) => {
       const target = write.target(index);
       if (gate !== "lockstep" || target === undefined) return [];
@@ -95,7 +95,7 @@ export class Observer {
     });
   }
 
-  #judgeFall(write: SeenWrite, version: number): readonly string[] {
+  #judgeFall(write: ObservedWrite, version: number): readonly string[] {
     return write.dependents.flatMap((object) => {
       const since = this.since(object, write.readAt(object));
       const spec = Math.min(...since.map((each) => each.spec));
@@ -105,7 +105,7 @@ export class Observer {
     });
   }
 
-  #judgeGates(write: SeenWrite): readonly string[] {
+  #judgeGates(write: ObservedWrite): readonly string[] {
     const { said } = write.before;
     const known = Number.isFinite(said) ? said : Number.NEGATIVE_INFINITY;
     const isLower = write.version < Math.max(ceilAt(write.before), known);

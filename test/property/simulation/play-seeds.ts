@@ -1,5 +1,5 @@
 import { suiteSize } from "../../support/runner/soak.ts";
-import { Story } from "./story.ts";
+import { Scenario } from "./story.ts";
 
 /** Seeds `from` to `to`, the last one left out. */
 export interface SeedRange {
@@ -35,10 +35,10 @@ export function chunksOf(part: number): readonly SeedRange[] {
  * @returns What went wrong, by seed; of the first seed also the trace. `SIM_SEED=17 npx vitest run simulation`
  * plays one story and prints its trace.
  */
-export async function playSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
+export async function runSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
   const faults: string[] = [];
   for (let seed = from; seed < to; seed += 1) {
-    const end = await new Story(seed, { isTraced: false }).play().catch((cause: unknown) => {
+    const end = await new Scenario(seed, { isTraced: false }).play().catch((cause: unknown) => {
       throw new Error(`seed ${seed} threw`, { cause });
     });
     for (const fault of end.faults) faults.push(`seed ${seed}: ${fault}`);
@@ -50,14 +50,14 @@ export async function playSeeds({ from, to }: SeedRange): Promise<readonly strin
 
 async function traceOnce(seed: number, faults: number): Promise<readonly string[]> {
   if (faults > 1) return [];
-  const { trace } = await new Story(seed, { isTraced: true }).play();
+  const { trace } = await new Scenario(seed, { isTraced: true }).play();
   return trace.slice(0, TRACE_LINES_MAX);
 }
 
 const TRACE_LINES_MAX = 400;
 
 async function print(seed: number): Promise<void> {
-  const { trace } = await new Story(seed, { isTraced: true }).play();
+  const { trace } = await new Scenario(seed, { isTraced: true }).play();
   process.stdout.write(`${trace.join("\n")}\n`);
 }
 

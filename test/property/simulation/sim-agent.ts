@@ -8,7 +8,7 @@ import { SourceError } from "../../../src/core/base/errors.ts";
 import { Memos } from "../../../src/core/base/memoize.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
-import { FakeLedger } from "../../support/agent/fake-ledger.ts";
+import { FakeReportBranch } from "../../support/agent/fake-ledger.ts";
 import { FakeSource } from "../../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../support/agent/plain-renderers.ts";
 import { digest } from "../../support/plan/look-builder.ts";
@@ -31,7 +31,7 @@ export interface SimAgent {
   commit: Commit | undefined;
   /** It has to look again because of what its last pass left. */
   looksAgain: boolean;
-  lookAgainAtMs: number | undefined;
+  requeueAtMs: number | undefined;
 }
 
 const CONFIG = `
@@ -86,7 +86,7 @@ export function startAgent(
     version: "0.0.0-test",
     memos: new Memos(),
     sha256: (text) => hash("sha256", text, "base64url"),
-    openSibling: () => source,
+    openOtherSource: () => source,
   });
   const planner = new CheckedPlanner(source);
   const stack = new Reconciler(setup, new StackRegistry(), {
@@ -107,7 +107,7 @@ export function startAgent(
     source,
     commit: undefined,
     looksAgain: true,
-    lookAgainAtMs: undefined,
+    requeueAtMs: undefined,
   };
   return agent;
 }
@@ -119,7 +119,7 @@ function portsOf(
   return {
     cluster: port,
     source,
-    ledger: new FakeLedger(),
+    ledger: new FakeReportBranch(),
     external: { ask: async () => ({ kind: "unpolled" }) },
     clock,
     log: { debug: nothing, info: nothing, warn: nothing, error: nothing },
@@ -157,7 +157,7 @@ export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined
   try {
     const outcome = await agent.stack.pass();
     agent.looksAgain ||= outcome.requeues;
-    agent.lookAgainAtMs = outcome.requeueAtMs;
+    agent.requeueAtMs = outcome.requeueAtMs;
     return outcome;
   } catch (error) {
     if (!(error instanceof Killed)) throw error;
@@ -168,8 +168,8 @@ export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined
 /** Something rings in the real loop. */
 export function isTriggered(agent: SimAgent, nowMs: number): boolean {
   agent.port.deliver();
-  const { looksAgain, lookAgainAtMs } = agent;
-  return looksAgain || (lookAgainAtMs !== undefined && lookAgainAtMs <= nowMs);
+  const { looksAgain, requeueAtMs } = agent;
+  return looksAgain || (requeueAtMs !== undefined && requeueAtMs <= nowMs);
 }
 
 /** By its own words everything is rolled out, and nothing is left to do. */

@@ -3,7 +3,7 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 /** The time of a story. Timers ring when the story says so. */
 export class SimClock implements ClockPort {
   #nowMs = 1_000_000;
-  readonly #timers = new Set<{ readonly dueMs: number; readonly ring: () => void }>();
+  readonly #timers = new Set<{ readonly dueMs: number; readonly triggerFetch: () => void }>();
 
   now(): number {
     return this.#nowMs;
@@ -14,7 +14,7 @@ export class SimClock implements ClockPort {
   }
 
   after(delayMs: number, ring: () => void): () => void {
-    const timer = { dueMs: this.#nowMs + delayMs, ring };
+    const timer = { dueMs: this.#nowMs + delayMs, triggerFetch: ring };
     this.#timers.add(timer);
     return () => void this.#timers.delete(timer);
   }
@@ -26,7 +26,7 @@ export class SimClock implements ClockPort {
   ringDue(): void {
     for (const timer of [...this.#timers].filter(({ dueMs }) => dueMs <= this.#nowMs)) {
       this.#timers.delete(timer);
-      timer.ring();
+      timer.triggerFetch();
     }
   }
 }

@@ -1,12 +1,12 @@
 import { type JsonObject, objectAt, valueAt } from "../../../src/core/object/json.ts";
 import { isTerminating, uidOf } from "../../../src/core/object/live-object.ts";
-import type { Dice } from "./dice.ts";
+import type { Random } from "./dice.ts";
 import { podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 import { writeStatus } from "./sim-status.ts";
 import { type LiveSpec, readSpec } from "./wish.ts";
 
 /** One move of its operator. @returns whether anything changed. */
-export function operate(object: SimObject, dice: Dice): boolean {
+export function operate(object: SimObject, dice: Random): boolean {
   if (object.isStuck) return false;
   const { live, pods } = object;
   const stranger = pods.find(({ ownerUid }) => live === undefined || ownerUid !== uidOf(live));
@@ -16,7 +16,7 @@ export function operate(object: SimObject, dice: Dice): boolean {
   return object.live !== live || object.pods !== pods;
 }
 
-function moveLive(object: SimObject, live: JsonObject, dice: Dice): void {
+function moveLive(object: SimObject, live: JsonObject, dice: Random): void {
   const { seen } = object;
   if (isTerminating(live)) endObject(object, dice);
   else if (seen === undefined || uidOf(seen) !== uidOf(live) || dice.chance(0.4)) {
@@ -27,7 +27,7 @@ function moveLive(object: SimObject, live: JsonObject, dice: Dice): void {
 }
 
 /** Foreground: the object goes when its last pod has gone, and whoever put a finalizer on it has done the work. */
-function endObject(object: SimObject, dice: Dice): void {
+function endObject(object: SimObject, dice: Random): void {
   const [first] = podsOf(object);
   if (first !== undefined) drop(object, first);
   else if (!object.isHanging && (!object.isFinalized || dice.chance(0.1))) object.live = undefined;
@@ -41,7 +41,7 @@ function change(object: SimObject, from: SimPod, to: Partial<SimPod>): void {
   object.pods = object.pods.map((pod) => (pod === from ? { ...pod, ...to } : pod));
 }
 
-function movePods(object: SimObject, seen: JsonObject, dice: Dice): void {
+function movePods(object: SimObject, seen: JsonObject, dice: Random): void {
   const spec = readSpec(seen);
   const pods = podsOf(object);
   const going = pods.find((pod) => pod.isGoing);

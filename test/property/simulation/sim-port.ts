@@ -2,19 +2,19 @@ import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../src/core/object/object-id.ts";
-import type { Sighting } from "../../../src/core/object/sighting.ts";
+import type { Observation } from "../../../src/core/object/sighting.ts";
 import type {
-  ApplyAnswer,
   ApplyRequest,
+  ApplyResult,
   ClusterPort,
   DeleteRequest,
-  Following,
-  FollowingState,
   JsonPatchOperation,
-  KindsOf,
+  KindSearchResult,
+  ResourceWatch,
   Selection,
   ServedKind,
   WatchHandler,
+  WatchState,
 } from "../../../src/ports/cluster-port.ts";
 import { patchOwners } from "../../support/agent/server-side-apply.ts";
 import { syncMap } from "../../support/agent/sync-map.ts";
@@ -48,7 +48,7 @@ export const WRITES: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "patch
 
 /** The cluster as one process of the agent reaches it. Its watches may lag, each for itself; reads never do. */
 export class SimPort implements ClusterPort {
-  readonly followings = new Set<SimFollowing>();
+  readonly followings = new Set<SimWatch>();
   isDead = false;
   readonly #server: SimServer;
   readonly #hooks: PortHooks;
@@ -70,7 +70,7 @@ export class SimPort implements ClusterPort {
     });
   }
 
-  async read(ref: ObjectRef): Promise<Sighting> {
+  async read(ref: ObjectRef): Promise<Observation> {
     const key = objectKey(ref.id);
     await this.#ask("read", key);
     this.#hooks.onRead(key);
@@ -78,7 +78,7 @@ export class SimPort implements ClusterPort {
     return object === undefined ? { kind: "absent" } : { kind: "present", object };
   }
 
-  async readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+  async readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Observation>> {
     const seen = await Promise.all(
       refs.map(async (ref) => [objectKey(ref.id), await this.read(ref)] as const),
     );
@@ -91,15 +91,15 @@ export class SimPort implements ClusterPort {
   }
 
   async readCapabilities(): ReturnType<ClusterPort["readCapabilities"]> {
-    return { kubeVersion: "v1.34.0", apiVersions: ["v1"], silentGroups: [] };
+    return { kubeVersion: "v1.34.0", apiVersions: ["v1"], unavailableGroups: [] };
   }
 
-  async findKindsOf(labelSelector: string): Promise<KindsOf> {
+  async findKindsOf(labelSelector: string): Promise<KindSearchResult> {
     await this.#ask("list", labelSelector);
     return { kinds: this.#server.kindsOf(labelSelector), unknown: [], unanswered: [] };
   }
 
-  async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyAnswer> {
+  async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyResult> {
     const key = objectKey(ref.id);
     const send = (): JsonObject =>
       isDryRun
@@ -155,8 +155,8 @@ export class SimPort implements ClusterPort {
     for (const following of this.followings) following.deliver();
   }
 
-  follow(selection: Selection, onChange: WatchHandler): Following {
-    const following = new SimFollowing(selection, this.#server, onChange);
+  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
+    const following = new SimWatch(selection, this.#server, onChange);
     this.followings.add(following);
     return following;
   }
@@ -188,14 +188,14 @@ export class SimPort implements ClusterPort {
 }
 
 /** One watch. While it lags it shows what it showed before. */
-export class SimFollowing implements Following {
+export class SimWatch implements ResourceWatch {
   readonly selection: Selection;
   isLagging = false;
   readonly #server: SimServer;
   #onChange: WatchHandler | undefined;
   readonly #objects = new Map<ObjectKey, JsonObject>();
   #seenSerial = -1;
-  #state: FollowingState = { ...EMPTY, objects: this.#objects };
+  #state: WatchState = { ...EMPTY, objects: this.#objects };
 
   constructor(selection: Selection, server: SimServer, onChange: WatchHandler) {
     this.selection = selection;
@@ -213,7 +213,7 @@ export class SimFollowing implements Following {
     for (const key of changed) this.#onChange?.(key);
   }
 
-  state(): FollowingState {
+  state(): WatchState {
     return this.#state;
   }
 
@@ -229,7 +229,7 @@ export class SimFollowing implements Following {
   }
 }
 
-const EMPTY: FollowingState = {
+const EMPTY: WatchState = {
   kind: "synced",
   reason: "",
   objects: new Map(),

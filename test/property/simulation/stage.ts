@@ -3,23 +3,23 @@ import { generationOf, isTerminating } from "../../../src/core/object/live-objec
 import { applyObject } from "../../support/agent/server-side-apply.ts";
 import {
   type Commit,
-  type CommitWish,
+  type CommitOptions,
   drawCommit,
   drawEdit,
   drawVersion,
   editVersion,
 } from "./commit.ts";
-import type { Dice } from "./dice.ts";
+import type { Random } from "./dice.ts";
 import { isMember } from "./judge-delete.ts";
 import { ceilAt, momentOf } from "./observer.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
 import { operate } from "./sim-operator.ts";
 import type { SimServer } from "./sim-server.ts";
-import { manifestOf, readSpec, revisionText, type Wish } from "./wish.ts";
+import { type DesiredSpec, manifestOf, readSpec, revisionText } from "./wish.ts";
 
 /** What everything in a story happens on. */
-export interface Stage {
-  readonly dice: Dice;
+export interface SimEnvironment {
+  readonly dice: Random;
   readonly server: SimServer;
   readonly commits: Commit[];
   /** Notes a line of the trace; the text is made only when somebody reads it. */
@@ -27,12 +27,12 @@ export interface Stage {
 }
 
 /** The operators make some moves, of any objects. */
-export function operateSome(stage: Stage, timesMax: number): void {
+export function operateSome(stage: SimEnvironment, timesMax: number): void {
   const times = 1 + stage.dice.int(timesMax);
   for (let time = 0; time < times; time += 1) operateOne(stage, someObject(stage));
 }
 
-function operateOne({ dice, server, say }: Stage, object: SimObject): void {
+function operateOne({ dice, server, say }: SimEnvironment, object: SimObject): void {
   if (!operate(object, dice)) return;
   server.touched(object);
   say(() => `  o${object.role.index} is ${briefObject(object)}`);
@@ -42,7 +42,7 @@ function operateOne({ dice, server, say }: Stage, object: SimObject): void {
 const ROUND_MOVES = { waiting: 14, written: 100 } as const;
 
 /** A round of the end. */
-export function operateAll(stage: Stage): void {
+export function operateAll(stage: SimEnvironment): void {
   const times = isAllWritten(stage) ? ROUND_MOVES.written : ROUND_MOVES.waiting;
   for (const object of stage.server.objects) {
     for (let time = 0; time < times; time += 1) operateOne(stage, object);
@@ -50,32 +50,34 @@ export function operateAll(stage: Stage): void {
 }
 
 /** Nothing is left for the agent to write. */
-export function isAllWritten(stage: Stage): boolean {
+export function isAllWritten(stage: SimEnvironment): boolean {
   return stage.server.objects.every((each) => isWritten(stage, each));
 }
 
 /** By the truth, it is and runs as Git has it. */
-export function isAsWanted(stage: Stage, object: SimObject): boolean {
-  return isWritten(stage, object) && (wishOf(stage, object) === undefined || isSettled(object));
+export function matchesGit(stage: SimEnvironment, object: SimObject): boolean {
+  return (
+    isWritten(stage, object) && (desiredSpecOf(stage, object) === undefined || isSettled(object))
+  );
 }
 
-function isWritten(stage: Stage, object: SimObject): boolean {
-  const wish = wishOf(stage, object);
+function isWritten(stage: SimEnvironment, object: SimObject): boolean {
+  const wish = desiredSpecOf(stage, object);
   if (wish === undefined) return !isMember(object);
   return object.live !== undefined && readSpec(object.live).revision === revisionText(wish);
 }
 
-function wishOf({ commits }: Stage, { role }: SimObject): Wish | undefined {
-  return commits.at(-1)?.wishes[role.index];
+function desiredSpecOf({ commits }: SimEnvironment, { role }: SimObject): DesiredSpec | undefined {
+  return commits.at(-1)?.edits[role.index];
 }
 
-export function someObject({ dice, server }: Stage): SimObject {
+export function someObject({ dice, server }: SimEnvironment): SimObject {
   const [first, ...rest] = server.objects;
   if (first === undefined) throw new Error("a story without objects");
   return dice.pick([first, ...rest]);
 }
 
-export function commitSome(stage: Stage, asked: CommitWish): void {
+export function commitSome(stage: SimEnvironment, asked: CommitOptions): void {
   const { commits, dice, say, server } = stage;
   const roles = server.objects.map(({ role }) => role);
   const commit = drawCommit(dice, roles, { before: commits.at(-1), ...asked });
@@ -84,14 +86,17 @@ export function commitSome(stage: Stage, asked: CommitWish): void {
 }
 
 /** A commit as people make them: most can be had, some are bad, and now and then one has nothing in it. */
-export function commitAny(stage: Stage): void {
+export function commitAny(stage: SimEnvironment): void {
   const what = stage.dice.int(100);
   const isGood = stage.dice.chance(0.6);
   commitSome(stage, { isSatisfiable: what < 85, isGood, isEmpty: what >= 96 });
 }
 
 /** Watches begin to lag, each for itself, or catch up. */
-export function lag({ dice, say }: Stage, followings: Iterable<{ isLagging: boolean }>): void {
+export function lag(
+  { dice, say }: SimEnvironment,
+  followings: Iterable<{ isLagging: boolean }>,
+): void {
   say(() => "watches lag");
   for (const following of followings) {
     if (dice.chance(0.4)) following.isLagging = !following.isLagging && dice.chance(0.6);
@@ -99,7 +104,7 @@ export function lag({ dice, say }: Stage, followings: Iterable<{ isLagging: bool
 }
 
 /** Somebody else creates, deletes or edits; or sets several versions at once, as who rolls back by hand. */
-export function meddle(stage: Stage): void {
+export function editExternally(stage: SimEnvironment): void {
   const { dice, say, server } = stage;
   if (dice.chance(0.25)) {
     setVersions(stage);
@@ -120,11 +125,11 @@ export function meddle(stage: Stage): void {
 }
 
 /** Any of them, or one with what it comes after. */
-function chooseSeveral({ commits, dice, server }: Stage): readonly SimObject[] {
+function chooseSeveral({ commits, dice, server }: SimEnvironment): readonly SimObject[] {
   const { objects } = server;
   if (dice.chance(0.5)) return objects.filter(() => dice.chance(0.6));
   const one = dice.int(objects.length);
-  const edges = commits.at(-1)?.wishes[one]?.edges ?? [];
+  const edges = commits.at(-1)?.edits[one]?.edges ?? [];
   const chosen = new Set([one, ...edges.map(({ target }) => target)]);
   return objects.filter(({ role }) => chosen.has(role.index));
 }
@@ -134,10 +139,10 @@ function chooseSeveral({ commits, dice, server }: Stage): readonly SimObject[] {
  *
  * @returns whether there was such a pair.
  */
-export function rollBackPair(stage: Stage): boolean {
+export function rollBackPair(stage: SimEnvironment): boolean {
   const { commits, dice, say, server } = stage;
   const pairs = server.objects.flatMap((object) => {
-    const edges = commits.at(-1)?.wishes[object.role.index]?.edges ?? [];
+    const edges = commits.at(-1)?.edits[object.role.index]?.edges ?? [];
     const targets = edges.flatMap((edge) => server.objects[edge.target] ?? []);
     const isUp = object.live !== undefined && readSpec(object.live).version > 1;
     return isUp ? targets.map((target) => [object, target] as const) : [];
@@ -156,7 +161,7 @@ export function rollBackPair(stage: Stage): boolean {
   return true;
 }
 
-function setVersions(stage: Stage): void {
+function setVersions(stage: SimEnvironment): void {
   const { dice, say, server } = stage;
   const version = drawVersion(dice);
   const some = chooseSeveral(stage).filter(({ live }) => live !== undefined);
@@ -168,16 +173,18 @@ function setVersions(stage: Stage): void {
 }
 
 /** Its operator works until all is done, or it is plain that it does not get there. */
-function carryOut(stage: Stage, object: SimObject): void {
+function carryOut(stage: SimEnvironment, object: SimObject): void {
   for (let time = 0; time < MOVES_MAX && !isSettled(object); time += 1) operateOne(stage, object);
   for (let time = 0; time < 6; time += 1) operateOne(stage, object);
 }
 
 const MOVES_MAX = 120;
 
-function createAnother({ commits, dice, say, server }: Stage, object: SimObject): void {
+function createAnother({ commits, dice, say, server }: SimEnvironment, object: SimObject): void {
   const { role } = object;
-  const wish = commits.find(({ wishes }) => wishes[role.index] !== undefined)?.wishes[role.index];
+  const wish = commits.find(({ edits: wishes }) => wishes[role.index] !== undefined)?.edits[
+    role.index
+  ];
   if (wish === undefined) return;
   const roles = server.objects.map((each) => each.role);
   const { body } = manifestOf(role, { ...wish, version: drawVersion(dice) }, roles);
@@ -186,7 +193,7 @@ function createAnother({ commits, dice, say, server }: Stage, object: SimObject)
 }
 
 /** An operator stops, falls silent or goes on; pods hang or end. */
-export function trouble(stage: Stage): void {
+export function disruptOperator(stage: SimEnvironment): void {
   const object = someObject(stage);
   const what = stage.dice.int(3);
   if (what === 0) object.isStuck = !object.isStuck;
@@ -212,7 +219,7 @@ function briefStatus(live: JsonObject): string {
 }
 
 function briefCommit(commit: Commit, objects: readonly SimObject[]): string {
-  const wishes = commit.wishes.map((wish, index) => {
+  const wishes = commit.edits.map((wish, index) => {
     const kind = objects[index]?.role.kind ?? "";
     if (wish === undefined) return `o${index} ${kind} not there`;
     const edges = wish.edges.map(({ target, gate, from, to }) =>
@@ -225,15 +232,15 @@ function briefCommit(commit: Commit, objects: readonly SimObject[]): string {
 }
 
 /** The last commit can be had from what runs. */
-export function commitLast(stage: Stage): void {
+export function commitLast(stage: SimEnvironment): void {
   const running = stage.server.objects.map((each) => ceilAt(momentOf(each, 0)));
   commitSome(stage, { isSatisfiable: true, isGood: true, running });
   cleanUp(stage);
 }
 
 /** Who made what Git does not have takes it away: it may hold a target for as long as it runs. */
-function cleanUp({ commits, server }: Stage): void {
-  const wishes = commits.at(-1)?.wishes;
+function cleanUp({ commits, server }: SimEnvironment): void {
+  const wishes = commits.at(-1)?.edits;
   for (const object of server.objects) {
     const isOthers = object.live !== undefined && !isMember(object);
     if (isOthers && wishes?.[object.role.index] === undefined) {

@@ -1,8 +1,8 @@
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import { setLeader } from "../../support/agent/leadership.ts";
 import { type Commit, drawRoles } from "./commit.ts";
-import { type Dice, takeDice } from "./dice.ts";
-import { Hazards } from "./hazards.ts";
+import { type Random, seededRandom } from "./dice.ts";
+import { FaultInjector } from "./hazards.ts";
 import {
   isAtRest,
   isTriggered,
@@ -19,22 +19,22 @@ import {
   commitAny,
   commitLast,
   commitSome,
+  disruptOperator,
+  editExternally,
   isAllWritten,
-  isAsWanted,
   lag,
-  meddle,
+  matchesGit,
   operateAll,
   operateSome,
   rollBackPair,
-  type Stage,
+  type SimEnvironment,
   someObject,
-  trouble,
 } from "./stage.ts";
 import { idOfRole, readSpec } from "./wish.ts";
-import { Witness } from "./witness.ts";
+import { WriteMonitor } from "./witness.ts";
 
 /** What one story came to. */
-export interface StoryEnd {
+export interface ScenarioResult {
   readonly faults: readonly string[];
   readonly trace: readonly string[];
   readonly writes: number;
@@ -55,14 +55,14 @@ const IDLE_PASS = 0.2;
  * One life of a stack. What happens is drawn from the seed: commits, rollouts, people, lagging watches, refusals, kills and
  * moves of the Lease, between requests too. What the agent does is the real code.
  */
-export class Story {
-  readonly #dice: Dice;
+export class Scenario {
+  readonly #dice: Random;
   readonly #server: SimServer;
-  readonly #witness: Witness;
+  readonly #witness: WriteMonitor;
   readonly #commits: Commit[] = [];
   readonly #trace: string[] = [];
-  readonly #stage: Stage;
-  readonly #hazards: Hazards;
+  readonly #stage: SimEnvironment;
+  readonly #hazards: FaultInjector;
   /** The holder of the Lease, and who held it before. */
   #agents: readonly SimAgent[] = [];
   #started = 0;
@@ -70,13 +70,13 @@ export class Story {
   readonly #clock = new SimClock();
 
   constructor(seed: number, { isTraced }: { readonly isTraced: boolean }) {
-    this.#dice = takeDice(seed);
-    this.#hazards = new Hazards(this.#dice);
+    this.#dice = seededRandom(seed);
+    this.#hazards = new FaultInjector(this.#dice);
     this.#server = new SimServer(drawRoles(this.#dice), () => ({
       isFinalized: this.#dice.chance(0.25),
       isHasty: this.#dice.chance(0.4),
     }));
-    this.#witness = new Witness(this.#server);
+    this.#witness = new WriteMonitor(this.#server);
     this.#stage = {
       dice: this.#dice,
       server: this.#server,
@@ -89,7 +89,7 @@ export class Story {
     this.#agents = [this.#start()];
   }
 
-  async play(): Promise<StoryEnd> {
+  async play(): Promise<ScenarioResult> {
     const length = 8 + this.#dice.int(14);
     for (let step = 0; step < length; step += 1) {
       await this.#happen();
@@ -111,9 +111,9 @@ export class Story {
 
   #disturb(): void {
     const what = this.#dice.int(100);
-    if (what < 45) meddle(this.#stage);
+    if (what < 45) editExternally(this.#stage);
     else if (what < 60) lag(this.#stage, this.#holder().port.followings);
-    else if (what < 72) trouble(this.#stage);
+    else if (what < 72) disruptOperator(this.#stage);
     else if (what < 80) this.#hazards.refuse(objectKey(idOfRole(someObject(this.#stage).role)));
     else if (what < 93) this.#hazards.kill();
     else this.#moveLease();
@@ -220,7 +220,7 @@ export class Story {
     const what = this.#dice.int(9);
     this.#stage.say(() => "  meanwhile:");
     if (what < 4) operateSome(this.#stage, MOVES_MAX.request);
-    else if (what < 6) meddle(this.#stage);
+    else if (what < 6) editExternally(this.#stage);
     else if (what < 7) this.#moveLease();
     else if (this.#server.find(key) !== undefined) {
       // Beyond the look at the repository: the pass goes on with the commit that it has taken.
@@ -265,7 +265,7 @@ export class Story {
       operateAll(this.#stage);
       this.#clock.pass(10_000);
     }
-    const open = this.#server.objects.filter((each) => !isAsWanted(this.#stage, each));
+    const open = this.#server.objects.filter((each) => !matchesGit(this.#stage, each));
     const names = open.map(({ role }) => `o${role.index}`).join(" ");
     this.#witness.faults.push(`not in sync after ${ROUNDS_MAX} rounds: ${names}`);
     for (const each of this.#holder().stack.status.objects) {
@@ -286,6 +286,6 @@ export class Story {
 
   #isInSync(): boolean {
     const { objects } = this.#server;
-    return isAtRest(this.#holder()) && objects.every((each) => isAsWanted(this.#stage, each));
+    return isAtRest(this.#holder()) && objects.every((each) => matchesGit(this.#stage, each));
   }
 }

@@ -28,7 +28,7 @@ export interface SimEdge {
 }
 
 /** What is asked of an object: by Git, or by the live spec. */
-export interface Wish {
+export interface DesiredSpec {
   readonly version: number;
   readonly config: number;
   readonly replicas: number;
@@ -57,11 +57,11 @@ export function versionText(version: number): string {
 }
 
 /** The template's part of a wish: pods of another one are old. */
-function revisionOf(wish: Wish): string {
+function revisionOf(wish: DesiredSpec): string {
   return `r${wish.version}-${wish.config}-${wish.isBad ? "bad" : "good"}`;
 }
 
-export function manifestOf(role: Role, wish: Wish, roles: readonly Role[]): Manifest {
+export function manifestOf(role: Role, wish: DesiredSpec, roles: readonly Role[]): Manifest {
   const id = idOfRole(role);
   const apiVersion = `${id.group}/v1`;
   const reference = referenceOf(role, wish, roles);
@@ -78,11 +78,11 @@ export function manifestOf(role: Role, wish: Wish, roles: readonly Role[]): Mani
     ? { version: versionText(wish.version), count: wish.replicas, config: revisionOf(wish), ...ref }
     : workloadSpec(id.name, wish);
   const body: JsonObject = { apiVersion, kind: id.kind, metadata, spec };
-  return { id, apiVersion, body, place: { file: "stack.yaml", line: 1, column: 1 } };
+  return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
 
 /** The first lockstep edge that a built-in reference field can say. */
-function referenceOf(role: Role, wish: Wish, roles: readonly Role[]): number | undefined {
+function referenceOf(role: Role, wish: DesiredSpec, roles: readonly Role[]): number | undefined {
   if (role.kind !== "Kibana") return undefined;
   return wish.edges.find(
     ({ target, gate }) => gate === "lockstep" && roles[target]?.kind === "Elasticsearch",
@@ -97,7 +97,7 @@ function afterText(edge: SimEdge, roles: readonly Role[]): string {
   return `${kind}.${group}/${name}@${edge.gate === "range" ? range : edge.gate}`;
 }
 
-function workloadSpec(app: string, wish: Wish): JsonObject {
+function workloadSpec(app: string, wish: DesiredSpec): JsonObject {
   const labels = { app, "app.kubernetes.io/version": versionText(wish.version) };
   return {
     replicas: wish.replicas,
@@ -108,7 +108,7 @@ function workloadSpec(app: string, wish: Wish): JsonObject {
 }
 
 /** `LiveSpec.revision` of an object that was given this wish. */
-export function revisionText(wish: Wish): string {
+export function revisionText(wish: DesiredSpec): string {
   return `${versionText(wish.version)} ${revisionOf(wish)}`;
 }
 

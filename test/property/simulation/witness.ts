@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../../../src/core/base/control-keys.ts";
 import { canonicalText, type JsonObject } from "../../../src/core/object/json.ts";
 import { annotationOf, resourceVersionOf } from "../../../src/core/object/live-object.ts";
 import type { Commit } from "./commit.ts";
-import { isMember, judgeDelete } from "./judge-delete.ts";
+import { checkDelete, isMember } from "./judge-delete.ts";
 import { type Moment, momentOf, nothingAt, Observer, type Wanted } from "./observer.ts";
 import type { SimAgent } from "./sim-agent.ts";
 import type { SimObject } from "./sim-object.ts";
@@ -20,7 +20,7 @@ interface Given {
 type Writer = Pick<SimAgent, "commit" | "reads">;
 
 /** Stands at the door of the server, sees each write of ours, and asks the observer about it. */
-export class Witness {
+export class WriteMonitor {
   readonly faults: string[] = [];
   writes = 0;
   deletes = 0;
@@ -71,7 +71,7 @@ export class Witness {
   ): void {
     const { objects, serial } = this.#server;
     const { live } = object;
-    const faults = judgeDelete({
+    const faults = checkDelete({
       object,
       commit,
       isGuarded: request.isGuarded,
@@ -89,7 +89,7 @@ export class Witness {
     agent: Writer,
   ): void {
     const { commit, reads } = agent;
-    const edges = commit?.wishes[object.role.index]?.edges ?? [];
+    const edges = commit?.edits[object.role.index]?.edges ?? [];
     const text = `${canonicalText(body["spec"] ?? {})} ${annotationOf(body, CONTROL_KEYS.after) ?? ""}`;
     const given = knownOf(this.#given.get(object), { text, isThere: before.isThere, by: agent });
     const isChange = given?.text !== text;
@@ -115,7 +115,7 @@ export class Witness {
   #dependentsOf(target: SimObject, commit: Commit | undefined): readonly SimObject[] {
     return this.#server.objects.filter((object) => {
       if (object.live === undefined) return false;
-      const git = edgeTo(commit?.wishes[object.role.index]?.edges, target);
+      const git = edgeTo(commit?.edits[object.role.index]?.edges, target);
       const last = isMember(object) ? edgeTo(this.#given.get(object)?.edges, target) : undefined;
       return (git ?? last)?.gate === "lockstep";
     });
@@ -139,6 +139,6 @@ function edgeTo(edges: readonly SimEdge[] | undefined, { role }: SimObject): Sim
 }
 
 function wantedOf(commit: Commit | undefined, index: number): Wanted | undefined {
-  const wish = commit?.wishes[index];
+  const wish = commit?.edits[index];
   return wish === undefined ? undefined : { version: wish.version, revision: revisionText(wish) };
 }

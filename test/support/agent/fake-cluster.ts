@@ -7,20 +7,20 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../../src/core/object/object-id.ts";
-import type { Sighting } from "../../../src/core/object/sighting.ts";
+import type { Observation } from "../../../src/core/object/sighting.ts";
 import type {
-  ApplyAnswer,
   ApplyRequest,
+  ApplyResult,
   ClusterEvent,
   ClusterPort,
   DeleteRequest,
-  Following,
-  FollowingState,
   JsonPatchOperation,
-  KindsOf,
+  KindSearchResult,
+  ResourceWatch,
   Selection,
   ServedKind,
   WatchHandler,
+  WatchState,
 } from "../../../src/ports/cluster-port.ts";
 import { short } from "../plan/graph-builders.ts";
 import { createObject } from "./fake-create.ts";
@@ -41,7 +41,7 @@ export class FakeCluster implements ClusterPort {
   /** Kinds (`Boat.sea.example`) that are not served. */
   readonly notServed = new ObservedSet(() => this.#stateChanged());
   /** Kinds that cannot be listed now, and why. */
-  readonly unlistable = new ObservedSet(() => this.#stateChanged());
+  readonly listForbidden = new ObservedSet(() => this.#stateChanged());
   #listRefusal: "forbidden" | "unreachable" = "forbidden";
   /** Groups whose own server does not answer; their kinds are to be in `notServed`. */
   readonly silent = new Set<string>();
@@ -98,7 +98,7 @@ export class FakeCluster implements ClusterPort {
     return Promise.resolve(findFakeKind(kind, this.notServed));
   }
 
-  async read(ref: ObjectRef): Promise<Sighting> {
+  async read(ref: ObjectRef): Promise<Observation> {
     await this.#ask(`read ${short(objectKey(ref.id))}`);
     if (this.notServed.has(kindKey(ref.id))) return { kind: "not-served" };
     const object = this.objects.get(objectKey(ref.id));
@@ -108,14 +108,14 @@ export class FakeCluster implements ClusterPort {
   async readMany(
     refs: readonly ObjectRef[],
     read = async (ref: ObjectRef) => this.#readOrNot(ref),
-  ): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+  ): Promise<ReadonlyMap<ObjectKey, Observation>> {
     const seen = await Promise.all(
       refs.map(async (ref) => [objectKey(ref.id), await read(ref)] as const),
     );
     return new Map(seen);
   }
 
-  async #readOrNot(ref: ObjectRef): Promise<Sighting> {
+  async #readOrNot(ref: ObjectRef): Promise<Observation> {
     try {
       return await this.read(ref);
     } catch (error) {
@@ -130,15 +130,15 @@ export class FakeCluster implements ClusterPort {
   }
 
   async readCapabilities(): ReturnType<ClusterPort["readCapabilities"]> {
-    return { kubeVersion: "v1.34.0", apiVersions: ["v1"], silentGroups: [] };
+    return { kubeVersion: "v1.34.0", apiVersions: ["v1"], unavailableGroups: [] };
   }
 
-  async findKindsOf(labelSelector: string, group?: string): Promise<KindsOf> {
+  async findKindsOf(labelSelector: string, group?: string): Promise<KindSearchResult> {
     await this.#ask("find kinds");
     return findFakeKinds(this, labelSelector, group);
   }
 
-  async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyAnswer> {
+  async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyResult> {
     const key = objectKey(ref.id);
     await this.#ask(`${isDryRun ? "dry-run" : "apply"} ${short(key)}`);
     const live = this.objects.get(key);
@@ -199,7 +199,7 @@ export class FakeCluster implements ClusterPort {
     this.remove(key);
   }
 
-  follow(selection: Selection, onChange: WatchHandler): Following {
+  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
     const following = new FakeFollowing(selection, this, onChange);
     this.#followings.add(following);
     return following;
@@ -286,7 +286,7 @@ function newestIn(objects: Iterable<JsonObject>): string {
   return String(Math.max(0, ...versions));
 }
 
-class FakeFollowing implements Following {
+class FakeFollowing implements ResourceWatch {
   readonly selection: Selection;
   readonly #cluster: FakeCluster;
   #onChange: WatchHandler | undefined;
@@ -303,7 +303,7 @@ class FakeFollowing implements Following {
     this.#onChange = onChange;
   }
 
-  state(): FollowingState {
+  state(): WatchState {
     const kind = this.#kind();
     const code = kind === "unreadable" ? this.#cluster.listRefusal : undefined;
     return {
@@ -339,12 +339,12 @@ class FakeFollowing implements Following {
     this.#onChange = undefined;
   }
 
-  #kind(): FollowingState["kind"] {
+  #kind(): WatchState["kind"] {
     const group = this.selection.apiVersion.split("/").slice(0, -1).join("/");
     const key = kindKey({ group, kind: this.selection.kind });
     if (this.#cluster.isListing) return "syncing";
     if (this.#cluster.notServed.has(key)) return "not-served";
-    return this.#cluster.unlistable.has(key) ? "unreadable" : "synced";
+    return this.#cluster.listForbidden.has(key) ? "unreadable" : "synced";
   }
 
   /** What cannot be listed stays as it was last seen. */

@@ -1,19 +1,19 @@
 import { textAt } from "../../../src/core/object/json.ts";
-import type { ExternalAnswer } from "../../../src/core/rollout/versions/external.ts";
-import type { ExternalPort, ExternalQuestion } from "../../../src/ports/external-port.ts";
+import type { ExternalResult } from "../../../src/core/rollout/versions/external.ts";
+import type { ExternalPort, ExternalQuery } from "../../../src/ports/external-port.ts";
 
 /** What is outside the cluster, in memory. */
 export class FakeExternal implements ExternalPort {
   /** Names of the Secrets that it was asked with. */
   readonly asked: string[] = [];
-  answer: (question: ExternalQuestion) => ExternalAnswer | Promise<ExternalAnswer> = () => ({
+  answer: (query: ExternalQuery) => ExternalResult | Promise<ExternalResult> = () => ({
     kind: "unreachable",
     fault: "not-connected",
   });
 
-  async ask(question: ExternalQuestion): Promise<ExternalAnswer> {
-    this.asked.push(textAt(question.secret, "metadata", "name") ?? "");
-    return await this.answer(question);
+  async ask(query: ExternalQuery): Promise<ExternalResult> {
+    this.asked.push(textAt(query.secret, "metadata", "name") ?? "");
+    return await this.answer(query);
   }
 
   /** From now on every target runs this version. */

@@ -6,18 +6,18 @@ import type {
   ForgePort,
   NewPullRequest,
   PullRequest,
-  WantedPullRequest,
+  PullRequestQuery,
 } from "../../../src/ports/forge-port.ts";
 import type {
-  OfferBranchPort,
-  OfferChange,
-  OfferTip,
-  RebuiltOffer,
+  ProposalBranchPort,
+  ProposalChange,
+  ProposalTip,
+  RebuildResult,
 } from "../../../src/ports/offer-branch-port.ts";
 import type { FakeSource } from "./fake-source.ts";
 
 /** A forge and the branch of its pull request in memory. */
-export class FakeForge implements ForgePort, OfferBranchPort {
+export class FakeForge implements ForgePort, ProposalBranchPort {
   readonly limits = { body: 10_000, title: 200, description: 140 };
   readonly pulls: PullRequest[] = [];
   /** What was asked, in order, reads left out. */
@@ -27,7 +27,7 @@ export class FakeForge implements ForgePort, OfferBranchPort {
   readonly statuses: string[] = [];
   readonly labels: string[] = [];
   /** What the branch holds. */
-  offer: (OfferChange & OfferTip) | undefined;
+  offer: (ProposalChange & ProposalTip) | undefined;
   refusal: ForgeError | undefined;
   /** Called before each request. */
   onRequest: (name: string) => void | Promise<void> = () => undefined;
@@ -39,7 +39,7 @@ export class FakeForge implements ForgePort, OfferBranchPort {
     this.#source = source;
   }
 
-  async findPullRequest(wanted: WantedPullRequest): Promise<PullRequest | undefined> {
+  async findPullRequest(wanted: PullRequestQuery): Promise<PullRequest | undefined> {
     await this.#ask("find");
     return choosePullRequest(this.pulls.toReversed(), wanted);
   }
@@ -100,12 +100,12 @@ export class FakeForge implements ForgePort, OfferBranchPort {
     if (known !== undefined) this.pulls[index] = { ...known, ...content };
   }
 
-  async findTip(): Promise<OfferTip | undefined> {
+  async findTip(): Promise<ProposalTip | undefined> {
     await this.#ask("tip");
     return this.offer;
   }
 
-  async rebuild(change: OfferChange): Promise<RebuiltOffer> {
+  async rebuild(change: ProposalChange): Promise<RebuildResult> {
     await this.#ask("rebuild");
     const { offer } = this;
     const isMoved = change.base !== this.#source.tip || change.expected !== offer?.commit;

@@ -1,8 +1,8 @@
 import type { SourceError } from "../../../src/core/base/errors.ts";
-import type { LedgerChange, LedgerPort } from "../../../src/ports/ledger-port.ts";
+import type { ReportBranchChange, ReportBranchPort } from "../../../src/ports/ledger-port.ts";
 
 /** A ledger branch in memory. */
-export class FakeLedger implements LedgerPort {
+export class FakeReportBranch implements ReportBranchPort {
   readonly files = new Map<string, string>();
   /** The first line of each commit's message. */
   readonly commits: string[] = [];
@@ -19,7 +19,7 @@ export class FakeLedger implements LedgerPort {
     return new Map([...this.files].filter(([path]) => paths.includes(path)));
   }
 
-  async commit({ files, message }: LedgerChange): Promise<string | undefined> {
+  async commit({ files, message }: ReportBranchChange): Promise<string | undefined> {
     this.requests.push("commit");
     await this.gate;
     if (this.refusal !== undefined) throw this.refusal;

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { SourceError } from "../../../src/core/base/errors.ts";
 import type { TreeEntry } from "../../../src/core/manifest/files/source-tree.ts";
-import type { Relation, SourcePort } from "../../../src/ports/source-port.ts";
+import type { CommitRelation, SourcePort } from "../../../src/ports/source-port.ts";
 
 /** A file's content, a symlink's target, or a submodule's commit. */
 export type FakeEntry =
@@ -16,7 +16,7 @@ export class FakeSource implements SourcePort {
   /** What the repository says to everything while it is set. */
   refusal: SourceError | undefined;
   /** What it answers about any two commits. */
-  relation: Relation = "unknown";
+  relation: CommitRelation = "unknown";
   readonly requests: string[] = [];
   onRequest: (line: string) => void | Promise<void> = () => undefined;
   readonly #trees = new Map<string, readonly TreeEntry[]>();
@@ -81,7 +81,7 @@ export class FakeSource implements SourcePort {
     return Promise.resolve({ message: "change", author: "someone" });
   }
 
-  async relate(commit: string, other: string): Promise<Relation> {
+  async relate(commit: string, other: string): Promise<CommitRelation> {
     return Promise.resolve(commit === other ? "same" : this.relation);
   }
 

@@ -13,7 +13,7 @@ import { FakeClock } from "../time/fake-clock.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { FakeExternal } from "./fake-external.ts";
 import { FakeForge } from "./fake-forge.ts";
-import { FakeLedger } from "./fake-ledger.ts";
+import { FakeReportBranch } from "./fake-ledger.ts";
 import { FakeSource } from "./fake-source.ts";
 import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 
@@ -22,7 +22,7 @@ export interface FakeStack {
   readonly stack: Reconciler;
   readonly cluster: FakeCluster;
   readonly source: FakeSource;
-  readonly ledger: FakeLedger;
+  readonly ledger: FakeReportBranch;
   readonly external: FakeExternal;
   readonly forge: FakeForge;
   readonly clock: FakeClock;
@@ -51,7 +51,7 @@ export function openFakeStack(
     readonly family?: StackRegistry;
   } = {},
 ): FakeStack {
-  const { cluster, source, ledger, clock, forge } = written.like ?? openOutside();
+  const { cluster, source, ledger: reportBranch, clock, forge } = written.like ?? openOutside();
   const external = new FakeExternal();
   const warnings: string[] = [];
   const infos: string[] = [];
@@ -63,7 +63,7 @@ export function openFakeStack(
     ports: {
       cluster,
       source,
-      ledger,
+      ledger: reportBranch,
       external,
       clock,
       log: logInto(warnings, infos),
@@ -78,10 +78,10 @@ export function openFakeStack(
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
 
     openRenderers: () => written.renderers ?? PLAIN_RENDERERS,
-    openSibling: () => written.sibling?.source ?? source,
+    openOtherSource: () => written.sibling?.source ?? source,
   });
   const stack = new Reconciler(setup, written.family ?? new StackRegistry());
-  return { stack, cluster, source, ledger, external, forge, clock, warnings, infos };
+  return { stack, cluster, source, ledger: reportBranch, external, forge, clock, warnings, infos };
 }
 
 function openOutside(): Pick<FakeStack, "cluster" | "source" | "ledger" | "clock" | "forge"> {
@@ -89,7 +89,7 @@ function openOutside(): Pick<FakeStack, "cluster" | "source" | "ledger" | "clock
   cluster.namespaces.add("agents");
   const source = new FakeSource();
   const forge = new FakeForge(source);
-  return { cluster, source, forge, ledger: new FakeLedger(), clock: new FakeClock() };
+  return { cluster, source, forge, ledger: new FakeReportBranch(), clock: new FakeClock() };
 }
 
 /** A ConfigMap in `shop` as a file of the repository. */

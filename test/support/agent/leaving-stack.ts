@@ -1,5 +1,5 @@
 import { ScopedCluster } from "../../../src/agent/access/scoped-cluster.ts";
-import type { LeavingStack } from "../../../src/agent/operations/release/state.ts";
+import type { StackToRelease } from "../../../src/agent/operations/release/state.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
@@ -7,7 +7,7 @@ import type { TestStack } from "../stack/test-stack.ts";
 export function leavingStack(
   { stack: { setup }, lease }: TestStack,
   cluster: ClusterPort = setup.ports.ownCluster,
-): LeavingStack {
+): StackToRelease {
   const { config, stateId, rules } = setup;
   return {
     name: config.name,

@@ -7,7 +7,7 @@ import type { JsonObject } from "../../../src/core/object/json.ts";
 import { freePorts } from "../real/free-ports.ts";
 
 /** A folder as a newcomer has it: the config of `npm start`, with free ports and a fast cluster, and the manifests of the example. */
-export interface EmbeddedWorkplace {
+export interface EmbeddedWorkspace {
   readonly folder: string;
   readonly kubeconfig: string;
   readonly repository: string;
@@ -19,9 +19,9 @@ export interface EmbeddedWorkplace {
 const EXAMPLE = join(import.meta.dirname, "../../../manifests-example");
 
 /** Removed when the test ends. */
-export async function openEmbeddedWorkplace(
+export async function openEmbeddedWorkspace(
   embedded: JsonObject = { podStart: "40ms" },
-): Promise<EmbeddedWorkplace> {
+): Promise<EmbeddedWorkspace> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-embedded-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   const [page = 0, probes = 0] = await freePorts(2);

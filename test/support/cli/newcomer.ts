@@ -12,7 +12,7 @@ import { type RunningLockstep, startLockstep } from "./run-lockstep.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 
 /** What a person has before them after the first start: a folder, the agent, its page and its cluster. */
-export interface Newcomer {
+export interface QuickStart {
   readonly folder: string;
   readonly repository: string;
   readonly kubeconfig: string;
@@ -27,7 +27,7 @@ export interface Newcomer {
  * Starts the built program with the project's own config and example in a new folder, as `npm start` does, but for the
  * ports, quicker pods and reports, and waits until the example is in sync.
  */
-export async function becomeNewcomer(): Promise<Newcomer> {
+export async function runQuickStart(): Promise<QuickStart> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-newcomer-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });

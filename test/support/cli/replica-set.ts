@@ -6,7 +6,7 @@ import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
 import { admin, takeUser } from "../cluster/real-cluster.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
-import { openWorkplace, type Workplace } from "./workplace.ts";
+import { openWorkspace, type Workspace } from "./workplace.ts";
 
 export interface Replica extends RunningLockstep {
   /** Its name in the audit log. */
@@ -15,7 +15,7 @@ export interface Replica extends RunningLockstep {
   status(): Promise<readonly StackStatus[]>;
 }
 
-interface ReplicaSet extends Workplace {
+interface ReplicaSet extends Workspace {
   start(stacks: readonly JsonObject[], kubeconfig?: string): Promise<Replica>;
   /** `data.value` of the ConfigMaps in the cluster, by name. */
   readonly values: () => Promise<Record<string, string>>;
@@ -26,7 +26,7 @@ interface ReplicaSet extends Workplace {
 
 /** Agent processes that share a namespace and a repository. They are killed when the test ends. */
 export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> {
-  const place = await openWorkplace();
+  const place = await openWorkspace();
   const { folder, namespace, agentNamespace } = place;
   const configMaps = { apiVersion: "v1", kind: "ConfigMap", namespace };
   context.onTestFinished(async () => place.close());

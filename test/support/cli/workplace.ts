@@ -18,7 +18,7 @@ export interface ConfigChange {
 }
 
 /** A folder as a person has it: a config file and a repository beside it, for a stack of its own on the real cluster. */
-export interface Workplace {
+export interface Workspace {
   readonly folder: string;
   readonly repository: string;
   readonly namespace: string;
@@ -37,13 +37,13 @@ export interface Workplace {
 }
 
 /** Stack `shop`, configured and without a commit. To be closed when its tests end. */
-export async function openWorkplace(): Promise<Workplace> {
+export async function openWorkspace(): Promise<Workspace> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-cli-"));
   const repository = await makeRepository(join(folder, "repository.git"));
   const [page = 0, probes = 0] = await freePorts(2);
   const namespace = await freshNamespace();
   const place = { folder, namespace, page, probes, user: await takeUser() };
-  const workplace: Workplace = {
+  const workplace: Workspace = {
     ...place,
     repository,
     agentNamespace: agentNamespaceOf(namespace),

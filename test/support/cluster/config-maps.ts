@@ -2,7 +2,7 @@ import { ClusterError } from "../../../src/core/base/errors.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
 import type { ObjectRef } from "../../../src/core/object/object-id.ts";
-import type { Following, Selection } from "../../../src/ports/cluster-port.ts";
+import type { ResourceWatch, Selection } from "../../../src/ports/cluster-port.ts";
 
 /** All ConfigMaps; tests narrow it by spread. */
 export const CONFIG_MAPS: Selection = {
@@ -44,7 +44,7 @@ export function managersOf(object: JsonObject): readonly string[] {
 }
 
 /** Sorted names, without the ConfigMap that every namespace has. */
-export function namesIn(following: Following): readonly string[] {
+export function namesIn(following: ResourceWatch): readonly string[] {
   return [...following.state().objects.values()]
     .map((object) => textAt(object, "metadata", "name") ?? "")
     .filter((name) => name !== "kube-root-ca.crt")
@@ -52,7 +52,7 @@ export function namesIn(following: Following): readonly string[] {
 }
 
 /** The `ClusterError` with which a call is refused. */
-export async function refusalOf(call: Promise<unknown>): Promise<ClusterError> {
+export async function errorOf(call: Promise<unknown>): Promise<ClusterError> {
   try {
     await call;
   } catch (error) {

@@ -33,7 +33,7 @@ export interface WriteOptions {
   readonly subresource?: string;
 }
 
-export interface KubeAnswer {
+export interface KubeResponse {
   readonly status: number;
   readonly body: JsonObject;
 }
@@ -53,7 +53,7 @@ export class KubeRefusal extends Error {
   readonly status: number;
   readonly body: JsonObject;
 
-  constructor(what: string, answer: KubeAnswer) {
+  constructor(what: string, answer: KubeResponse) {
     super(`${what}: ${answer.status} ${textAt(answer.body, "message") ?? ""}`);
     this.status = answer.status;
     this.body = answer.body;
@@ -146,7 +146,7 @@ export class KubeClient {
   }
 
   /** Any request; refusals are answers. A server that is busy, as with a kind that is new to it, is asked again. */
-  async request(sent: KubeRequest): Promise<KubeAnswer> {
+  async request(sent: KubeRequest): Promise<KubeResponse> {
     for (let tries = 1; tries < BUSY_TRIES_MAX; tries += 1) {
       const answer = await this.#requestOnce(sent);
       if (answer.status !== 429) return answer;
@@ -155,7 +155,7 @@ export class KubeClient {
     return this.#requestOnce(sent);
   }
 
-  async #requestOnce({ method, path, body, ...types }: KubeRequest): Promise<KubeAnswer> {
+  async #requestOnce({ method, path, body, ...types }: KubeRequest): Promise<KubeResponse> {
     const response = await request(this.address.url + path, {
       method,
       dispatcher: this.#agent,
@@ -252,7 +252,7 @@ function onlyEntry(
   throw new Error("an empty patch");
 }
 
-function bodyOf(what: string, answer: KubeAnswer): JsonObject {
+function bodyOf(what: string, answer: KubeResponse): JsonObject {
   if (answer.status >= 400) throw new KubeRefusal(what, answer);
   return answer.body;
 }

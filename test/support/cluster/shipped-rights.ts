@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Workplace } from "../cli/workplace.ts";
+import type { Workspace } from "../cli/workplace.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { admin, makeNamespace, realCluster } from "./real-cluster.ts";
@@ -13,7 +13,7 @@ const RBAC = join(import.meta.dirname, "../../../manifests-example/agent/rbac.ya
  *
  * @returns the path of its kubeconfig.
  */
-export async function grantShippedRights(place: Workplace): Promise<string> {
+export async function grantShippedRights(place: Workspace): Promise<string> {
   const { agentNamespace, namespace, folder } = place;
   await makeNamespace(agentNamespace);
   const metadata = { name: "lockstep", namespace: agentNamespace };

@@ -1,5 +1,5 @@
 import type { DriftReport } from "../../../src/core/documents/drift-report.ts";
-import { redactAgain } from "../../../src/core/documents/redaction.ts";
+import { redactStored } from "../../../src/core/documents/redaction.ts";
 import type { DriftStatus } from "../../../src/core/documents/status-document.ts";
 import { canonicalText } from "../../../src/core/object/json.ts";
 import { parseReport } from "../../../src/core/report/json-report.ts";
@@ -12,7 +12,7 @@ const MINUTE_MS = 60_000;
 export const EVERY_MS = 5 * MINUTE_MS;
 
 /** A ledger and an agent that asks at given minutes. It keeps what a real one keeps. */
-export class Ledger {
+export class ReportHistory {
   readonly commits: string[] = [];
   #tip: DriftReport | undefined;
   #queue: ReportQueue = EMPTY_QUEUE;
@@ -35,7 +35,7 @@ export class Ledger {
 
   #decide(minute: number, written: readonly string[] | undefined): ReportDecision {
     return planReport({
-      place: { path: "drift-reports", cluster: "demo", stack: "shop" },
+      location: { path: "drift-reports", cluster: "demo", stack: "shop" },
       previous: this.#tip,
       drifts: written?.map((text) => driftAt(text, minute)),
       queue: this.#queue,
@@ -68,7 +68,7 @@ export function driftAt(text: string, minute: number): DriftStatus {
   const [name = "", value = "", action = "reverted"] = text.split(/[= ]/);
   return driftStatus(`ConfigMap/shop/${name}`, {
     path: "/data/x",
-    live: redactAgain(value),
+    live: redactStored(value),
     at: `2026-01-01T00:${String(minute).padStart(2, "0")}:00Z`,
     action,
   });

@@ -1,4 +1,4 @@
-import { redactAgain } from "../../../src/core/documents/redaction.ts";
+import { redactStored } from "../../../src/core/documents/redaction.ts";
 import type {
   BlockerStatus,
   DriftStatus,
@@ -78,8 +78,8 @@ export function driftStatus(id: string, written: WrittenDrift = {}): DriftStatus
     id,
     class: "changed",
     path: "/spec/replicas",
-    desired: redactAgain(desired),
-    live: redactAgain(live),
+    desired: redactStored(desired),
+    live: redactStored(live),
     manager: "kubectl-edit",
     operation: "Update",
     at: ago(120),

@@ -5,7 +5,7 @@ import { isEmptySet, pathsOf } from "../../../src/core/ownership/fields/field-se
 import { formatPath } from "../../../src/core/ownership/fields/path.ts";
 import type { AllowRule, OwnershipRules } from "../../../src/core/ownership/rules/allow-rules.ts";
 
-export type GivenDrift = Partial<DriftInput> & Pick<DriftInput, "live" | "intent">;
+export type GivenDrift = Partial<DriftInput> & Pick<DriftInput, "live" | "desired">;
 
 /** `findDrift` of a ConfigMap, our manager `lockstep`, no rules, unless given otherwise. */
 export function findGivenDrift(given: GivenDrift): DriftFinding {

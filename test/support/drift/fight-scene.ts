@@ -13,7 +13,7 @@ import { type MovableClock, movableClock } from "../time/movable-clock.ts";
 export const MINUTE_MS = 60_000;
 
 /** A stack in sync, whose clock the test moves and whose passes the test makes. */
-export interface FightScene {
+export interface FightFixture {
   readonly stack: TestStack;
   readonly clock: MovableClock;
 }
@@ -21,7 +21,7 @@ export interface FightScene {
 export async function openFight(
   manifests: readonly JsonObject[],
   options: TestStackOptions = {},
-): Promise<FightScene> {
+): Promise<FightFixture> {
   const clock = movableClock();
   const stack = await openTestStack({ clock, ...options });
   // Kinds of one name would share the name of a file.
@@ -45,19 +45,19 @@ export interface Round {
 }
 
 /** Somebody takes a field by an Update, and the agent makes one pass that knows of it. */
-export async function take(
-  scene: FightScene,
+export async function changeAndReconcile(
+  fixture: FightFixture,
   target: Target,
   move: { readonly as: string; readonly patch: JsonObject; readonly subresource?: string },
 ): Promise<Round> {
   const { as, patch, subresource } = move;
   const options = subresource === undefined ? { as } : { as, subresource };
   await admin().patch(target, { merge: patch }, options);
-  return look(scene, target);
+  return reconcile(fixture, target);
 }
 
 /** One pass that knows how the target is now. */
-export async function look({ stack }: FightScene, target: Target): Promise<Round> {
+export async function reconcile({ stack }: FightFixture, target: Target): Promise<Round> {
   await untilSeen(stack, target);
   const mark = await auditMark();
   const status = await stack.pass();

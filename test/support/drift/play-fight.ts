@@ -1,11 +1,11 @@
 import {
   chooseRevertTime,
   type FightRules,
+  type ForeignChange,
   NO_FIGHTS,
   type ObjectFights,
-  type Taking,
 } from "../../../src/core/drift/fights/fight.ts";
-import { noteReverts, noteTaken } from "../../../src/core/drift/fights/history.ts";
+import { recordForeignChanges, recordReverts } from "../../../src/core/drift/fights/history.ts";
 import { listFights } from "../../../src/core/drift/fights/summary.ts";
 
 export const MINUTE_MS = 60_000;
@@ -15,11 +15,11 @@ export const HOUR_MS = 60 * MINUTE_MS;
 export const FIGHT_RULES: FightRules = { budget: 5, windowMs: 10 * MINUTE_MS, onBudget: "slow" };
 
 /** Somebody takes a place of one object at a time. */
-export interface Move extends Partial<Taking> {
+export interface Move extends Partial<ForeignChange> {
   readonly atMs: number;
 }
 
-export interface Played {
+export interface FightResult {
   /** When the object was written, in milliseconds. */
   readonly reverts: readonly number[];
   /** The places of each of them. */
@@ -33,12 +33,12 @@ export interface Played {
  * Plays one object against somebody, as the agent does: it looks at each move and at each time that it set itself, and one
  * revert takes all back.
  */
-export function playFight(
+export function simulateFight(
   moves: readonly Move[],
   untilMs: number,
   rules: FightRules = FIGHT_RULES,
-): Played {
-  const played: Playing = { taken: new Map(), reverts: [], places: [], contested: [] };
+): FightResult {
+  const played: FightState = { taken: new Map(), reverts: [], places: [], contested: [] };
   let fights = NO_FIGHTS;
   const left = moves.toSorted((a, b) => a.atMs - b.atMs);
   let nowMs = left[0]?.atMs ?? 0;
@@ -48,7 +48,11 @@ export function playFight(
       played.taken.set(taking.path, taking);
     }
     const at = { rules, nowMs };
-    const looked = lookOnce(noteTaken(fights, [...played.taken.values()], at), played, at);
+    const looked = reconcileOnce(
+      recordForeignChanges(fights, [...played.taken.values()], at),
+      played,
+      at,
+    );
     fights = looked.fights;
     const next = Math.min(looked.nextMs, left[0]?.atMs ?? untilMs, untilMs);
     if (next <= nowMs) throw new Error(`the play stands still at ${nowMs}`);
@@ -57,23 +61,23 @@ export function playFight(
   return { ...played, fights };
 }
 
-interface Playing {
-  readonly taken: Map<string, Taking>;
+interface FightState {
+  readonly taken: Map<string, ForeignChange>;
   readonly reverts: number[];
   readonly places: (readonly string[])[];
   readonly contested: [number, number][];
 }
 
 /** One look of the agent, with its revert, and when it looks again by itself. */
-function lookOnce(
+function reconcileOnce(
   seen: ObjectFights,
-  { taken, reverts, places, contested }: Playing,
+  { taken, reverts, places, contested }: FightState,
   at: { readonly rules: FightRules; readonly nowMs: number },
 ): { readonly fights: ObjectFights; readonly nextMs: number } {
   const takings = [...taken.values()];
   const { atMs } = chooseRevertTime(seen, takings, at);
   const isDue = atMs !== undefined && atMs <= at.nowMs;
-  const fights = isDue ? noteReverts(seen, takings, at) : seen;
+  const fights = isDue ? recordReverts(seen, takings, at) : seen;
   if (isDue) {
     reverts.push(at.nowMs);
     places.push([...taken.keys()]);
@@ -101,7 +105,7 @@ function noteContested(spans: [number, number][], isContested: boolean, nowMs: n
 export function every(
   stepMs: number,
   untilMs: number,
-  what: (index: number) => Partial<Taking> = () => ({}),
+  what: (index: number) => Partial<ForeignChange> = () => ({}),
 ): readonly Move[] {
   return Array.from({ length: Math.ceil(untilMs / stepMs) }, (_, index) => ({
     atMs: index * stepMs,

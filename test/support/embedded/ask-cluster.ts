@@ -1,6 +1,6 @@
 import { request } from "node:https";
 import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
-import type { Asked } from "../web/ask.ts";
+import type { HttpResult } from "../web/ask.ts";
 
 /** A request as a client may send it, well-formed or not. */
 export interface RawRequest {
@@ -13,7 +13,10 @@ export interface RawRequest {
 }
 
 /** One HTTPS request on a connection of its own. Resolves when the answer is complete. */
-export async function askCluster(cluster: ClusterAddress, asked: RawRequest): Promise<Asked> {
+export async function requestCluster(
+  cluster: ClusterAddress,
+  asked: RawRequest,
+): Promise<HttpResult> {
   const { hostname, port } = new URL(cluster.url);
   return new Promise((resolve, reject) => {
     const sent = request(

@@ -11,8 +11,8 @@ import {
 } from "../../../simulator/src/controllers/runtime/write-executor.ts";
 import { openCatalogue } from "../../../simulator/src/kinds/catalogue.ts";
 import { PODS } from "../../../simulator/src/kinds/model/collections.ts";
-import type { World } from "../../../simulator/src/kinds/model/resource.ts";
-import { answerCall } from "../../../simulator/src/requests/dispatch.ts";
+import type { ClusterContext } from "../../../simulator/src/kinds/model/resource.ts";
+import { handleCall } from "../../../simulator/src/requests/dispatch.ts";
 import { openStore } from "../../../simulator/src/store/memory-store.ts";
 import type { Change, Collection, ObjectStore } from "../../../simulator/src/store/object-store.ts";
 import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
@@ -20,8 +20,8 @@ import { idOf, isTerminating, labelOf } from "../../../src/core/object/live-obje
 import { type FakeTimers, fakeTimers } from "../time/fake-timers.ts";
 
 /** A cluster in memory with its controllers, whose time passes only when a test says so. */
-export interface ControllerWorld {
-  readonly world: World;
+export interface ControllerFixture {
+  readonly context: ClusterContext;
   readonly timers: FakeTimers;
   /** What the controllers reported as their own faults. */
   readonly defects: readonly unknown[];
@@ -65,7 +65,7 @@ const GROWN_COUNT = 1_000_000;
 let youth: readonly Change[] | undefined;
 
 /** With the namespaces `default` and `shop`, one second old. */
-export function openControllerWorld(options: WorldOptions = {}): ControllerWorld {
+export function openControllerFixture(options: WorldOptions = {}): ControllerFixture {
   if (options.scope !== undefined) return raiseWorld(newWorld(), options);
   youth ??= changesOfYouth();
   const opened = runWorld(grownWorld(youth), options);
@@ -85,27 +85,30 @@ function changesOfYouth(): readonly Change[] {
   return changes;
 }
 
-function raiseWorld(young: TimedWorld, options: WorldOptions): ControllerWorld {
+function raiseWorld(young: TimedWorld, options: WorldOptions): ControllerFixture {
   const opened = runWorld(young, options);
   opened.timers.pass(AGE_MS);
   return opened;
 }
 
-function runWorld({ world, timers }: TimedWorld, options: WorldOptions): ControllerWorld {
+function runWorld(
+  { context: world, timers }: TimedWorld,
+  options: WorldOptions,
+): ControllerFixture {
   const defects: unknown[] = [];
   const { pace, ...rest } = options;
   const asked: ControllerOptions = {
-    world,
+    context: world,
     timers,
     pace: { ...TEST_PACE, ...pace },
     rootCa: "certificate",
-    onDefect: (error) => void defects.push(error),
+    onInternalError: (error) => void defects.push(error),
     ...rest,
   };
   let controllers = startControllers(asked);
 
   function execute(write: ObjectWrite): void {
-    executeWrite(write, "kubectl", { world, answer: answerCall });
+    executeWrite(write, "kubectl", { context: world, answer: handleCall });
   }
   function find(target: Target): JsonObject | undefined {
     const resource = resourceOf(world.catalogue, target);
@@ -120,7 +123,7 @@ function runWorld({ world, timers }: TimedWorld, options: WorldOptions): Control
     return found;
   }
   return {
-    world,
+    context: world,
     timers,
     defects,
     create: (...objects) => {
@@ -148,18 +151,21 @@ function runWorld({ world, timers }: TimedWorld, options: WorldOptions): Control
 }
 
 interface TimedWorld {
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly timers: FakeTimers;
 }
 
 function newWorld(onChange: (change: Change) => void = () => {}): TimedWorld {
   const store = emptyStore();
-  store.follow(onChange);
+  store.watch(onChange);
   const timed = worldOf(store, { timers: fakeTimers(), firstCount: 1 });
-  const { world } = timed;
+  const { context: world } = timed;
   for (const name of ["default", "shop"]) {
     const object = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
-    executeWrite({ kind: "create", object }, "kube-apiserver", { world, answer: answerCall });
+    executeWrite({ kind: "create", object }, "kube-apiserver", {
+      context: world,
+      answer: handleCall,
+    });
   }
   return timed;
 }
@@ -185,7 +191,7 @@ function worldOf(
   { timers, firstCount }: { readonly timers: FakeTimers; readonly firstCount: number },
 ): TimedWorld {
   let count = firstCount;
-  const world: World = {
+  const world: ClusterContext = {
     store,
     catalogue: openCatalogue(store),
     now: () => timers.now(),
@@ -198,14 +204,14 @@ function worldOf(
       return `00000000-0000-4000-8000-${String(count).padStart(12, "0")}`;
     },
   };
-  return { world, timers };
+  return { context: world, timers };
 }
 
 /**
  * The pods of an app at a glance, by the tags of their images: `1.0.0 ++† 2.0.0 +.`. A `+` is a ready pod, `.` one that is not,
  * `!` one that is stuck, `†` one that is being deleted, `=` one that succeeded, `x` one that failed.
  */
-export function briefPods(world: ControllerWorld, app: string): string {
+export function briefPods(world: ControllerFixture, app: string): string {
   const marks = new Map<string, string>();
   for (const pod of world.list(PODS).filter((each) => labelOf(each, "app") === app)) {
     const image = textAt(pod, "spec", "containers", 0, "image") ?? "";

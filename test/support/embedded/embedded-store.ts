@@ -3,12 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { openStore, type StoreOptions } from "../../../simulator/src/store/memory-store.ts";
-import type { Change, ObjectStore, Place } from "../../../simulator/src/store/object-store.ts";
+import type {
+  Change,
+  ObjectLocation,
+  ObjectStore,
+} from "../../../simulator/src/store/object-store.ts";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
 
 export const CONFIG_MAPS = { group: "", plural: "configmaps" };
 
-export function place(key: string, plural = "configmaps"): Place {
+export function place(key: string, plural = "configmaps"): ObjectLocation {
   const [namespace = "", name = ""] = key.includes("/") ? key.split("/") : ["", key];
   return { group: "", plural, namespace, name };
 }

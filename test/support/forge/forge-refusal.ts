@@ -2,7 +2,7 @@ import { inspect } from "node:util";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 
 /** What a call was refused with, once it is sure that no property of the error or of its causes holds the secret. */
-export async function forgeRefusal(work: Promise<unknown>, secret: string): Promise<ForgeError> {
+export async function forgeErrorOf(work: Promise<unknown>, secret: string): Promise<ForgeError> {
   try {
     await work;
   } catch (error) {

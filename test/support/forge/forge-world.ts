@@ -7,12 +7,12 @@ import { type Gitea, startGitea } from "../real/start-gitea.ts";
 import { GITHUB } from "./play-github.ts";
 import { GITLAB } from "./play-gitlab.ts";
 import {
-  type PlayedDialect,
-  type PlayedForge,
-  type PlayedPull,
-  type PlayedRepository,
+  type MockDialect,
+  type MockForge,
+  type MockPull,
+  type MockRepository,
   pushTo,
-  startPlayedForge,
+  startMockForge,
 } from "./played-forge.ts";
 
 /** How to open a forge other than in the usual way. */
@@ -22,7 +22,7 @@ interface ForgeOptions {
 }
 
 /** A forge, real or played, and what people do there. */
-export interface ForgeWorld {
+export interface ForgeFixture {
   readonly token: string;
   /** The port as the product opens it; closed with the world. */
   open(repository: string, options?: ForgeOptions): ForgePort;
@@ -42,13 +42,13 @@ export interface ForgeWorld {
   close(): Promise<void>;
 }
 
-export interface PlayedWorld extends ForgeWorld {
-  readonly forge: PlayedForge;
+export interface MockForgeFixture extends ForgeFixture {
+  readonly forge: MockForge;
   /** The repository as the forge keeps it. */
-  find(repository: string): PlayedRepository;
+  find(repository: string): MockRepository;
 }
 
-export interface GiteaWorld extends ForgeWorld {
+export interface GiteaFixture extends ForgeFixture {
   readonly gitea: Gitea;
 }
 
@@ -57,7 +57,7 @@ type At = Pick<PullRequestConfig, "forge" | "api" | "caFile">;
 function opener(
   at: At,
   token: string,
-): Pick<ForgeWorld, "open"> & { readonly opened: ForgePort[] } {
+): Pick<ForgeFixture, "open"> & { readonly opened: ForgePort[] } {
   const opened: ForgePort[] = [];
   return {
     opened,
@@ -88,29 +88,29 @@ function opener(
 }
 
 /** GitHub Enterprise, played. */
-export async function makeGitHubWorld(): Promise<PlayedWorld> {
-  return await makePlayedWorld("github", GITHUB, "team");
+export async function makeGitHubFixture(): Promise<MockForgeFixture> {
+  return await makeMockForgeFixture("github", GITHUB, "team");
 }
 
 /** A GitLab below a path, played, with groups inside of groups. */
-export async function makeGitLabWorld(): Promise<PlayedWorld> {
-  return await makePlayedWorld("gitlab", GITLAB, "team/inner.group");
+export async function makeGitLabFixture(): Promise<MockForgeFixture> {
+  return await makeMockForgeFixture("gitlab", GITLAB, "team/inner.group");
 }
 
-async function makePlayedWorld(
+async function makeMockForgeFixture(
   name: "github" | "gitlab",
-  dialect: PlayedDialect,
+  dialect: MockDialect,
   owner: string,
-): Promise<PlayedWorld> {
+): Promise<MockForgeFixture> {
   const token = `token-${randomBytes(12).toString("hex")}`;
-  const forge = await startPlayedForge(dialect, token);
+  const forge = await startMockForge(dialect, token);
   const { opened, open } = opener({ forge: name, api: forge.api, caFile: forge.caFile }, token);
-  function find(path: string): PlayedRepository {
+  function find(path: string): MockRepository {
     const found = forge.repositories.find((each) => each.path === path);
     if (found === undefined) throw new Error(`no repository ${path}`);
     return found;
   }
-  function pullOf(path: string, number: number): PlayedPull {
+  function pullOf(path: string, number: number): MockPull {
     const found = find(path).pulls.find((each) => each.number === number);
     if (found === undefined) throw new Error(`no pull request ${number}`);
     return found;
@@ -149,9 +149,9 @@ async function makePlayedWorld(
 }
 
 /** A real Gitea. */
-export async function makeGiteaWorld(
+export async function makeGiteaFixture(
   options: { readonly pageSize?: number } = {},
-): Promise<GiteaWorld> {
+): Promise<GiteaFixture> {
   const gitea = await startGitea(options);
   const { admin } = gitea;
   const at = { forge: "gitea", api: gitea.api, caFile: undefined } as const;

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { commitFiles, type Files, git } from "../git/git-repository.ts";
-import type { GiteaWorld } from "./forge-world.ts";
+import type { GiteaFixture } from "./forge-world.ts";
 
 /** A person's bare clone of a repository at Gitea, with every branch. */
 export interface GiteaClone {
@@ -15,12 +15,15 @@ export interface GiteaClone {
   drop(branch: string): Promise<void>;
 }
 
-export async function openGiteaClone(world: GiteaWorld, repository: string): Promise<GiteaClone> {
+export async function openGiteaClone(
+  fixture: GiteaFixture,
+  repository: string,
+): Promise<GiteaClone> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-gitea-clone-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
-  const url = new URL(`${world.gitea.url}/${repository}.git`);
-  url.username = world.gitea.admin.user;
-  url.password = world.token;
+  const url = new URL(`${fixture.gitea.url}/${repository}.git`);
+  url.username = fixture.gitea.admin.user;
+  url.password = fixture.token;
   await git(folder, ["init", "--quiet", "--bare", "--initial-branch=main"]);
   async function fetchAll(): Promise<void> {
     await git(folder, ["fetch", "--quiet", "--prune", "--force", url.href, "refs/*:refs/*"]);

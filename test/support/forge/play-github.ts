@@ -1,10 +1,10 @@
 import { type Json, type JsonObject, textAt, textsAt } from "../../../src/core/object/json.ts";
 import {
-  type PlayedAnswer,
-  type PlayedDialect,
-  type PlayedPull,
-  type PlayedRepository,
-  type PlayedRequest,
+  type MockDialect,
+  type MockPull,
+  type MockRepository,
+  type MockRequest,
+  type MockResponse,
   pageOf,
 } from "./played-forge.ts";
 
@@ -13,7 +13,7 @@ import {
  * @see https://docs.github.com/en/rest/pulls/pulls
  * @see https://docs.github.com/en/rest/commits/statuses
  */
-export const GITHUB: PlayedDialect = {
+export const GITHUB: MockDialect = {
   base: "/api/v3",
   isKnown: (headers, token) =>
     headers.authorization === `Bearer ${token}` &&
@@ -28,7 +28,7 @@ export const GITHUB: PlayedDialect = {
   },
 };
 
-function answerFor(request: PlayedRequest, repository: PlayedRepository): PlayedAnswer | undefined {
+function answerFor(request: MockRequest, repository: MockRepository): MockResponse | undefined {
   const { method, path, body } = request;
   if (path === "") {
     return { status: 200, json: { html_url: `https://github.example/${repository.path}` } };
@@ -50,10 +50,10 @@ function answerFor(request: PlayedRequest, repository: PlayedRepository): Played
 }
 
 function answerForPull(
-  { method, path, body }: PlayedRequest,
-  pull: PlayedPull,
-  repository: PlayedRepository,
-): PlayedAnswer {
+  { method, path, body }: MockRequest,
+  pull: MockPull,
+  repository: MockRepository,
+): MockResponse {
   switch (`${method} ${path}`) {
     case "POST /comments":
       pull.comments.push(textAt(body, "body") ?? "");
@@ -69,13 +69,13 @@ function answerForPull(
   }
 }
 
-function change(pull: PlayedPull, body: JsonObject): void {
+function change(pull: MockPull, body: JsonObject): void {
   pull.title = textAt(body, "title") ?? pull.title;
   pull.body = textAt(body, "body") ?? pull.body;
   if (body["state"] === "closed" && pull.state === "open") pull.state = "closed";
 }
 
-function openPull(body: JsonObject, repository: PlayedRepository): PlayedAnswer {
+function openPull(body: JsonObject, repository: MockRepository): MockResponse {
   const head = textAt(body, "head") ?? "";
   const base = textAt(body, "base") ?? "";
   if (!repository.branches.has(head)) {
@@ -94,7 +94,7 @@ function openPull(body: JsonObject, repository: PlayedRepository): PlayedAnswer 
   if (isTaken) {
     return invalid({ code: "custom", message: `A pull request already exists for team:${head}.` });
   }
-  const pull: PlayedPull = {
+  const pull: MockPull = {
     number: repository.pulls.length + 1,
     head,
     base,
@@ -110,7 +110,7 @@ function openPull(body: JsonObject, repository: PlayedRepository): PlayedAnswer 
 }
 
 /** `head` is `owner:branch`; anything else is as if it were not there. */
-function listPulls(request: PlayedRequest, repository: PlayedRepository): PlayedAnswer {
+function listPulls(request: MockRequest, repository: MockRepository): MockResponse {
   const { query } = request;
   const [owner = ""] = repository.path.split("/");
   const [, named] = /^[^:]+:(.+)$/.exec(query.get("head") ?? "") ?? [];
@@ -126,7 +126,7 @@ function listPulls(request: PlayedRequest, repository: PlayedRepository): Played
   return { status: 200, ...pageOf(shown, request) };
 }
 
-function addStatus(commit: string, body: JsonObject, repository: PlayedRepository): PlayedAnswer {
+function addStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
   if (![...repository.branches.values()].includes(commit)) {
     return { status: 422, json: { message: `No commit found for SHA: ${commit}` } };
   }
@@ -147,7 +147,7 @@ function addStatus(commit: string, body: JsonObject, repository: PlayedRepositor
   return { status: 201, json: { id: repository.statuses.length } };
 }
 
-function show(pull: PlayedPull, repository: PlayedRepository): JsonObject {
+function show(pull: MockPull, repository: MockRepository): JsonObject {
   const { number, head, base, title, body, state } = pull;
   return {
     number,
@@ -166,6 +166,6 @@ function show(pull: PlayedPull, repository: PlayedRepository): JsonObject {
   };
 }
 
-function invalid(error: Json): PlayedAnswer {
+function invalid(error: Json): MockResponse {
   return { status: 422, json: { message: "Validation Failed", errors: [error], status: "422" } };
 }

@@ -1,10 +1,10 @@
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
 import {
-  type PlayedAnswer,
-  type PlayedDialect,
-  type PlayedPull,
-  type PlayedRepository,
-  type PlayedRequest,
+  type MockDialect,
+  type MockPull,
+  type MockRepository,
+  type MockRequest,
+  type MockResponse,
   pageOf,
 } from "./played-forge.ts";
 
@@ -13,7 +13,7 @@ import {
  * @see https://docs.gitlab.com/api/merge_requests/
  * @see https://docs.gitlab.com/api/commits/#set-commit-pipeline-status
  */
-export const GITLAB: PlayedDialect = {
+export const GITLAB: MockDialect = {
   base: "/gitlab/api/v4",
   isKnown: (headers, token) => headers.authorization === `Bearer ${token}`,
   unknownToken: { message: "401 Unauthorized" },
@@ -30,7 +30,7 @@ export const GITLAB: PlayedDialect = {
   },
 };
 
-function answerFor(request: PlayedRequest, repository: PlayedRepository): PlayedAnswer | undefined {
+function answerFor(request: MockRequest, repository: MockRepository): MockResponse | undefined {
   const { method, path, body } = request;
   if (path === "/merge_requests") {
     return method === "POST" ? openMerge(body, repository) : listMerges(request, repository);
@@ -45,10 +45,10 @@ function answerFor(request: PlayedRequest, repository: PlayedRepository): Played
 }
 
 function answerForMerge(
-  { method, path, body }: PlayedRequest,
-  pull: PlayedPull,
-  repository: PlayedRepository,
-): PlayedAnswer {
+  { method, path, body }: MockRequest,
+  pull: MockPull,
+  repository: MockRepository,
+): MockResponse {
   if (method === "POST" && path === "/notes") {
     pull.comments.push(textAt(body, "body") ?? "");
     return { status: 201, json: { id: pull.comments.length } };
@@ -57,14 +57,14 @@ function answerForMerge(
   return { status: 200, json: show(pull, repository) };
 }
 
-function change(pull: PlayedPull, body: JsonObject): void {
+function change(pull: MockPull, body: JsonObject): void {
   pull.title = textAt(body, "title") ?? pull.title;
   pull.body = textAt(body, "description") ?? pull.body;
   for (const name of textAt(body, "add_labels")?.split(",") ?? []) pull.labels.add(name);
   if (body["state_event"] === "close" && pull.state === "open") pull.state = "closed";
 }
 
-function openMerge(body: JsonObject, repository: PlayedRepository): PlayedAnswer {
+function openMerge(body: JsonObject, repository: MockRepository): MockResponse {
   const head = textAt(body, "source_branch") ?? "";
   const base = textAt(body, "target_branch") ?? "";
   if (!repository.branches.has(head)) {
@@ -82,7 +82,7 @@ function openMerge(body: JsonObject, repository: PlayedRepository): PlayedAnswer
     const message = `Another open merge request already exists for this source branch: !${taken.number}`;
     return { status: 409, json: { message: [message] } };
   }
-  const pull: PlayedPull = {
+  const pull: MockPull = {
     number: repository.pulls.length + 1,
     head,
     base,
@@ -97,7 +97,7 @@ function openMerge(body: JsonObject, repository: PlayedRepository): PlayedAnswer
   return { status: 201, json: show(pull, repository) };
 }
 
-function listMerges(request: PlayedRequest, repository: PlayedRepository): PlayedAnswer {
+function listMerges(request: MockRequest, repository: MockRepository): MockResponse {
   const { query } = request;
   const found = repository.pulls
     .filter((each) => each.head === (query.get("source_branch") ?? each.head))
@@ -108,7 +108,7 @@ function listMerges(request: PlayedRequest, repository: PlayedRepository): Playe
 }
 
 /** Of the states that are not an end there is one object for each name, which only moves forward. */
-function setStatus(commit: string, body: JsonObject, repository: PlayedRepository): PlayedAnswer {
+function setStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
   if (![...repository.branches.values()].includes(commit)) {
     return { status: 404, json: { message: "404 Commit Not Found" } };
   }
@@ -129,16 +129,16 @@ function setStatus(commit: string, body: JsonObject, repository: PlayedRepositor
 
 function listStatuses(
   commit: string,
-  request: PlayedRequest,
-  repository: PlayedRepository,
-): PlayedAnswer {
+  request: MockRequest,
+  repository: MockRepository,
+): MockResponse {
   const found = repository.statuses
     .filter((each) => each.commit === commit && each.context === request.query.get("name"))
     .map((each) => ({ name: each.context, status: each.state, description: each.description }));
   return { status: 200, ...pageOf(found, request) };
 }
 
-function show(pull: PlayedPull, repository: PlayedRepository): JsonObject {
+function show(pull: MockPull, repository: MockRepository): JsonObject {
   const { number, head, base, title, body, state } = pull;
   return {
     id: 1_000 + number,

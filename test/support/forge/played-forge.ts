@@ -9,7 +9,7 @@ import { isJsonObject, type Json, type JsonObject } from "../../../src/core/obje
 import { makeCertificate } from "../network/make-certificate.ts";
 
 /** A pull request as both played forges keep it. */
-export interface PlayedPull {
+export interface MockPull {
   readonly number: number;
   readonly head: string;
   base: string;
@@ -22,24 +22,24 @@ export interface PlayedPull {
   state: "open" | "closed" | "merged";
 }
 
-interface PlayedStatus {
+interface MockStatus {
   readonly commit: string;
   readonly context: string;
   state: string;
   description: string;
 }
 
-export interface PlayedRepository {
+export interface MockRepository {
   readonly id: number;
   readonly path: string;
   /** Branch to commit. */
   readonly branches: Map<string, string>;
-  readonly pulls: PlayedPull[];
+  readonly pulls: MockPull[];
   /** Newest first. */
-  readonly statuses: PlayedStatus[];
+  readonly statuses: MockStatus[];
 }
 
-export interface PlayedRequest {
+export interface MockRequest {
   readonly method: string;
   /** Below the API's base. */
   readonly path: string;
@@ -48,48 +48,45 @@ export interface PlayedRequest {
   readonly body: JsonObject;
 }
 
-export interface PlayedAnswer {
+export interface MockResponse {
   readonly status: number;
   readonly json: Json;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** How one forge answers; `undefined` is its word for "no such thing". */
-export interface PlayedDialect {
+export interface MockDialect {
   /** `/api/v3` */
   readonly base: string;
   readonly isKnown: (headers: IncomingMessage["headers"], token: string) => boolean;
   readonly unknownToken: Json;
   readonly notFound: Json;
   readonly answer: (
-    request: PlayedRequest,
-    repositories: readonly PlayedRepository[],
-  ) => PlayedAnswer | undefined;
+    request: MockRequest,
+    repositories: readonly MockRepository[],
+  ) => MockResponse | undefined;
 }
 
 /** True when the answer was given. */
 type Intercept = (request: IncomingMessage, response: ServerResponse) => boolean;
 
-export interface PlayedForge {
+export interface MockForge {
   readonly api: string;
   readonly caFile: string;
   readonly token: string;
-  readonly repositories: PlayedRepository[];
+  readonly repositories: MockRepository[];
   /** `GET /repos/…`, below the API's base, oldest first. */
   readonly requests: string[];
   intercept: Intercept;
-  addRepository(path: string): PlayedRepository;
+  addRepository(path: string): MockRepository;
   close(): Promise<void>;
 }
 
 /** A forge of our own behind TLS, whose answers follow the public documents of the API that it plays. */
-export async function startPlayedForge(
-  dialect: PlayedDialect,
-  token: string,
-): Promise<PlayedForge> {
+export async function startMockForge(dialect: MockDialect, token: string): Promise<MockForge> {
   const folder = await mkdtemp(join(tmpdir(), "played-forge-"));
   const { caFile, keyFile } = await makeCertificate(folder);
-  const repositories: PlayedRepository[] = [];
+  const repositories: MockRepository[] = [];
   const requests: string[] = [];
   const state: { intercept: Intercept } = { intercept: () => false };
 
@@ -154,7 +151,7 @@ export async function startPlayedForge(
 }
 
 /** A new commit on a branch. */
-export function pushTo({ id, branches }: PlayedRepository, branch: string): string {
+export function pushTo({ id, branches }: MockRepository, branch: string): string {
   const seed = `${id} ${branch} ${branches.get(branch) ?? ""}`;
   const commit = createHash("sha1").update(seed).digest("hex");
   branches.set(branch, commit);
@@ -164,8 +161,8 @@ export function pushTo({ id, branches }: PlayedRepository, branch: string): stri
 /** One page of a list, and the header that names the next one. */
 export function pageOf(
   items: readonly Json[],
-  { query, path }: PlayedRequest,
-): Pick<PlayedAnswer, "json" | "headers"> {
+  { query, path }: MockRequest,
+): Pick<MockResponse, "json" | "headers"> {
   const size = Math.min(Number(query.get("per_page") ?? "30"), 100);
   const page = Number(query.get("page") ?? "1");
   const isLast = page * size >= items.length;

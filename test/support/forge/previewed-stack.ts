@@ -1,17 +1,17 @@
 import { type JsonObject, numberAt } from "../../../src/core/object/json.ts";
 import { lockstep, spawnLockstep } from "../cli/run-lockstep.ts";
-import { openWorkplace } from "../cli/workplace.ts";
+import { openWorkspace } from "../cli/workplace.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { pathWith } from "../real/programs.ts";
 import { eventually } from "../runner/eventually.ts";
-import { type GiteaWorld } from "./forge-world.ts";
+import { type GiteaFixture } from "./forge-world.ts";
 
 /** The built agent with previews on, for a new repository at Gitea that sends it webhooks. */
-export async function openPreviewedStack(world: GiteaWorld, stack: JsonObject = {}) {
-  const { gitea, token } = world;
+export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObject = {}) {
+  const { gitea, token } = fixture;
   const person = gitea.admin;
-  const repository = await world.makeRepository();
-  const place = await openWorkplace();
+  const repository = await fixture.makeRepository();
+  const place = await openWorkspace();
   const [port] = await freePorts(1);
   await place.configure({
     agent: { hooks: { listen: `127.0.0.1:${port}`, secretEnv: "TOKEN" } },
@@ -52,7 +52,7 @@ export async function openPreviewedStack(world: GiteaWorld, stack: JsonObject = 
     return person.commitFiles(repository, { branch, files });
   }
   return {
-    place,
+    location: place,
     repository,
     commit,
     stop,
@@ -81,7 +81,7 @@ export async function openPreviewedStack(world: GiteaWorld, stack: JsonObject = 
       text = "",
     ) =>
       until(`the preview of pull request ${number}`, async () =>
-        (await world.commentsOf(repository, number)).find(
+        (await fixture.commentsOf(repository, number)).find(
           (each) => each.includes(`Commit ${head.slice(0, 7)}`) && each.includes(text),
         ),
       ),

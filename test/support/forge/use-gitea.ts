@@ -1,17 +1,17 @@
 import { afterAll, beforeAll } from "vitest";
-import { type GiteaWorld, makeGiteaWorld } from "./forge-world.ts";
+import { type GiteaFixture, makeGiteaFixture } from "./forge-world.ts";
 
 /** A real Gitea for the tests of one `describe`: started before them, ended after them. @returns what gives it. */
-export function useGitea(options: Parameters<typeof makeGiteaWorld>[0] = {}): () => GiteaWorld {
-  let world: GiteaWorld | undefined;
+export function useGitea(options: Parameters<typeof makeGiteaFixture>[0] = {}): () => GiteaFixture {
+  let fixture: GiteaFixture | undefined;
   beforeAll(async () => {
-    world = await makeGiteaWorld(options);
+    fixture = await makeGiteaFixture(options);
   });
   afterAll(async () => {
-    await world?.close();
+    await fixture?.close();
   });
   return () => {
-    if (world === undefined) throw new Error("there is no Gitea");
-    return world;
+    if (fixture === undefined) throw new Error("there is no Gitea");
+    return fixture;
   };
 }

@@ -1,15 +1,15 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openOfferBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
-import { openLedger } from "../../../src/adapters/git/branches/report-branch.ts";
+import { openProposalBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
+import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
 import { type GitLimits } from "../../../src/adapters/git/remote/limits.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
 import type { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import type { SourceConfig } from "../../../src/core/config/agent-config.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
-import type { LedgerPort } from "../../../src/ports/ledger-port.ts";
-import type { OfferBranchPort } from "../../../src/ports/offer-branch-port.ts";
+import type { ReportBranchPort } from "../../../src/ports/ledger-port.ts";
+import type { ProposalBranchPort } from "../../../src/ports/offer-branch-port.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 import { realClock } from "../time/real-clock.ts";
 import { makeRepository } from "./git-repository.ts";
@@ -31,7 +31,7 @@ interface OpenOptions {
 }
 
 /** A place for repositories, and the adapters that reach them there. */
-export interface GitWorld {
+export interface GitFixture {
   readonly name: string;
   readonly root: string;
   /** Where repositories are served, for those that are. */
@@ -39,49 +39,49 @@ export interface GitWorld {
   /** A new bare repository, and the `url` that names it. */
   makeRepository(): Promise<{ readonly folder: string; readonly url: string }>;
   openSource(url: string, options?: OpenOptions): SourcePort;
-  openLedger(url: string, options?: OpenOptions): LedgerPort;
-  openOfferBranch(url: string, options?: OpenOptions): OfferBranchPort;
+  openLedger(url: string, options?: OpenOptions): ReportBranchPort;
+  openOfferBranch(url: string, options?: OpenOptions): ProposalBranchPort;
   close(): Promise<void>;
 }
 
-export interface ServedWorld extends GitWorld {
+export interface ServedFixture extends GitFixture {
   readonly server: GitServer;
 }
 
 /** Repositories in folders, opened as folders. */
-export async function makeFolderWorld(): Promise<GitWorld> {
+export async function makeFolderFixture(): Promise<GitFixture> {
   const root = await mkdtemp(join(tmpdir(), "folder-world-"));
-  return makeWorld({ name: "a folder", root, urlOf: (name) => name, config: {} });
+  return makeFixture({ name: "a folder", root, urlOf: (name) => name, config: {} });
 }
 
 /** The same repositories behind Git's HTTP server. */
-export async function makeServedWorld(
+export async function makeServedFixture(
   options: { readonly token?: string; readonly isReadOnly?: boolean } = {},
-): Promise<ServedWorld> {
+): Promise<ServedFixture> {
   const root = await mkdtemp(join(tmpdir(), "served-world-"));
   const server = await startGitServer({ root, ...options });
-  const world = makeWorld({
+  const fixture = makeFixture({
     name: "https",
     root,
     urlOf: (name) => `${server.url}/${name}`,
     config: { caFile: server.caFile },
   });
   return {
-    ...world,
+    ...fixture,
     server,
     async close() {
-      await world.close();
+      await fixture.close();
       await server.close();
     },
   };
 }
 
-export function makeWorld(place: {
+export function makeFixture(place: {
   readonly name: string;
   readonly root: string;
   readonly urlOf: (name: string) => string;
   readonly config: Partial<SourceConfig>;
-}): GitWorld {
+}): GitFixture {
   const { name, root, urlOf } = place;
   const opened: { close(): Promise<void> }[] = [];
   const counts = { repositories: 0, workDirs: 0 };
@@ -131,13 +131,17 @@ export function makeWorld(place: {
     openLedger(url, options = {}) {
       const branch = options.ledgerBranch ?? "lockstep/demo/shop";
       const committer = { name: "Lockstep lockstep", email: "lockstep@demo" };
-      const ledger = openLedger(config(url, options), { branch, committer }, surroundings(options));
-      opened.push(ledger);
-      return ledger;
+      const reportBranch = openReportBranch(
+        config(url, options),
+        { branch, committer },
+        surroundings(options),
+      );
+      opened.push(reportBranch);
+      return reportBranch;
     },
     openOfferBranch(url, options = {}) {
       const committer = { name: "Lockstep lockstep", email: "lockstep@demo" };
-      const branch = openOfferBranch(
+      const branch = openProposalBranch(
         config(url, options),
         { branch: "lockstep/demo/shop-adopt", committer, sign: undefined },
         surroundings(options),

@@ -1,5 +1,5 @@
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
-import type { LedgerChange } from "../../../src/ports/ledger-port.ts";
+import type { ReportBranchChange } from "../../../src/ports/ledger-port.ts";
 import { realClock } from "../time/real-clock.ts";
 import { git } from "./git-repository.ts";
 
@@ -15,7 +15,7 @@ export const hurriedClock: ClockPort = {
 };
 
 /** A report with this text. */
-export function change(text: string): LedgerChange {
+export function change(text: string): ReportBranchChange {
   return { files: new Map([[PATH, text]]), message: "Report drift" };
 }
 

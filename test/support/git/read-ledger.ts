@@ -4,7 +4,7 @@ import type { TestStack } from "../stack/test-stack.ts";
 import { git } from "./git-repository.ts";
 
 /** What lies on a stack's ledger branch, as git shows it. */
-export interface ReadLedger {
+export interface ReportBranchContent {
   /** Ids, oldest first. Empty when there is no such branch. */
   readonly commits: readonly string[];
   /** Whole messages, oldest first. */
@@ -17,13 +17,16 @@ export interface ReadLedger {
 }
 
 /** The ledger, once all that the stack has to say now is said. */
-export async function readLedger(stack: TestStack): Promise<ReadLedger> {
+export async function readReportBranch(stack: TestStack): Promise<ReportBranchContent> {
   await stack.stack.reports.settle();
   return readBranch(stack.repository, stack.name);
 }
 
 /** The ledger as it is now, all of it at one commit: an agent may add the next one meanwhile. */
-export async function readBranch(repository: string, stackName: string): Promise<ReadLedger> {
+export async function readBranch(
+  repository: string,
+  stackName: string,
+): Promise<ReportBranchContent> {
   const ref = `refs/heads/lockstep/test/${stackName}`;
   const tip = (await git(repository, ["for-each-ref", "--format=%(objectname)", ref])).trim();
   if (tip === "") return { commits: [], messages: [], files: [], report: {}, markdown: "" };

@@ -15,7 +15,7 @@ export async function textAt(source: SourcePort, commit: string, path: string): 
 }
 
 /** `code: message` of what a promise was rejected with; throws when it was not. */
-export async function refusalOf(work: Promise<unknown>): Promise<string> {
+export async function errorOf(work: Promise<unknown>): Promise<string> {
   try {
     await work;
   } catch (error) {

@@ -5,12 +5,12 @@ import { type KubeAddress, KubeClient } from "../cluster/kube-client.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { KubectlProgram } from "./kubectl-programs.ts";
-import { sayTurn, TEMPORARY_FOLDER, type Turn } from "./kubectl-talk.ts";
+import { runStep, type Step, TEMPORARY_FOLDER } from "./kubectl-talk.ts";
 
 const FILES = join(import.meta.dirname, "../../../simulator/test/fixtures/kubectl-files");
 
 /** Between whom a talk is held. */
-export interface TalkParties {
+export interface SessionTargets {
   readonly program: KubectlProgram;
   readonly cluster: KubeAddress;
   /** Of the talk's own namespace. */
@@ -22,9 +22,9 @@ export interface TalkParties {
  * Says the commands of a talk one after another, in a namespace and a folder of its own that has the files of the talks.
  * @returns the turns with what was printed now, for the version of kubectl that said them.
  */
-export async function holdTalk(
-  turns: readonly Turn[],
-  { program, cluster, namespace, names }: TalkParties,
+export async function runSession(
+  turns: readonly Step[],
+  { program, cluster, namespace, names }: SessionTargets,
 ): Promise<readonly (readonly string[])[]> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-talk-"));
   try {
@@ -39,7 +39,7 @@ export async function holdTalk(
     await openNamespace(cluster, namespace);
     const said: (readonly string[])[] = [];
     for (const { command } of turns) {
-      said.push(await sayTurn(command, place));
+      said.push(await runStep(command, place));
     }
     return said;
   } finally {

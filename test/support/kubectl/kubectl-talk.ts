@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { maskOutput } from "../cli/mask-output.ts";
 
 /** One command of a talk. */
-export interface Turn {
+export interface Step {
   /** For the shell. */
   readonly command: string;
   /** `$`: recorded from a real cluster. `%`: written by hand, for what the real cluster of the tests plays otherwise. */
@@ -15,7 +15,7 @@ export interface Turn {
 }
 
 /** Where a talk is held. */
-export interface TalkPlace {
+export interface SessionContext {
   /** Its working folder and home. */
   readonly folder: string;
   /** Only what is in it: kubectl and the system's own programs. */
@@ -36,7 +36,7 @@ const TIMEOUT_SECONDS = "30";
  * prints follows. Lines of the standard error begin with `! `, a code other than 0 is `[code]`. After `@1.27` comes what
  * only this version of kubectl prints. Lines before the command that begin with `; ` are for people.
  */
-export function parseTalk(text: string): readonly Turn[] {
+export function parseTranscript(text: string): readonly Step[] {
   return text
     .split(/\n{2,}/)
     .map((block) => block.split("\n").filter((line) => line !== ""))
@@ -44,7 +44,7 @@ export function parseTalk(text: string): readonly Turn[] {
     .map(parseTurn);
 }
 
-function parseTurn(lines: readonly string[]): Turn {
+function parseTurn(lines: readonly string[]): Step {
   const first = lines.findIndex((line) => /^[$%] /.test(line));
   const end = lines.findIndex((line, at) => at > first && !line.startsWith("> "));
   const command = lines.slice(first, end === -1 ? undefined : end);
@@ -56,7 +56,7 @@ function parseTurn(lines: readonly string[]): Turn {
   };
 }
 
-function parseOutput(lines: readonly string[]): Turn["output"] {
+function parseOutput(lines: readonly string[]): Step["output"] {
   const output = new Map<string, string[]>();
   let version = ALL;
   for (const line of lines) {
@@ -71,7 +71,7 @@ function parseOutput(lines: readonly string[]): Turn["output"] {
  * `heard` is what it has printed.
  */
 export function outputFor(
-  turn: Turn,
+  turn: Step,
   { version, heard }: { readonly version: string; readonly heard: readonly string[] },
 ): readonly string[] {
   const common = turn.output.get(ALL);
@@ -93,12 +93,12 @@ function minorOf(version: string): number {
   return Number(version.split(".")[1] ?? 0);
 }
 
-/** Writes a talk as `parseTalk` reads it. */
-export function renderTalk(turns: readonly Turn[]): string {
+/** Writes a talk as `parseTranscript` reads it. */
+export function renderTranscript(turns: readonly Step[]): string {
   return turns.map(renderTurn).join("\n");
 }
 
-function renderTurn({ comment, prompt, command, output }: Turn): string {
+function renderTurn({ comment, prompt, command, output }: Step): string {
   const [first = "", ...more] = command.split("\n");
   const parts = [...output].flatMap(([version, lines]) =>
     version === ALL ? lines : [`@${version}`, ...lines],
@@ -108,7 +108,7 @@ function renderTurn({ comment, prompt, command, output }: Turn): string {
 }
 
 /** Says one command and returns what it prints, masked. */
-export async function sayTurn(command: string, place: TalkPlace): Promise<readonly string[]> {
+export async function runStep(command: string, place: SessionContext): Promise<readonly string[]> {
   // It ends what the shell has started, too.
   const child = spawn("timeout", [TIMEOUT_SECONDS, "sh", "-c", command], {
     cwd: place.folder,
@@ -125,13 +125,13 @@ export async function sayTurn(command: string, place: TalkPlace): Promise<readon
   });
   const { code, stdout, stderr } = await endOf(child);
   return [
-    ...heardLines(stdout, place),
-    ...heardLines(stderr, place).map((line) => `! ${line}`),
+    ...outputLines(stdout, place),
+    ...outputLines(stderr, place).map((line) => `! ${line}`),
     ...(code === "0" ? [] : [`[${code}]`]),
   ];
 }
 
-function heardLines(text: string, { folder, names }: TalkPlace): readonly string[] {
+function outputLines(text: string, { folder, names }: SessionContext): readonly string[] {
   return linesOf(maskOutput(text.replaceAll(join(folder, TEMPORARY_FOLDER), "/tmp"), names));
 }
 
@@ -159,7 +159,7 @@ function linesOf(text: string): readonly string[] {
 export function joinOutputs(
   said: ReadonlyMap<string, readonly (readonly string[])[]>,
   at: number,
-): Turn["output"] {
+): Step["output"] {
   const outputs = [...said].map(([version, turns]) => [version, turns[at] ?? []] as const);
   const texts = new Set(outputs.map(([, lines]) => lines.join("\n")));
   return texts.size === 1 ? new Map([[ALL, outputs[0]?.[1] ?? []]]) : new Map(outputs);

@@ -1,7 +1,7 @@
 import { kubectl } from "./kubectl.ts";
 
 /** What a person does with kubectl; throws when kubectl fails. */
-export async function person(
+export async function runKubectl(
   args: readonly string[],
   options: Parameters<typeof kubectl>[1] = {},
 ): Promise<string> {

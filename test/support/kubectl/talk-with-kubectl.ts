@@ -5,10 +5,10 @@ import {
   startEmbeddedCluster,
 } from "../../../simulator/src/embedded-cluster.ts";
 import { suiteSize } from "../runner/soak.ts";
-import { holdTalk } from "./hold-talk.ts";
+import { runSession } from "./hold-talk.ts";
 import { findKubectls, type KubectlProgram } from "./kubectl-programs.ts";
-import { outputFor, parseTalk, renderTalk, type Turn } from "./kubectl-talk.ts";
-import { type TalkFile, talksAbout } from "./talk-file.ts";
+import { outputFor, parseTranscript, renderTranscript, type Step } from "./kubectl-talk.ts";
+import { type TranscriptFile, transcriptsAbout } from "./talk-file.ts";
 
 /** Everything happens at once, but one thing after another. */
 const FAST = { podStartMs: 50, podStopMs: 20, jobRunMs: 50, backOffMs: 200, provisionMs: 20 };
@@ -21,8 +21,8 @@ const programs = findKubectls().slice(suiteSize({ sample: -1, soak: 0 }));
  * Holds the talks about a theme with the embedded cluster, side by side and with each kubectl: it must print what it
  * prints with the real cluster that they were recorded from.
  */
-export function talkWithKubectl(theme: string): void {
-  const talks = talksAbout(theme);
+export function testTranscripts(theme: string): void {
+  const talks = transcriptsAbout(theme);
   describe.concurrent(`kubectl on ${theme}`, () => {
     for (const program of programs) {
       // oxlint-disable-next-line vitest/valid-title -- one for each program
@@ -33,7 +33,7 @@ export function talkWithKubectl(theme: string): void {
   });
 }
 
-function holdAll(talks: readonly TalkFile[], program: KubectlProgram): void {
+function holdAll(talks: readonly TranscriptFile[], program: KubectlProgram): void {
   let cluster: EmbeddedCluster;
   const defects: unknown[] = [];
 
@@ -42,7 +42,7 @@ function holdAll(talks: readonly TalkFile[], program: KubectlProgram): void {
       folder: undefined,
       listen: { host: "127.0.0.1", port: 0 },
       pace: FAST,
-      onDefect: (error) => defects.push(error),
+      onInternalError: (error) => defects.push(error),
     });
   });
 
@@ -52,18 +52,18 @@ function holdAll(talks: readonly TalkFile[], program: KubectlProgram): void {
   });
 
   test.each(talks)("$name", async ({ name, path }) => {
-    const turns = parseTalk(readFileSync(path, "utf8"));
+    const turns = parseTranscript(readFileSync(path, "utf8"));
     const parties = { program, cluster, namespace: `talk-${name}`, names: NAMES };
-    const said = await holdTalk(turns, parties);
+    const said = await runSession(turns, parties);
     const { version } = program;
     const heard = turns.map((turn, at) => withOutput(turn, said[at] ?? []));
     const expected = turns.map((turn, at) =>
       withOutput(turn, outputFor(turn, { version, heard: said[at] ?? [] })),
     );
-    expect(renderTalk(heard)).toBe(renderTalk(expected));
+    expect(renderTranscript(heard)).toBe(renderTranscript(expected));
   });
 }
 
-function withOutput(turn: Turn, lines: readonly string[]): Turn {
+function withOutput(turn: Step, lines: readonly string[]): Step {
   return { ...turn, output: new Map([["", lines]]) };
 }

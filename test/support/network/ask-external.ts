@@ -1,19 +1,19 @@
 import {
-  createExternal,
+  classifyError,
+  createExternalClient,
   type ExternalOptions,
   fetchVersion,
-  nameFault,
 } from "../../../src/adapters/external/client.ts";
 import { checkExternalHost } from "../../../src/core/config/values/network.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import type { ExternalAnswer } from "../../../src/core/rollout/versions/external.ts";
+import type { ExternalResult } from "../../../src/core/rollout/versions/external.ts";
 import { secretData, type VersionServer } from "./version-server.ts";
 
 const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co";
 export const SERVER_PASSWORD = "s3cr3t";
 
 /** What is said of a question; the rest of it is right. */
-export interface Asking extends Partial<ExternalOptions> {
+export interface RequestOptions extends Partial<ExternalOptions> {
   readonly kind?: string;
   /** Of the Secret, in place of those that are right. */
   readonly keys?: Readonly<Record<string, string>>;
@@ -23,12 +23,12 @@ export interface Asking extends Partial<ExternalOptions> {
 }
 
 /** Asks the server with a Secret that is right, but for what is said. */
-export async function askServer(
+export async function queryServer(
   server: VersionServer,
-  asking: Asking = {},
-): Promise<ExternalAnswer> {
+  asking: RequestOptions = {},
+): Promise<ExternalResult> {
   const { kind = ELASTICSEARCH, keys, host = "127.0.0.1", signal, ...options } = asking;
-  const external = createExternal({
+  const external = createExternalClient({
     findServer: async () => "https://192.0.2.80:6443",
     ...options,
   });
@@ -65,12 +65,12 @@ export async function fetchNamed({ ca, port }: VersionServer, name: string): Pro
     const answer = await fetchVersion(access, endpoint, addresses, signal);
     return answer.kind === "version" ? answer.version : faultOf(answer);
   } catch (error) {
-    return nameFault(error) ?? String(error);
+    return classifyError(error) ?? String(error);
   }
 }
 
 /** Under a name that leads to these addresses. */
-export function named(...addresses: readonly string[]): Asking {
+export function named(...addresses: readonly string[]): RequestOptions {
   return {
     host: "es.example",
     allow: ["es.example"],
@@ -79,6 +79,6 @@ export function named(...addresses: readonly string[]): Asking {
   };
 }
 
-function faultOf(answer: ExternalAnswer): string {
+function faultOf(answer: ExternalResult): string {
   return answer.kind === "unreachable" ? answer.fault : answer.kind;
 }

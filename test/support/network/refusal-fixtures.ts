@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { translateRefusal } from "../../../src/adapters/kubernetes/http/api-errors.ts";
+import { translateApiError } from "../../../src/adapters/kubernetes/http/api-errors.ts";
 import type { ClusterError } from "../../../src/core/base/errors.ts";
 import { isJsonObject, type JsonObject, numberAt, textAt } from "../../../src/core/object/json.ts";
 
 /** An answer of kube-apiserver 1.34, as it came. */
-export interface RefusalFixture {
+export interface ApiErrorFixture {
   readonly status: number;
   /** The header. */
   readonly retryAfter: string | undefined;
@@ -14,7 +14,7 @@ export interface RefusalFixture {
 
 const FOLDER = join(import.meta.dirname, "../../fixtures/refusals");
 
-export function readRefusal(name: string): RefusalFixture {
+export function readApiError(name: string): ApiErrorFixture {
   const fixture: unknown = JSON.parse(readFileSync(join(FOLDER, `${name}.json`), "utf8"));
   if (!isJsonObject(fixture)) throw new Error(`${name} is no fixture`);
   const { body } = fixture;
@@ -25,15 +25,15 @@ export function readRefusal(name: string): RefusalFixture {
   };
 }
 
-export function everyRefusal(): readonly RefusalFixture[] {
-  return readdirSync(FOLDER).map((file) => readRefusal(file.replace(".json", "")));
+export function allApiErrors(): readonly ApiErrorFixture[] {
+  return readdirSync(FOLDER).map((file) => readApiError(file.replace(".json", "")));
 }
 
 /** The refusal as the product understands it, said of an object `X/ns/a`. */
 export function translate(
-  { status, body, retryAfter }: RefusalFixture,
+  { status, body, retryAfter }: ApiErrorFixture,
   { isSecret }: { readonly isSecret: boolean },
 ): ClusterError {
   const retryAfterMs = retryAfter === undefined ? undefined : Number(retryAfter) * 1_000;
-  return translateRefusal({ status, body, retryAfterMs }, { what: "X/ns/a", isSecret });
+  return translateApiError({ status, body, retryAfterMs }, { what: "X/ns/a", isSecret });
 }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { onTestFinished } from "vitest";
 import { CredentialCache } from "../../../src/adapters/kubernetes/credentials/cache.ts";
-import { HttpClient } from "../../../src/adapters/kubernetes/http/client.ts";
+import { ApiClient } from "../../../src/adapters/kubernetes/http/client.ts";
 
 /** A plain HTTP server that answers as a test says, for what a real API server will not do on demand. */
 export interface ScriptedApi {
@@ -10,7 +10,7 @@ export interface ScriptedApi {
   /** `METHOD path` of each request so far. */
   readonly requests: readonly string[];
   /** A client for it, closed with it when the test ends. */
-  readonly client: HttpClient;
+  readonly client: ApiClient;
   /** How often credentials were loaded. */
   loads(): number;
 }
@@ -31,7 +31,7 @@ export async function startScriptedApi(answer: Answer): Promise<ScriptedApi> {
     const headers = { authorization: `Bearer token-${loads}` };
     return { server: url, tls: {}, headers, proxyUrl: undefined };
   });
-  const client = new HttpClient({ credentials, userAgent: "lockstep/test", concurrency: 4 });
+  const client = new ApiClient({ credentials, userAgent: "lockstep/test", concurrency: 4 });
   onTestFinished(async () => {
     await client.close();
     server.closeAllConnections();
@@ -43,13 +43,13 @@ export async function startScriptedApi(answer: Answer): Promise<ScriptedApi> {
 /** Answers with JSON. */
 export function sendJson(
   response: ServerResponse,
-  { status = 200, body, headers = {} }: JsonAnswer,
+  { status = 200, body, headers = {} }: JsonResponse,
 ): void {
   response.writeHead(status, { "content-type": "application/json", ...headers });
   response.end(JSON.stringify(body));
 }
 
-export interface JsonAnswer {
+export interface JsonResponse {
   readonly status?: number;
   readonly body: object;
   readonly headers?: Readonly<Record<string, string>>;

@@ -27,7 +27,7 @@ export async function startVersionServer(): Promise<VersionServer> {
   const key = await readFile(keyFile, "utf8");
   await rm(folder, { recursive: true });
   const requests: string[] = [];
-  const state: { handle: Handle } = { handle: saysStatus(404) };
+  const state: { handle: Handle } = { handle: respondWithStatus(404) };
   const server = createServer({ cert: ca, key }, (request, response) => {
     requests.push(`${request.url} ${request.headers.authorization}`);
     state.handle(request, response);
@@ -58,18 +58,21 @@ export async function startVersionServer(): Promise<VersionServer> {
 }
 
 /** As Elasticsearch answers at its root. */
-export function saysVersion(version: string): Handle {
-  return saysJson({ cluster_name: "outside", version: { number: version } });
+export function respondWithVersion(version: string): Handle {
+  return respondWithJson({ cluster_name: "outside", version: { number: version } });
 }
 
-export function saysJson(body: JsonObject): Handle {
+export function respondWithJson(body: JsonObject): Handle {
   return (_request, response) => {
     response.setHeader("content-type", "application/json");
     response.end(JSON.stringify(body));
   };
 }
 
-export function saysStatus(status: number, headers: Readonly<Record<string, string>> = {}): Handle {
+export function respondWithStatus(
+  status: number,
+  headers: Readonly<Record<string, string>> = {},
+): Handle {
   return (_request, response) => {
     response.writeHead(status, headers).end("{}");
   };

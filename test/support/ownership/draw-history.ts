@@ -40,7 +40,7 @@ interface Chance {
   pick<Item>(items: readonly Item[]): Item;
 }
 
-interface Ground {
+interface DrawContext {
   readonly chance: Chance;
   /** What may be written, with the values to choose from. */
   readonly fields: readonly DrawnField[];
@@ -56,7 +56,7 @@ interface DrawnField {
   readonly removal?: JsonObject;
 }
 
-function drawWrite({ chance, fields, isDeployment }: Ground, person: string): DrawnWrite {
+function drawWrite({ chance, fields, isDeployment }: DrawContext, person: string): DrawnWrite {
   const dice = chance.below(100);
   if (dice < 2) return { kind: "reset", by: person };
   if (isDeployment && dice < 10) return { kind: "scale", by: person, replicas: chance.below(4) };

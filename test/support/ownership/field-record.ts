@@ -53,7 +53,7 @@ export function noteWrite(
  * What is wrong with the names of a drift; empty when each is right or nobody is named. Who is `recorded` has changed the value
  * last; of those who are named as `shared` one has. Who asked for a value that stood there already has not written it.
  */
-export function judgeNames(record: FieldRecord, drift: DriftStatus): readonly string[] {
+export function checkAttribution(record: FieldRecord, drift: DriftStatus): readonly string[] {
   // Who owns a field beside us is read off the entries themselves: nobody is said to have written anything.
   const isOwnership = drift.class === "coowned" || drift.class === "legacy";
   if (drift.attribution === "unknown" || isOwnership) return [];

@@ -16,7 +16,7 @@ export interface Write {
 }
 
 /** What became of an object, or the message of the refusal of its last write. */
-export function playWrites(
+export function runWrites(
   resource: TrackedResource,
   writes: readonly Write[],
 ): { readonly object: JsonObject; readonly refusal: StatusError | undefined } {
@@ -34,13 +34,13 @@ export function playWrites(
   return { object: live ?? {}, refusal };
 }
 
-interface Scene {
+interface WriteContext {
   readonly live: JsonObject | undefined;
   readonly resource: TrackedResource;
   readonly now: number;
 }
 
-function carryOut(write: Write, { live, resource, now }: Scene): JsonObject {
+function carryOut(write: Write, { live, resource, now }: WriteContext): JsonObject {
   const { by: manager, subresource = "", force = false } = write;
   const group = resource.group === "" ? "" : `${resource.group}/`;
   const identity = {

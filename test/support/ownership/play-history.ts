@@ -7,7 +7,7 @@ import { type FieldRecord, noteWrite, openRecord } from "./field-record.ts";
 const RACE_CODES = [409, 422, 400];
 
 /** Plays the writes of a history one after the other on an object that is there, and records who wrote what. */
-export async function playHistory(
+export async function runHistory(
   { writes }: DrawnHistory,
   target: Target,
   client: KubeClient,
@@ -15,7 +15,7 @@ export async function playHistory(
   let live = await client.get(target);
   const record = openRecord(live);
   for (const write of writes) {
-    const asked = askedOf(write, live);
+    const asked = requestBodyOf(write, live);
     try {
       await send({ write, asked, target, live }, client);
     } catch (error) {
@@ -28,7 +28,7 @@ export async function playHistory(
 }
 
 /** What the body of the write says, without what it takes away. */
-function askedOf(write: DrawnWrite, live: JsonObject): JsonObject {
+function requestBodyOf(write: DrawnWrite, live: JsonObject): JsonObject {
   switch (write.kind) {
     case "merge":
     case "put":

@@ -1,9 +1,9 @@
 import type { Manifest } from "../../../src/core/manifest/manifest.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import { es, kb } from "../rollout/elastic-pair.ts";
-import { type Answers, decide } from "./decide.ts";
+import { decide, type QueryResults } from "./decide.ts";
 import { long, manifest, short, type WrittenBody } from "./graph-builders.ts";
-import { lookOf, OLD, runningAt, type WrittenLook } from "./look-builder.ts";
+import { OLD, runningAt, snapshotOf, type WrittenSnapshot } from "./look-builder.ts";
 
 export const ES = "Elasticsearch/shop/es";
 export const KB = "Kibana/shop/kb";
@@ -24,7 +24,10 @@ interface Parts {
  * One commit lowers Elasticsearch, which waits for Kibana by (L); Kibana comes after a new object, and that one wants
  * Elasticsearch in a range that it is above.
  */
-export function circle(parts: Parts = {}, look: Partial<WrittenLook> = {}): WrittenLook {
+export function circle(
+  parts: Parts = {},
+  snapshot: Partial<WrittenSnapshot> = {},
+): WrittenSnapshot {
   return {
     git: [
       es("9.1.0"),
@@ -35,7 +38,7 @@ export function circle(parts: Parts = {}, look: Partial<WrittenLook> = {}): Writ
     before: [es("9.4.0"), kb("9.4.0"), settings("old")],
     live: RUNNING,
     absent: [NEW_ONE],
-    ...look,
+    ...snapshot,
   };
 }
 
@@ -56,10 +59,10 @@ function others(
   ];
 }
 
-function lookWith(
+function snapshotWith(
   after: string,
   { was, is }: { readonly was: readonly [string, string]; readonly is: readonly [string, string] },
-): WrittenLook {
+): WrittenSnapshot {
   const before = others(...was);
   return {
     git: [es("9.1.0"), kb("9.1.0", { after: long(after) }), ...others(...is, { after: RANGE })],
@@ -69,18 +72,21 @@ function lookWith(
 }
 
 /** Kibana comes after another Elasticsearch, which is lowered as well and has a Kibana of its own, at 9.0.0 so far. */
-export function beside(other: string): WrittenLook {
-  return lookWith("Elasticsearch/shop/es2", { was: ["9.2.0", "9.0.0"], is: ["9.1.0", other] });
+export function beside(other: string): WrittenSnapshot {
+  return snapshotWith("Elasticsearch/shop/es2", { was: ["9.2.0", "9.0.0"], is: ["9.1.0", other] });
 }
 
 /** Kibana comes after another one, which rises with its own Elasticsearch, and that one comes after the first. */
-export function rising(): WrittenLook {
-  return lookWith("Kibana/shop/kb2", { was: ["9.0.0", "9.0.0"], is: ["9.2.0", "9.2.0"] });
+export function rising(): WrittenSnapshot {
+  return snapshotWith("Kibana/shop/kb2", { was: ["9.0.0", "9.0.0"], is: ["9.2.0", "9.2.0"] });
 }
 
 /** Who is told what, orphans too. */
-export function told(look: WrittenLook, answers: Answers = {}): ReadonlyMap<string, string> {
-  const { objects, orphans } = decide(lookOf(look), answers).plan;
+export function told(
+  snapshot: WrittenSnapshot,
+  answers: QueryResults = {},
+): ReadonlyMap<string, string> {
+  const { objects, orphans } = decide(snapshotOf(snapshot), answers).plan;
   const found = [
     ...objects.flatMap(({ conditions, ref }) =>
       conditions.flatMap(({ message, type }) => (type === "Deadlock" ? [{ ref, message }] : [])),

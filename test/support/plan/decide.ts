@@ -2,47 +2,47 @@ import { deepStrictEqual } from "node:assert";
 import { dequal } from "dequal";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
-import type { Sighting } from "../../../src/core/object/sighting.ts";
+import type { Observation } from "../../../src/core/object/sighting.ts";
 import { PlanState } from "../../../src/core/plan/incremental/state.ts";
 import type {
-  DryRunAnswer,
+  DryRunResult,
   FoundDependents,
   ListedPods,
-  Look,
-  ProbeAnswer,
+  ProbeResult,
+  Snapshot,
 } from "../../../src/core/plan/model/look.ts";
-import type { Plan, Question } from "../../../src/core/plan/model/plan.ts";
+import type { Plan, Query } from "../../../src/core/plan/model/plan.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
-import { type ExternalReading, externalKey } from "../../../src/core/rollout/versions/external.ts";
+import { type ExternalStatus, externalKey } from "../../../src/core/rollout/versions/external.ts";
 import { applyObject } from "../agent/server-side-apply.ts";
 import { planPass, planWith } from "./full-pass.ts";
 import { keyOf, readingOf } from "./look-builder.ts";
 import { findChangedKeys } from "./look-changes.ts";
-import { briefQuestion, planLines } from "./plan-lines.ts";
+import { briefQuery, planLines } from "./plan-lines.ts";
 
 /** What a cluster answers; without a word for it: as a server without webhooks does. */
-export interface Answers {
+export interface QueryResults {
   /** What a GET finds, beside what the look shows already. */
   readonly live?: readonly JsonObject[];
   /** What a fresh read of a rollout finds, where it is not what the cache shows. */
   readonly fresh?: readonly JsonObject[];
   /** By the question's line (`ask preflight ConfigMap/shop/a`): the code with which a dry run is refused. */
   readonly refuse?: Readonly<Record<string, string>>;
-  readonly probe?: ProbeAnswer;
+  readonly probe?: ProbeResult;
   readonly pods?: ListedPods;
   /** The object at another API version. */
-  readonly atVersion?: Sighting;
+  readonly atVersion?: Observation;
   /** What the other stacks have when they are asked. */
-  readonly siblings?: Look["siblings"];
+  readonly siblings?: Snapshot["siblings"];
   /** What lists of the whole cluster show of those that may depend on an object. */
   readonly dependents?: FoundDependents;
   /** What a target outside the cluster answers, and with which version of its Secret it was asked. */
-  readonly external?: Omit<ExternalReading, "source">;
+  readonly external?: Omit<ExternalStatus, "source">;
 }
 
 export interface Decided {
   readonly plan: Plan;
-  readonly look: Look;
+  readonly snapshot: Snapshot;
   /** Every question of every round, sorted. */
   readonly asked: readonly string[];
   readonly lines: readonly string[];
@@ -52,125 +52,137 @@ export interface Decided {
 const ROUNDS_MAX = 12;
 
 /** Decides, answers what is asked, and decides again until nothing is asked any more: a pass without its writes. */
-export function decide(look: Look, answers: Answers = {}, replan = checkedPlanner()): Decided {
+export function decide(
+  snapshot: Snapshot,
+  answers: QueryResults = {},
+  replan = checkedPlanner(),
+): Decided {
   const asked: string[] = [];
-  let present = look;
+  let present = snapshot;
   let plan = replan(present);
-  for (let round = 0; plan.questions.length > 0 && round < ROUNDS_MAX; round += 1) {
-    asked.push(...plan.questions.map(briefQuestion));
-    present = plan.questions.reduce((known, question) => answer(known, question, answers), present);
+  for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
+    asked.push(...plan.queries.map(briefQuery));
+    present = plan.queries.reduce((known, query) => answer(known, query, answers), present);
     plan = replan(present);
   }
-  return { plan, look: present, asked: asked.toSorted(), lines: planLines(plan) };
+  return { plan, snapshot: present, asked: asked.toSorted(), lines: planLines(plan) };
 }
 
-function answer(look: Look, question: Question, answers: Answers): Look {
-  if ("key" in question) return answerKeyed(look, question, answers);
-  const key = objectKey(question.ref.id);
-  switch (question.ask) {
+function answer(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+  if ("key" in query) return answerKeyed(snapshot, query, answers);
+  const key = objectKey(query.ref.id);
+  switch (query.ask) {
     case "object":
-      return answerObject(look, question, answers);
+      return answerObject(snapshot, query, answers);
     case "dependents":
-      return answerDependents(look, key, answers);
+      return answerDependents(snapshot, key, answers);
     case "siblings":
-      return answerSiblings(look, question, answers);
+      return answerSiblings(snapshot, query, answers);
     case "rollout":
-      return answerRollout(look, question, answers);
+      return answerRollout(snapshot, query, answers);
     case "external":
-      return answerExternal(look, externalKey(question), answers);
+      return answerExternal(snapshot, externalKey(query), answers);
     case "source":
-      return answerSource(look, question, answers);
+      return answerSource(snapshot, query, answers);
     case "stacks":
-      return { ...look, stackWaits: [] };
+      return { ...snapshot, stackWaits: [] };
     case "manifest-at":
-      return loseCommit(look, key, question.commit);
+      return loseCommit(snapshot, key, query.commit);
   }
 }
 
 function answerKeyed(
-  look: Look,
-  question: Extract<Question, { readonly ask: "dry-run" | "probe" | "at-version" | "pods" }>,
-  answers: Answers,
-): Look {
-  if (question.ask === "pods") {
-    return { ...look, pods: new Map(look.pods).set(question.key, answers.pods ?? []) };
+  snapshot: Snapshot,
+  query: Extract<Query, { readonly ask: "dry-run" | "probe" | "at-version" | "pods" }>,
+  answers: QueryResults,
+): Snapshot {
+  if (query.ask === "pods") {
+    return { ...snapshot, pods: new Map(snapshot.pods).set(query.key, answers.pods ?? []) };
   }
-  if (question.ask === "at-version") return answerVersion(look, question.key, answers);
-  if (question.ask === "probe") return answerProbe(look, question, answers);
-  const given = dryRun(look, question, answers);
-  return { ...look, dryRuns: new Map([...look.dryRuns, [question.key, given]]) };
+  if (query.ask === "at-version") return answerVersion(snapshot, query.key, answers);
+  if (query.ask === "probe") return answerProbe(snapshot, query, answers);
+  const given = dryRun(snapshot, query, answers);
+  return { ...snapshot, dryRuns: new Map([...snapshot.dryRuns, [query.key, given]]) };
 }
 
 function answerProbe(
-  look: Look,
-  { key, body }: Extract<Question, { readonly ask: "probe" }>,
-  { probe }: Answers,
-): Look {
+  snapshot: Snapshot,
+  { key, body }: Extract<Query, { readonly ask: "probe" }>,
+  { probe }: QueryResults,
+): Snapshot {
   const given = probe ?? { kind: "clean", object: body };
-  return { ...look, probes: new Map([...look.probes, [key, given]]) };
+  return { ...snapshot, probes: new Map([...snapshot.probes, [key, given]]) };
 }
 
-function answerSource(look: Look, question: Question, answers: Answers): Look {
-  const { sources } = look;
-  if (sources === undefined) return look;
-  const key = objectKey(question.ref.id);
+function answerSource(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+  const { sources } = snapshot;
+  if (sources === undefined) return snapshot;
+  const key = objectKey(query.ref.id);
   const found = answers.live?.find((object) => keyOf(object) === key);
-  const sighting = found === undefined ? ABSENT : ({ kind: "present", object: found } as const);
-  const read = new Map([...sources.read, [key, { isFresh: true, sighting } as const]]);
-  return { ...look, sources: { ...sources, read } };
+  const observation = found === undefined ? ABSENT : ({ kind: "present", object: found } as const);
+  const read = new Map([...sources.read, [key, { isFresh: true, observation } as const]]);
+  return { ...snapshot, sources: { ...sources, read } };
 }
 
-function loseCommit(look: Look, key: ObjectKey, commit: string): Look {
-  return { ...look, earlier: new Map([...look.earlier, [`${key}\n${commit}`, "lost"]]) };
+function loseCommit(snapshot: Snapshot, key: ObjectKey, commit: string): Snapshot {
+  return { ...snapshot, earlier: new Map([...snapshot.earlier, [`${key}\n${commit}`, "lost"]]) };
 }
 
-function answerVersion(look: Look, key: string, { atVersion }: Answers): Look {
+function answerVersion(snapshot: Snapshot, key: string, { atVersion }: QueryResults): Snapshot {
   const given = atVersion ?? { kind: "not-served" };
-  return { ...look, versions: new Map([...look.versions, [key, given]]) };
+  return { ...snapshot, versions: new Map([...snapshot.versions, [key, given]]) };
 }
 
-function answerExternal(look: Look, key: string, { external = UNPOLLED }: Answers): Look {
+function answerExternal(
+  snapshot: Snapshot,
+  key: string,
+  { external = UNPOLLED }: QueryResults,
+): Snapshot {
   const given = { ...external, source: "fresh" } as const;
-  return { ...look, external: new Map([...look.external, [key, given]]) };
+  return { ...snapshot, external: new Map([...snapshot.external, [key, given]]) };
 }
 
-function answerDependents(look: Look, key: ObjectKey, { dependents }: Answers): Look {
+function answerDependents(
+  snapshot: Snapshot,
+  key: ObjectKey,
+  { dependents }: QueryResults,
+): Snapshot {
   const found = dependents ?? { objects: [], unseen: [] };
-  return { ...look, dependents: new Map([...look.dependents, [key, found]]) };
+  return { ...snapshot, dependents: new Map([...snapshot.dependents, [key, found]]) };
 }
 
-function answerSiblings(look: Look, question: Question, answers: Answers): Look {
-  const heard = { atMs: look.nowMs, isNow: true };
+function answerSiblings(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+  const heard = { atMs: snapshot.nowMs, isFromThisPass: true };
   return {
-    ...look,
-    heard: new Map([...look.heard, [objectKey(question.ref.id), heard]]),
-    siblings: answers.siblings ?? look.siblings,
+    ...snapshot,
+    heard: new Map([...snapshot.heard, [objectKey(query.ref.id), heard]]),
+    siblings: answers.siblings ?? snapshot.siblings,
   };
 }
 
-function answerObject(look: Look, question: Question, answers: Answers): Look {
-  const key = objectKey(question.ref.id);
+function answerObject(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+  const key = objectKey(query.ref.id);
   const found = answers.live?.find((object) => keyOf(object) === key);
-  const sighting = found === undefined ? ABSENT : ({ kind: "present", object: found } as const);
+  const observation = found === undefined ? ABSENT : ({ kind: "present", object: found } as const);
   return {
-    ...look,
-    sightings: new Map([...look.sightings, [key, sighting]]),
-    freshlySeen: new Set([...look.freshlySeen, key]),
+    ...snapshot,
+    observations: new Map([...snapshot.observations, [key, observation]]),
+    freshlyRead: new Set([...snapshot.freshlyRead, key]),
   };
 }
 
-function answerRollout(look: Look, question: Question, answers: Answers): Look {
-  const key = objectKey(question.ref.id);
-  const cached = look.sightings.get(key);
+function answerRollout(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+  const key = objectKey(query.ref.id);
+  const cached = snapshot.observations.get(key);
   const found =
     answers.fresh?.find((object) => keyOf(object) === key) ??
     (cached?.kind === "present" ? cached.object : undefined);
-  if (found === undefined) return look;
+  if (found === undefined) return snapshot;
   return {
-    ...look,
-    sightings: new Map([...look.sightings, [key, { kind: "present", object: found }]]),
-    readings: new Map([...look.readings, [key, readingOf(found, "fresh")]]),
-    freshlySeen: new Set([...look.freshlySeen, key]),
+    ...snapshot,
+    observations: new Map([...snapshot.observations, [key, { kind: "present", object: found }]]),
+    readings: new Map([...snapshot.readings, [key, readingOf(found, "fresh")]]),
+    freshlyRead: new Set([...snapshot.freshlyRead, key]),
   };
 }
 
@@ -179,40 +191,40 @@ const UNPOLLED = { answer: { kind: "unpolled" }, secretVersion: "" } as const;
 const ABSENT = { kind: "absent" } as const;
 
 function dryRun(
-  look: Look,
-  question: Extract<Question, { readonly ask: "dry-run" }>,
-  answers: Answers,
-): DryRunAnswer {
-  const code = answers.refuse?.[briefQuestion(question)];
+  snapshot: Snapshot,
+  query: Extract<Query, { readonly ask: "dry-run" }>,
+  answers: QueryResults,
+): DryRunResult {
+  const code = answers.refuse?.[briefQuery(query)];
   if (code !== undefined) {
     const refusal = { code, message: `${code} by the test`, retry: "after-change" } as const;
     return { kind: "refused", refusal };
   }
-  const sighting = look.sightings.get(objectKey(question.ref.id));
-  const live = sighting?.kind === "present" ? sighting.object : undefined;
-  return { kind: "accepted", object: applyObject(live, question.body, look.rules.manager) };
+  const observation = snapshot.observations.get(objectKey(query.ref.id));
+  const live = observation?.kind === "present" ? observation.object : undefined;
+  return { kind: "accepted", object: applyObject(live, query.body, snapshot.rules.manager) };
 }
 
 /** Plans a series of snapshots incrementally, and throws if a plan differs from a full one. */
-export function checkedPlanner(): (look: Look) => Plan {
+export function checkedPlanner(): (snapshot: Snapshot) => Plan {
   const planner = new Planner();
-  let before: Look | undefined;
-  return (look) => {
+  let before: Snapshot | undefined;
+  return (snapshot) => {
     const plan = planWith(
       planner,
-      look,
-      before === undefined ? "all" : findChangedKeys(before, look),
+      snapshot,
+      before === undefined ? "all" : findChangedKeys(before, snapshot),
     );
-    const full = before === undefined ? plan : planPass(look);
+    const full = before === undefined ? plan : planPass(snapshot);
     if (!dequal(plan, full)) deepStrictEqual(plan, full);
-    before = look;
+    before = snapshot;
     return plan;
   };
 }
 
 /** The plan context with every object described, and none decided. */
-export function worldOf(look: Look) {
-  const state = new PlanState(look);
-  Array.from(state.observe(look, []));
-  return state.world;
+export function contextOf(snapshot: Snapshot) {
+  const state = new PlanState(snapshot);
+  Array.from(state.observe(snapshot, []));
+  return state.context;
 }

@@ -1,5 +1,5 @@
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
-import type { Scene } from "../random-states/draw-member.ts";
+import type { Scenario } from "../random-states/draw-member.ts";
 
 /** The ids of a dependent and its target. */
 export type DrawnEdge = readonly [dependent: string, target: string];
@@ -13,7 +13,7 @@ export interface DrawnAfter {
 }
 
 /** `undefined`: the object names none. */
-export function drawAfter({ dice, members, namespace }: Scene): DrawnAfter | undefined {
+export function drawAfter({ dice, members, namespace }: Scenario): DrawnAfter | undefined {
   if (!dice.chance(0.3)) return undefined;
   const [first, ...more] = [...members.keys()].filter((id) => id.includes(`/${namespace}/`));
   if (first === undefined) return undefined;

@@ -1,28 +1,28 @@
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import type { ObjectKey } from "../../../src/core/object/object-id.ts";
-import { learnChanges } from "../../../src/core/plan/memory.ts";
-import type { Look, ObjectMemory } from "../../../src/core/plan/model/look.ts";
+import { findHistoryUpdates } from "../../../src/core/plan/memory.ts";
+import type { ObjectHistory, Snapshot } from "../../../src/core/plan/model/look.ts";
 import type { Plan } from "../../../src/core/plan/model/plan.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import {
-  type PassRecord,
+  type PassResult,
   type PassSummary,
   StatusSummarizer,
   type StepResult,
 } from "../../../src/core/status/summary.ts";
 
 /** Plans every object from scratch. Equal input gives an equal plan. */
-export function planPass(look: Look): Plan {
-  return planWith(new Planner(), look, "all");
+export function planPass(snapshot: Snapshot): Plan {
+  return planWith(new Planner(), snapshot, "all");
 }
 
 /** Runs all steps of one plan. */
 export function planWith(
   planner: Planner,
-  look: Look,
+  snapshot: Snapshot,
   changed: ReadonlySet<ObjectKey> | "all",
 ): Plan {
-  const steps = planner.planInSteps(look, changed);
+  const steps = planner.planInSteps(snapshot, changed);
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
@@ -33,10 +33,10 @@ export function planWith(
 export function learnOutcomes(
   plan: Plan,
   outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
-  look: Look,
-): ReadonlyMap<ObjectKey, ObjectMemory> {
-  const memory = new Map(look.memory);
-  for (const [key, learned] of learnChanges(plan, outcomes, look)) {
+  snapshot: Snapshot,
+): ReadonlyMap<ObjectKey, ObjectHistory> {
+  const memory = new Map(snapshot.memory);
+  for (const [key, learned] of findHistoryUpdates(plan, outcomes, snapshot)) {
     if (learned === undefined) memory.delete(key);
     else memory.set(key, learned);
   }
@@ -44,6 +44,6 @@ export function learnOutcomes(
 }
 
 /** Summarizes every object from scratch. */
-export function summarizePass(record: PassRecord): PassSummary {
+export function summarizePass(record: PassResult): PassSummary {
   return new StatusSummarizer().summarize(record);
 }

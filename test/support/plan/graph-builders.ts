@@ -46,7 +46,7 @@ export function manifest(text: string, written: WrittenBody = {}): Manifest {
   const spec = written.spec === undefined ? {} : { spec: yaml(written.spec) };
   const rest = written.rest === undefined ? {} : yaml(written.rest);
   const body = { apiVersion, kind: id.kind, metadata, ...spec, ...rest };
-  return { id, apiVersion, body, place: { file: "stack.yaml", line: 1, column: 1 } };
+  return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
 
 /** The same as an object whose references are read. */

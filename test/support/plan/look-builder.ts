@@ -6,18 +6,18 @@ import type { Manifest } from "../../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { idOf } from "../../../src/core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
-import type { Sighting } from "../../../src/core/object/sighting.ts";
-import { buildIntent } from "../../../src/core/plan/desired/intent.ts";
+import type { Observation } from "../../../src/core/object/sighting.ts";
+import { buildDesiredObject } from "../../../src/core/plan/desired/intent.ts";
 import {
-  type Desired,
-  type Look,
+  type DesiredState,
   manifestAtKey,
-  NO_MEMORY,
-  type ObjectMemory,
-  type Sibling,
+  NO_HISTORY,
+  type ObjectHistory,
+  type OtherStack,
+  type Snapshot,
   type StackRules,
 } from "../../../src/core/plan/model/look.ts";
-import type { RolloutReading } from "../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../src/core/rollout/reading.ts";
 import { applyObject, withStatus } from "../agent/server-side-apply.ts";
 import { idFrom } from "./graph-builders.ts";
 
@@ -43,7 +43,7 @@ const RULES: StackRules = {
   allowSkip: true,
   skipLabels: [],
   isPreflighted: false,
-  offersRights: false,
+  proposesPermissions: false,
   progressDeadlineMs: 600_000,
   unknownVersion: "hold",
   allow: [],
@@ -70,7 +70,7 @@ export function rulesOf(more: Partial<StackRules> = {}): StackRules {
   return { ...RULES, ...more };
 }
 
-export interface WrittenLook {
+export interface WrittenSnapshot {
   /** What Git says at `NEW`, the commit in force. */
   readonly git: readonly Manifest[];
   /** What it said at `OLD`; without it that commit has not been asked for yet. */
@@ -84,27 +84,27 @@ export interface WrittenLook {
   /** Jobs as they were when they were deleted. */
   readonly gone?: readonly JsonObject[];
   /** Other sightings, from the cache. */
-  readonly seen?: Readonly<Record<string, Sighting>>;
+  readonly seen?: Readonly<Record<string, Observation>>;
   readonly rules?: Partial<StackRules>;
-  readonly memory?: ReadonlyMap<ObjectKey, ObjectMemory>;
+  readonly memory?: ReadonlyMap<ObjectKey, ObjectHistory>;
   readonly nowMs?: number;
   readonly unlisted?: Readonly<Record<string, string>>;
-  readonly unlistable?: Readonly<Record<string, string>>;
+  readonly listForbidden?: Readonly<Record<string, string>>;
   readonly unparsed?: readonly string[];
   /** Live autoscalers, whoever made them. */
   readonly autoscalers?: readonly JsonObject[];
   /** By namespace: why its autoscalers cannot be listed. */
   readonly unlistedAutoscalers?: Readonly<Record<string, string>>;
-  readonly siblings?: readonly Sibling[];
+  readonly siblings?: readonly OtherStack[];
   /** Objects of which the other stacks were asked in an earlier pass, and when. */
   readonly heard?: Readonly<Record<string, number>>;
   readonly confirmedPrune?: string;
-  readonly external?: Look["external"];
+  readonly external?: Snapshot["external"];
   readonly isSuspended?: boolean;
 }
 
 /** One look. Objects that are neither live nor absent nor seen have not been looked at. */
-export function lookOf(written: WrittenLook): Look {
+export function snapshotOf(written: WrittenSnapshot): Snapshot {
   const rules = rulesOf(written.rules);
   const live = written.live ?? [];
   const fresh = new Set((written.fresh ?? []).map(keyFrom));
@@ -116,7 +116,7 @@ export function lookOf(written: WrittenLook): Look {
     digest,
     memos: new Memos(),
     desired: desiredOf(written.git),
-    sightings: new Map<ObjectKey, Sighting>([
+    observations: new Map<ObjectKey, Observation>([
       ...present.map(([key, object]) => [key, { kind: "present", object }] as const),
       ...absent.map((key) => [key, { kind: "absent" }] as const),
       ...Object.entries(written.seen ?? {}).map(([id, each]) => [keyFrom(id), each] as const),
@@ -128,22 +128,22 @@ export function lookOf(written: WrittenLook): Look {
     ),
     ...besidesOf(written),
     dependents: new Map(),
-    freshlySeen: new Set([...absent, ...fresh]),
+    freshlyRead: new Set([...absent, ...fresh]),
     earlier: earlierOf(written),
     dryRuns: new Map(),
     probes: new Map(),
     versions: new Map(),
-    memory: written.memory ?? new Map<ObjectKey, ObjectMemory>(),
+    memory: written.memory ?? new Map<ObjectKey, ObjectHistory>(),
   };
 }
 
 /** What a look knows beside of the stack's own objects. */
 function besidesOf(
-  written: WrittenLook,
+  written: WrittenSnapshot,
 ): Pick<
-  Look,
+  Snapshot,
   | "unlisted"
-  | "unlistable"
+  | "listForbidden"
   | "unparsed"
   | "autoscalers"
   | "siblings"
@@ -155,8 +155,10 @@ function besidesOf(
   const heard = Object.entries(written.heard ?? {});
   return {
     unlisted: new Map(Object.entries(written.unlisted ?? {})),
-    unlistable: new Map(Object.entries(written.unlistable ?? {})),
-    heard: new Map(heard.map(([id, atMs]) => [keyFrom(id), { atMs, isNow: false }] as const)),
+    listForbidden: new Map(Object.entries(written.listForbidden ?? {})),
+    heard: new Map(
+      heard.map(([id, atMs]) => [keyFrom(id), { atMs, isFromThisPass: false }] as const),
+    ),
     unparsed: written.unparsed ?? [],
     autoscalers: {
       live: written.autoscalers ?? [],
@@ -170,7 +172,7 @@ function besidesOf(
 }
 
 /** A revision with its graph, in the given order. */
-export function desiredOf(manifests: readonly Manifest[], revision = NEW): Desired {
+export function desiredOf(manifests: readonly Manifest[], revision = NEW): DesiredState {
   return {
     revision,
     manifests,
@@ -180,10 +182,10 @@ export function desiredOf(manifests: readonly Manifest[], revision = NEW): Desir
 
 /** Memory of some objects, by id. */
 export function memoryOf(
-  written: Readonly<Record<string, Partial<ObjectMemory>>>,
-): ReadonlyMap<ObjectKey, ObjectMemory> {
+  written: Readonly<Record<string, Partial<ObjectHistory>>>,
+): ReadonlyMap<ObjectKey, ObjectHistory> {
   return new Map(
-    Object.entries(written).map(([id, each]) => [keyFrom(id), { ...NO_MEMORY, ...each }]),
+    Object.entries(written).map(([id, each]) => [keyFrom(id), { ...NO_HISTORY, ...each }]),
   );
 }
 
@@ -194,7 +196,7 @@ export function appliedAt(
   written: { readonly onto?: JsonObject; readonly rules?: Partial<StackRules> } = {},
 ): JsonObject {
   const rules = rulesOf(written.rules);
-  const { body } = buildIntent(manifest, { rules, revision, digest, memos: new Memos() });
+  const { body } = buildDesiredObject(manifest, { rules, revision, digest, memos: new Memos() });
   return applyObject(written.onto, body, rules.manager);
 }
 
@@ -206,8 +208,12 @@ export function runningAt(manifest: Manifest, revision: string, version: string)
 
 /** The hash of the intent of a manifest of `shop`. */
 export function hashOf(manifest: Manifest): string {
-  return buildIntent(manifest, { rules: rulesOf(), revision: NEW, digest, memos: new Memos() })
-    .hash;
+  return buildDesiredObject(manifest, {
+    rules: rulesOf(),
+    revision: NEW,
+    digest,
+    memos: new Memos(),
+  }).hash;
 }
 
 export function keyFrom(id: string): ObjectKey {
@@ -218,14 +224,14 @@ export function keyOf(object: JsonObject): ObjectKey {
   return objectKey(idOf(object));
 }
 
-export function readingOf(object: JsonObject, source: "cache" | "fresh"): RolloutReading {
+export function readingOf(object: JsonObject, source: "cache" | "fresh"): RolloutStatus {
   const { group } = idOf(object);
   const isObserved = group === "apps" || group.endsWith(".k8s.elastic.co");
   const facts = { hasStatusSubresource: isObserved, declaresObservedGeneration: isObserved };
   return { object, pods: [], replicaSets: [], facts, readAtMs: NOW_MS, source };
 }
 
-function earlierOf({ git, before = [] }: WrittenLook): Look["earlier"] {
+function earlierOf({ git, before = [] }: WrittenSnapshot): Snapshot["earlier"] {
   if (typeof before === "string") {
     return new Map(git.map(({ id }) => [manifestAtKey(objectKey(id), OLD), before]));
   }

@@ -1,11 +1,11 @@
 import type { ObjectKey } from "../../../src/core/object/object-id.ts";
 import { findDifferentKeys } from "../../../src/core/plan/incremental/entries.ts";
 import { subjectOf } from "../../../src/core/plan/incremental/reads.ts";
-import type { Look } from "../../../src/core/plan/model/look.ts";
+import type { Snapshot } from "../../../src/core/plan/model/look.ts";
 import { keyFrom } from "./look-builder.ts";
 
 /** The `changed` argument that the planner needs to get from one snapshot to another. */
-export function findChangedKeys(before: Look, after: Look): ReadonlySet<ObjectKey> {
+export function findChangedKeys(before: Snapshot, after: Snapshot): ReadonlySet<ObjectKey> {
   const known = keyedParts(before);
   const keys = keyedParts(after).flatMap((part, index) =>
     findDifferentKeys(known[index] ?? new Map<string, unknown>(), part),
@@ -15,10 +15,19 @@ export function findChangedKeys(before: Look, after: Look): ReadonlySet<ObjectKe
   return new Set(read.map((key) => keyFrom(subjectOf(key) ?? key)));
 }
 
-function keyedParts(look: Look): readonly ReadonlyMap<string, unknown>[] {
-  const { sightings, readings, members, gone, edits, freshlySeen, heard, dependents } = look;
-  const { memory, dryRuns, probes, versions, earlier, sources } = look;
-  const observed = [sightings, readings, members, gone, edits, sources?.followed, memory];
+function keyedParts(snapshot: Snapshot): readonly ReadonlyMap<string, unknown>[] {
+  const {
+    observations,
+    readings,
+    members,
+    gone,
+    edits,
+    freshlyRead: freshlySeen,
+    heard,
+    dependents,
+  } = snapshot;
+  const { memory, dryRuns, probes, versions, earlier, sources } = snapshot;
+  const observed = [observations, readings, members, gone, edits, sources?.followed, memory];
   const answers = [
     freshlySeen,
     heard,

@@ -1,10 +1,10 @@
 import type { Drift } from "../../../src/core/drift/drift.ts";
 import type { ObjectKey } from "../../../src/core/object/object-id.ts";
-import { NO_MEMORY } from "../../../src/core/plan/model/look.ts";
+import { NO_HISTORY } from "../../../src/core/plan/model/look.ts";
 import type { ObjectPlan, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
 import type { Blocker } from "../../../src/core/rollout/verdict.ts";
 import { emptyStatus } from "../../../src/core/status/empty-status.ts";
-import type { PassRecord, StepResult } from "../../../src/core/status/summary.ts";
+import type { PassResult, StepResult } from "../../../src/core/status/summary.ts";
 import { idFrom } from "./graph-builders.ts";
 import { keyFrom, NEW } from "./look-builder.ts";
 
@@ -12,14 +12,14 @@ import { keyFrom, NEW } from "./look-builder.ts";
 export function planOf(...objects: readonly ObjectPlan[]): Plan {
   return {
     revision: NEW,
-    questions: [],
+    queries: [],
     objects,
     active: objects,
     forgotten: [],
     orphans: [],
     lints: [],
     outside: [],
-    lookAgainAtMs: undefined,
+    requeueAtMs: undefined,
   };
 }
 
@@ -42,12 +42,12 @@ export function objectPlan(id: string, written: Partial<ObjectPlan> = {}): Objec
     skip: undefined,
     step: undefined,
     answer: undefined,
-    takesBack: [],
+    revertedChanges: [],
     left: new Map(),
-    waitsForLook: false,
-    isUnsettled: false,
-    lookAgainAtMs: undefined,
-    learned: NO_MEMORY,
+    waitsForNextPass: false,
+    isDriftUnknown: false,
+    requeueAtMs: undefined,
+    nextHistory: NO_HISTORY,
     ...written,
   };
 }
@@ -60,13 +60,13 @@ export function writeStep(id: string, written: Partial<WriteStep> = {}): WriteSt
     kind,
     metadata: { name, namespace, uid: `uid-${name}`, resourceVersion: "1" },
   };
-  const intent = { apiVersion: "v1", kind, metadata: { name, namespace } };
+  const desired = { apiVersion: "v1", kind, metadata: { name, namespace } };
   return {
     ref: { id: idFrom(id), apiVersion: "v1" },
     why: "change",
-    intent,
-    expected: intent,
-    intentHash: "hash",
+    desired,
+    expected: desired,
+    desiredHash: "hash",
     revision: NEW,
     live,
     transfer: [],
@@ -108,7 +108,7 @@ export function driftOf(id: string, written: Partial<Drift> = {}): Drift {
 }
 
 /** A pass of the stack `shop` that wrote nothing, after none. */
-export function passRecord(plan: Plan, written: Partial<PassRecord> = {}): PassRecord {
+export function passRecord(plan: Plan, written: Partial<PassResult> = {}): PassResult {
   return {
     plan,
     results: new Map(),

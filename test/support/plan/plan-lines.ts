@@ -1,10 +1,10 @@
 import { objectKey } from "../../../src/core/object/object-id.ts";
-import type { ObjectPlan, Plan, Question } from "../../../src/core/plan/model/plan.ts";
+import type { ObjectPlan, Plan, Query } from "../../../src/core/plan/model/plan.ts";
 import { short } from "./graph-builders.ts";
 
 /** A whole plan, a line for each question, or for each object and orphan once nothing is asked any more. */
 export function planLines(plan: Plan): readonly string[] {
-  if (plan.questions.length > 0) return plan.questions.map(briefQuestion);
+  if (plan.queries.length > 0) return plan.queries.map(briefQuery);
   const orphans = plan.orphans.map(
     ({ ref, action, reason, step }) =>
       `${step === undefined ? action : "delete"} orphan ${short(objectKey(ref.id))}: ${short(reason)}`,
@@ -13,11 +13,11 @@ export function planLines(plan: Plan): readonly string[] {
 }
 
 /** `ask dry-run ConfigMap/shop/a`; the preflight of a change is told apart from a dry run of drift. */
-export function briefQuestion(question: Question): string {
-  const id = short(objectKey(question.ref.id));
-  const isPreflight = question.ask === "dry-run" && question.key.startsWith("preflight");
-  const commit = question.ask === "manifest-at" ? ` ${question.commit.slice(0, 7)}` : "";
-  return `ask ${isPreflight ? "preflight" : question.ask} ${id}${commit}`;
+export function briefQuery(query: Query): string {
+  const id = short(objectKey(query.ref.id));
+  const isPreflight = query.ask === "dry-run" && query.key.startsWith("preflight");
+  const commit = query.ask === "manifest-at" ? ` ${query.commit.slice(0, 7)}` : "";
+  return `ask ${isPreflight ? "preflight" : query.ask} ${id}${commit}`;
 }
 
 /**
@@ -40,7 +40,7 @@ function briefObject(plan: ObjectPlan): string {
     ),
     ...(plan.takesOver.length === 0 ? [] : [`takes over from ${plan.takesOver.join(", ")}`]),
   ];
-  const action = plan.isUnsettled ? `${briefAction(plan)}, unsettled` : briefAction(plan);
+  const action = plan.isDriftUnknown ? `${briefAction(plan)}, unsettled` : briefAction(plan);
   const head = reasons.length === 0 ? action : `${action}: `;
   return `${head}${reasons.join(" + ")} [${plan.phase}]`;
 }

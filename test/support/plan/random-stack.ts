@@ -7,12 +7,12 @@ import { valueAt } from "../../../src/core/object/json.ts";
 import { generationOf } from "../../../src/core/object/live-object.ts";
 import type { ObjectKey } from "../../../src/core/object/object-id.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
-import type { Desired, Look, StackRules } from "../../../src/core/plan/model/look.ts";
+import type { DesiredState, Snapshot, StackRules } from "../../../src/core/plan/model/look.ts";
 import { manifestAtKey } from "../../../src/core/plan/model/look.ts";
 import type { DeleteStep, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
-import type { RolloutReading } from "../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../src/core/rollout/reading.ts";
 import type { StepResult } from "../../../src/core/status/summary.ts";
-import type { Dice } from "../../property/simulation/dice.ts";
+import type { Random } from "../../property/simulation/dice.ts";
 import { applyObject, editObject, patchOwners, withStatus } from "../agent/server-side-apply.ts";
 import { learnOutcomes } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
@@ -22,11 +22,11 @@ import {
   digest,
   keyFrom,
   keyOf,
-  lookOf,
   NOW_MS,
   OLD,
   readingOf,
   rulesOf,
+  snapshotOf,
 } from "./look-builder.ts";
 import { billing } from "./sibling-builder.ts";
 
@@ -51,17 +51,17 @@ type Outcome = StepResult & { readonly object?: JsonObject };
 
 /** A small stack with the features that the simulation lacks: hooks, waves, restarts, modes, skips, autoscalers and siblings. */
 export class RandomStack {
-  readonly #dice: Dice;
+  readonly #dice: Random;
   readonly #git = new Map<string, Manifest>();
   readonly #live = new Map<ObjectKey, JsonObject>();
   /** Changed in place, like that of a real sibling. */
-  readonly #siblingReadings = new Map<ObjectKey, RolloutReading>();
-  readonly #commits: Desired[] = [];
+  readonly #siblingReadings = new Map<ObjectKey, RolloutStatus>();
+  readonly #commits: DesiredState[] = [];
   readonly #hasWaves: boolean;
-  #look: Look;
+  #snapshot: Snapshot;
   #keys = KEYS[0];
 
-  constructor(dice: Dice) {
+  constructor(dice: Random) {
     this.#dice = dice;
     this.#hasWaves = dice.chance(0.3);
     const rules: Partial<StackRules> = {
@@ -79,7 +79,7 @@ export class RandomStack {
         },
       ],
     };
-    this.#look = { ...lookOf({ git: [], rules }), hooks: { state: "", retry: undefined } };
+    this.#snapshot = { ...snapshotOf({ git: [], rules }), hooks: { state: "", retry: undefined } };
     for (const id of IDS) this.#git.set(id, this.#draw(id));
     this.#commit();
   }
@@ -88,14 +88,14 @@ export class RandomStack {
     return [...this.#live.values()];
   }
 
-  observe(): Look {
+  observe(): Snapshot {
     const seen = Object.fromEntries(
       IDS.filter((id) => !this.#live.has(keyFrom(id))).map((id) => [
         id,
         { kind: "absent" } as const,
       ]),
     );
-    const { sightings, readings, members } = lookOf({ git: [], live: this.live, seen });
+    const { observations, readings, members } = snapshotOf({ git: [], live: this.live, seen });
     const lists = new Map([
       ["Secret/shop", ""],
       ["ConfigMap/shop", ""],
@@ -108,21 +108,21 @@ export class RandomStack {
       read: new Map(),
       leftOut: 0,
     };
-    return { ...this.#look, sightings, readings, members, sources };
+    return { ...this.#snapshot, observations, readings, members, sources };
   }
 
-  execute(plan: Plan, look: Look): ReadonlyMap<ObjectKey, Outcome> {
+  execute(plan: Plan, snapshot: Snapshot): ReadonlyMap<ObjectKey, Outcome> {
     const steps = [...plan.objects, ...plan.orphans].flatMap(({ step }) => step ?? []);
     const outcomes = new Map(steps.map((step) => [objectKey(step.ref.id), this.#write(step)]));
-    const hooks = { state: plan.hookState ?? look.hooks?.state ?? "", retry: undefined };
-    this.#set({ memory: learnOutcomes(plan, outcomes, look), hooks });
+    const hooks = { state: plan.hookState ?? snapshot.hooks?.state ?? "", retry: undefined };
+    this.#set({ memory: learnOutcomes(plan, outcomes, snapshot), hooks });
     return outcomes;
   }
 
   changeSomething(): void {
     const dice = this.#dice;
     const id = dice.pick(IDS);
-    const { nowMs, isSuspended } = this.#look;
+    const { nowMs, isSuspended } = this.#snapshot;
     this.#set({ nowMs: nowMs + dice.pick([0, 1, 1, 6_000, 40_000, 120_000]) });
     if (dice.chance(0.02)) this.#set({ nowMs: nowMs - 100_000 });
     if (dice.chance(isSuspended === true ? 0.5 : 0.02)) {
@@ -140,7 +140,9 @@ export class RandomStack {
   #changeGit(id: string): void {
     const dice = this.#dice;
     if (dice.chance(0.15)) {
-      this.#set({ desired: this.#commits[dice.int(this.#commits.length)] ?? this.#look.desired });
+      this.#set({
+        desired: this.#commits[dice.int(this.#commits.length)] ?? this.#snapshot.desired,
+      });
       return;
     }
     if (dice.chance(0.2)) this.#git.delete(id);
@@ -150,7 +152,7 @@ export class RandomStack {
 
   #changeLive(key: ObjectKey): void {
     const live = this.#live.get(key);
-    const until = new Date(this.#look.nowMs + 30_000).toISOString();
+    const until = new Date(this.#snapshot.nowMs + 30_000).toISOString();
     const edit = key.startsWith("Deployment") ? { spec: { replicas: 7 } } : { data: { x: "9999" } };
     const patch = this.#dice.pick<JsonObject>([
       edit,
@@ -220,7 +222,7 @@ export class RandomStack {
       return { kind: "deleted" };
     }
     const live = step.live && patchOwners(step.live, step.transfer);
-    const object = applyObject(live, step.intent);
+    const object = applyObject(live, step.desired);
     this.#live.set(key, object);
     return { kind: "written", object };
   }
@@ -269,10 +271,10 @@ export class RandomStack {
       (each) => [manifestAtKey(objectKey(each.id), revision), each] as const,
     );
     this.#commits.push(desired);
-    this.#set({ desired, earlier: new Map([...this.#look.earlier, ...earlier]) });
+    this.#set({ desired, earlier: new Map([...this.#snapshot.earlier, ...earlier]) });
   }
 
-  #set(part: Partial<Look>): void {
-    this.#look = { ...this.#look, ...part };
+  #set(part: Partial<Snapshot>): void {
+    this.#snapshot = { ...this.#snapshot, ...part };
   }
 }

@@ -1,7 +1,7 @@
-import type { Sibling } from "../../../src/core/plan/model/look.ts";
+import type { OtherStack } from "../../../src/core/plan/model/look.ts";
 
 /** The stack `billing` of the same config, which was `invoices` before: not open, with nothing in Git. */
-export function billing(of: Partial<Sibling> = {}): Sibling {
+export function billing(of: Partial<OtherStack> = {}): OtherStack {
   return {
     name: "billing",
     applySetId: "applyset-billing-v1",

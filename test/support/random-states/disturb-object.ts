@@ -9,7 +9,7 @@ const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 const CLIENT_SIDE = "kubectl-client-side-apply";
 
 /** Makes an object before the stack comes: as `kubectl apply` does, or as another GitOps agent. */
-export async function makeTheirs(body: JsonObject, isClientSide: boolean): Promise<void> {
+export async function makeUnmanaged(body: JsonObject, isClientSide: boolean): Promise<void> {
   const more = mergePatch(body, { metadata: { labels: { theirs: "1" } } });
   if (!isJsonObject(more)) return;
   await (isClientSide
@@ -27,13 +27,13 @@ export async function disturbObject(
   await ACTS[act]({ target, body, edits: drawn.edits });
 }
 
-interface Scene {
+interface Scenario {
   readonly target: Target;
   readonly body: JsonObject;
   readonly edits: Member["drawn"]["edits"];
 }
 
-const ACTS: Readonly<Record<Exclude<Act, "nothing">, (scene: Scene) => Promise<void>>> = {
+const ACTS: Readonly<Record<Exclude<Act, "nothing">, (scene: Scenario) => Promise<void>>> = {
   change: async ({ target, edits }) => patchAs("kubectl-edit", target, edits.change),
   add: async ({ target, edits }) => patchAs("kubectl-edit", target, edits.add),
   remove: async ({ target, edits }) => patchAs("k9s", target, edits.remove),

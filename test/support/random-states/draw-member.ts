@@ -1,6 +1,6 @@
 import { mergePatch } from "../../../simulator/src/requests/patch/patch-formats.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import type { Dice } from "../../property/simulation/dice.ts";
+import type { Random } from "../../property/simulation/dice.ts";
 import { marked } from "../manifests/kube-manifests.ts";
 import type { DrawnObject } from "./drawn-kinds.ts";
 
@@ -34,8 +34,8 @@ export interface Member {
 }
 
 /** What holds for all objects of a state. */
-export interface Scene {
-  readonly dice: Dice;
+export interface Scenario {
+  readonly dice: Random;
   /** The stack's. */
   readonly namespace: string;
   readonly hasHistory: boolean;
@@ -48,7 +48,7 @@ export interface Scene {
 
 /** One of the keys, as often as its number says. */
 export function drawWeighted<Key extends string>(
-  dice: Dice,
+  dice: Random,
   weights: Readonly<Record<Key, number>>,
 ): Key {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the type of the record names its keys
@@ -59,7 +59,7 @@ export function drawWeighted<Key extends string>(
 }
 
 /** The fate of one object. `annotations` are Git's, at both commits. */
-export function drawMember(scene: Scene, drawn: DrawnObject, annotations: JsonObject): Member {
+export function drawMember(scene: Scenario, drawn: DrawnObject, annotations: JsonObject): Member {
   const { dice, isCalm } = scene;
   const isKept = dice.chance(0.25);
   const kept = isKept ? { "lockstep.dev/prune": "disabled" } : {};
@@ -77,7 +77,7 @@ export function drawMember(scene: Scene, drawn: DrawnObject, annotations: JsonOb
 }
 
 /** The second commit's text. */
-function drawNext(scene: Scene, drawn: DrawnObject, act: Act): JsonObject | undefined {
+function drawNext(scene: Scenario, drawn: DrawnObject, act: Act): JsonObject | undefined {
   const { dice, hasHistory, isCalm } = scene;
   const dropped = isCalm ? 40 : 20;
   const fate = drawWeighted(dice, {
@@ -100,14 +100,14 @@ function drawNext(scene: Scene, drawn: DrawnObject, act: Act): JsonObject | unde
 }
 
 /** What Git may say beside: a Job may be made anew, an object may be taken over. */
-function leavesOf({ kind }: JsonObject, act: Act, dice: Dice): JsonObject {
+function leavesOf({ kind }: JsonObject, act: Act, dice: Random): JsonObject {
   if (kind === "Job" && dice.chance(0.5)) return { "lockstep.dev/recreate": "allowed" };
   const isGiven = act === "give it to another stack" && dice.chance(0.4);
   return isGiven ? { "lockstep.dev/take-over": "another" } : {};
 }
 
 /** A workload whose pods never get ready. */
-function maybeStuck({ dice, isCalm }: Scene, body: JsonObject, chance: number): JsonObject {
+function maybeStuck({ dice, isCalm }: Scenario, body: JsonObject, chance: number): JsonObject {
   const pods = objectAt(body, "spec", "template");
   if (pods === undefined || isCalm || !dice.chance(chance)) return body;
   const annotations = { "test.lockstep.dev/ready": "never" };

@@ -1,7 +1,7 @@
-import { type Dice, takeDice } from "../../property/simulation/dice.ts";
+import { type Random, seededRandom } from "../../property/simulation/dice.ts";
 import { idIn, settings } from "../manifests/kube-manifests.ts";
 import { type DrawnEdge, drawAfter, edgesOf } from "../plan/draw-edges.ts";
-import { drawMember, drawWeighted, type Member, type Scene } from "./draw-member.ts";
+import { drawMember, drawWeighted, type Member, type Scenario } from "./draw-member.ts";
 import { DRAWN_KINDS, type DrawnBefore, type DrawnKind, type DrawnObject } from "./drawn-kinds.ts";
 import { admissionPolicy, namespaceObject, ownKind } from "./drawn-surroundings.ts";
 
@@ -66,7 +66,7 @@ const PASSES_MAX = 8;
 
 /** The state of a seed. The namespace has to be new. */
 export function drawState(seed: number, namespace: string): DrawnState {
-  const scene = drawScene(namespace, takeDice(seed));
+  const scene = drawScenario(namespace, seededRandom(seed));
   const { dice, members } = scene;
   const edges: DrawnEdge[] = [];
   if (!scene.hasNamespace && dice.chance(0.75)) put(scene, namespaceObject(namespace), "");
@@ -93,21 +93,21 @@ export function drawState(seed: number, namespace: string): DrawnState {
   };
 }
 
-function drawScene(namespace: string, dice: Dice): Scene {
+function drawScenario(namespace: string, dice: Random): Scenario {
   const hasHistory = dice.chance(0.75);
   const hasNamespace = hasHistory || dice.chance(0.5);
   const isCalm = hasHistory && dice.chance(0.3);
   return { dice, namespace, hasHistory, hasNamespace, isCalm, members: new Map() };
 }
 
-function drawKind(scene: Scene): DrawnKind {
+function drawKind(scene: Scenario): DrawnKind {
   const kind = drawWeighted(scene.dice, KINDS);
   const needed = NEEDS[kind];
   if (needed === undefined) return kind;
   return namesOf(scene, needed).length > 0 || scene.dice.chance(0.3) ? kind : needed;
 }
 
-function namesFor(scene: Scene, name: string): DrawnBefore {
+function namesFor(scene: Scenario, name: string): DrawnBefore {
   return {
     name,
     workload: pickName(scene, "Deployment"),
@@ -117,12 +117,12 @@ function namesFor(scene: Scene, name: string): DrawnBefore {
   };
 }
 
-function pickName(scene: Scene, kind: DrawnKind): string {
+function pickName(scene: Scenario, kind: DrawnKind): string {
   const [first, ...more] = namesOf(scene, kind);
   return first === undefined || scene.dice.chance(0.15) ? "" : scene.dice.pick([first, ...more]);
 }
 
-function namesOf({ members, namespace }: Scene, kind: DrawnKind): readonly string[] {
+function namesOf({ members, namespace }: Scenario, kind: DrawnKind): readonly string[] {
   return [...members.keys()].flatMap((id) => {
     const [type = "", place, name = ""] = id.split("/");
     return type.split(".")[0] === kind && place === namespace ? [name] : [];
@@ -130,7 +130,7 @@ function namesOf({ members, namespace }: Scene, kind: DrawnKind): readonly strin
 }
 
 /** Adds an object; `namespace` is empty for a cluster-scoped one. */
-function put(scene: Scene, drawn: DrawnObject, namespace: string): readonly DrawnEdge[] {
+function put(scene: Scenario, drawn: DrawnObject, namespace: string): readonly DrawnEdge[] {
   const id = idIn(namespace, drawn.body);
   const after = namespace === "" ? undefined : drawAfter(scene);
   const member = drawMember(scene, drawn, after?.annotations ?? {});
@@ -142,7 +142,7 @@ function put(scene: Scene, drawn: DrawnObject, namespace: string): readonly Draw
 }
 
 /** A namespace of its own, with an object in it. */
-function putInner(scene: Scene): readonly DrawnEdge[] {
+function putInner(scene: Scenario): readonly DrawnEdge[] {
   const inner = `${scene.namespace}-inner`;
   const drawn = DRAWN_KINDS.ConfigMap(namesFor(scene, "inside"));
   const body = settings("inside", { mode: "1", kept: "x" }, { namespace: inner });
@@ -152,7 +152,7 @@ function putInner(scene: Scene): readonly DrawnEdge[] {
 }
 
 /** A CRD with an object of its kind. */
-function putOwnKind(scene: Scene): readonly DrawnEdge[] {
+function putOwnKind(scene: Scenario): readonly DrawnEdge[] {
   const { crd, object } = ownKind(`${scene.namespace}.example.com`);
   const apart = { ...scene, hasNamespace: false };
   put(apart, crd, "");
@@ -161,7 +161,7 @@ function putOwnKind(scene: Scene): readonly DrawnEdge[] {
 }
 
 /** A policy that comes with the second commit: what it refuses can be asked only when it is there. */
-function putPolicy(scene: Scene): void {
+function putPolicy(scene: Scenario): void {
   for (const drawn of admissionPolicy(scene.namespace)) {
     put({ ...scene, hasHistory: false, hasNamespace: false }, drawn, "");
   }

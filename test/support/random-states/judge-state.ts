@@ -1,16 +1,16 @@
 import { plannedLines, type SentWrite, writeLines } from "../stack/sent-writes.ts";
-import type { PlayedState } from "./play-state.ts";
+import type { StateResult } from "./play-state.ts";
 
 /**
  * Where the plan and the pass differ, one line each; none when the plan lists exactly what was sent. What the server
  * refused only at its write takes those along that come after it: they are planned, and not sent.
  */
-export function judgeState({
+export function checkState({
   state,
   plan,
   sentByPlan,
   sentByPass,
-}: PlayedState): readonly string[] {
+}: StateResult): readonly string[] {
   const planned = plannedLines(plan);
   const sent = writeLines(sentByPass);
   const cut = findCut(state.edges, sentByPass);
@@ -62,7 +62,7 @@ function findDisorder(
  * while a transfer is to take away what may be its cause.
  */
 function findUnforeseen(
-  { config }: PlayedState["state"],
+  { config }: StateResult["state"],
   sent: readonly SentWrite[],
 ): readonly string[] {
   if (config.includes("apply: { preflight: false }")) return [];

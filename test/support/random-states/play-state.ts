@@ -23,11 +23,11 @@ import { connectStack } from "../stack/connect-stack.ts";
 import { type SentWrite, sentWrites } from "../stack/sent-writes.ts";
 import { realClock } from "../time/real-clock.ts";
 import { SILENT_LOG } from "../time/system-ports.ts";
-import { disturbObject, makeTheirs } from "./disturb-object.ts";
+import { disturbObject, makeUnmanaged } from "./disturb-object.ts";
 import { type DrawnState, drawState } from "./draw-state.ts";
 
 /** What came of a state: the plan, and what the one pass after it sent. */
-export interface PlayedState {
+export interface StateResult {
   readonly state: DrawnState;
   readonly plan: StackStatus;
   readonly sentByPlan: readonly SentWrite[];
@@ -49,7 +49,7 @@ interface Place {
 const SYNC_TIMEOUT_MS = 30_000;
 
 /** Makes the state of a seed on the real server, plans, and makes one pass. Nobody else may use the user meanwhile. */
-export async function playState(seed: number, user: TestUser): Promise<PlayedState> {
+export async function runState(seed: number, user: TestUser): Promise<StateResult> {
   const suffix = randomBytes(4).toString("hex");
   const namespace = `plan-${seed}-${suffix}`;
   const state = drawState(seed, namespace);
@@ -78,7 +78,7 @@ export async function playState(seed: number, user: TestUser): Promise<PlayedSta
 async function makeBefore({ members, namespace }: DrawnState): Promise<void> {
   for (const [index, { isTheirs, drawn }] of members.entries()) {
     if (!isTheirs || !isServed(drawn.body)) continue;
-    await makeTheirs(inNamespace(drawn.body, namespace), index % 2 === 0);
+    await makeUnmanaged(inNamespace(drawn.body, namespace), index % 2 === 0);
   }
 }
 
@@ -168,7 +168,7 @@ async function untilAtRest({ namespace, hasNamespace }: DrawnState): Promise<voi
   await eventually(`${namespace} comes to rest`, async () => isAtRest(namespace));
 }
 
-async function planAndPass(state: DrawnState, place: Place): Promise<PlayedState> {
+async function planAndPass(state: DrawnState, place: Place): Promise<StateResult> {
   const planMark = await auditMark();
   const plan = await withAgent(place, async ({ stack }) => previewStack(stack));
   const passMark = await auditMark();

@@ -2,8 +2,8 @@ import pLimit from "p-limit";
 import type { TestUser } from "../cluster/real-cluster.ts";
 import { suiteSize } from "../runner/soak.ts";
 import { plannedLines } from "../stack/sent-writes.ts";
-import { judgeState } from "./judge-state.ts";
-import { type PlayedState, playState } from "./play-state.ts";
+import { checkState } from "./judge-state.ts";
+import { runState, type StateResult } from "./play-state.ts";
 
 /** Some seeds, the first and the last one with them. */
 export interface StateRange {
@@ -14,7 +14,7 @@ export interface StateRange {
 }
 
 /** What came of many states. */
-export interface PlayedStates {
+export interface StateResults {
   /** Where plan and pass differ, by seed. */
   readonly faults: readonly string[];
   /** The requests that were planned, and how often: `transfer, apply`. */
@@ -43,10 +43,10 @@ export function stateRanges(): readonly StateRange[] {
 }
 
 /** Plays the states of these seeds, as many at a time as there are users. */
-export async function playStates(
+export async function runStates(
   { first, last }: StateRange,
   users: readonly TestUser[],
-): Promise<PlayedStates> {
+): Promise<StateResults> {
   const free = [...users];
   const limit = pLimit(users.length);
   const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
@@ -56,13 +56,13 @@ export async function playStates(
       limit(async () => {
         const user = free.pop();
         if (user === undefined) throw new Error("more states at a time than users");
-        return playUndisturbed(seed, user).finally(() => free.push(user));
+        return runUndisturbed(seed, user).finally(() => free.push(user));
       }),
     ),
   );
   const planned = new Map<string, number>();
   const faults = ends.flatMap((end, index) => {
-    const found = end.status === "fulfilled" ? judgeState(end.value) : [String(end.reason)];
+    const found = end.status === "fulfilled" ? checkState(end.value) : [String(end.reason)];
     const lines = end.status === "fulfilled" ? plannedLines(end.value.plan) : [];
     for (const line of lines) {
       const requests = line.slice(line.indexOf(" ") + 1);
@@ -73,10 +73,10 @@ export async function playStates(
   return { faults, planned };
 }
 
-async function playUndisturbed(seed: number, user: TestUser): Promise<PlayedState> {
-  let played = await playState(seed, user);
+async function runUndisturbed(seed: number, user: TestUser): Promise<StateResult> {
+  let played = await runState(seed, user);
   for (let tries = 1; played.isDisturbed && tries < TRIES_MAX; tries += 1) {
-    played = await playState(seed, user);
+    played = await runState(seed, user);
   }
   return played;
 }

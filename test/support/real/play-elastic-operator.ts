@@ -8,7 +8,7 @@ import {
   setElasticStatus,
 } from "../rollout/set-elastic-status.ts";
 
-const LOOK_EVERY_MS = 500;
+const POLL_MS = 500;
 
 /** The kinds that have a version, with their API versions. */
 const KINDS = [
@@ -27,7 +27,7 @@ const KINDS = [
  * Plays the operator of the Elastic kinds until aborted: each object runs its declared version so long after it was
  * declared, and reports a rollout until then.
  */
-export async function playElasticOperator(
+export async function runFakeElasticOperator(
   client: KubeClient,
   options: { readonly takesMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
@@ -40,7 +40,7 @@ export async function playElasticOperator(
         if (status !== undefined) await writeStatus(client, { object, status });
       }),
     );
-    await delay(LOOK_EVERY_MS, undefined, { signal: options.signal }).catch(() => undefined);
+    await delay(POLL_MS, undefined, { signal: options.signal }).catch(() => undefined);
   }
 }
 

@@ -1,10 +1,10 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { readAddress } from "../cluster/read-address.ts";
-import { holdTalk } from "../kubectl/hold-talk.ts";
+import { runSession } from "../kubectl/hold-talk.ts";
 import { findKubectls } from "../kubectl/kubectl-programs.ts";
-import { joinOutputs, parseTalk, renderTalk } from "../kubectl/kubectl-talk.ts";
-import { type TalkFile, talksAbout } from "../kubectl/talk-file.ts";
+import { joinOutputs, parseTranscript, renderTranscript } from "../kubectl/kubectl-talk.ts";
+import { type TranscriptFile, transcriptsAbout } from "../kubectl/talk-file.ts";
 
 // Holds talks of `simulator/test/fixtures/kubectl-transcripts` with a real cluster (`npm run testbed`) and writes down what it printed.
 
@@ -18,25 +18,25 @@ for (const talk of positionals.flatMap(talksIn)) {
 }
 
 /** `reads` is a whole theme, `reads/get` one talk. */
-function talksIn(written: string): readonly TalkFile[] {
+function talksIn(written: string): readonly TranscriptFile[] {
   const [theme = "", name] = written.split("/");
-  return talksAbout(theme).filter((each) => name === undefined || each.name === name);
+  return transcriptsAbout(theme).filter((each) => name === undefined || each.name === name);
 }
 
-async function record({ name, path }: TalkFile): Promise<void> {
-  const turns = parseTalk(await readFile(path, "utf8"));
+async function record({ name, path }: TranscriptFile): Promise<void> {
+  const turns = parseTranscript(await readFile(path, "utf8"));
   const namespace = `talk-${name}`;
   const names = new Map([["fake", "NODE"]]);
   const said = new Map<string, readonly (readonly string[])[]>();
-  const ended = parseTalk(`$ kubectl delete namespace ${namespace} --ignore-not-found`);
+  const ended = parseTranscript(`$ kubectl delete namespace ${namespace} --ignore-not-found`);
   for (const program of findKubectls()) {
-    const parties = { program, cluster, namespace, names };
-    await holdTalk(ended, { ...parties, namespace: "default" });
-    said.set(program.version, await holdTalk(turns, parties));
+    const endpoints = { program, cluster, namespace, names };
+    await runSession(ended, { ...endpoints, namespace: "default" });
+    said.set(program.version, await runSession(turns, endpoints));
   }
   const recorded = turns.map((turn, at) =>
     turn.prompt === "%" ? turn : { ...turn, output: joinOutputs(said, at) },
   );
-  await writeFile(path, renderTalk(recorded));
+  await writeFile(path, renderTranscript(recorded));
   process.stdout.write(`${name}: ${turns.length} commands\n`);
 }

@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { KubeClient } from "../cluster/kube-client.ts";
 import type { ClusterAddress } from "./cluster-address.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
-import { playElasticOperator } from "./play-elastic-operator.ts";
+import { runFakeElasticOperator } from "./play-elastic-operator.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 
 const OPERATOR_TAKES_MS = 3_000;
@@ -25,7 +25,7 @@ const ended = new Promise<void>((resolve) => {
 const alive = setInterval(() => {}, 60_000);
 const operator = options["no-operator"]
   ? Promise.resolve()
-  : playElasticOperator(admin, { takesMs: OPERATOR_TAKES_MS, signal: stop.signal });
+  : runFakeElasticOperator(admin, { takesMs: OPERATOR_TAKES_MS, signal: stop.signal });
 await Promise.race([ended, operator.then(async () => ended)]);
 clearInterval(alive);
 process.stdout.write("stopping\n");

@@ -1,22 +1,22 @@
-import { type Dice, takeDice } from "../../property/simulation/dice.ts";
+import { type Random, seededRandom } from "../../property/simulation/dice.ts";
 import {
-  type AgentAct,
+  type AgentAction,
   type Burst,
   changeState,
-  type Story,
-  type StoryEvent,
-  type StorySource,
-  type StoryState,
-  type StoryUse,
-  type StoryWorkload,
+  type Scenario,
+  type ScenarioEvent,
+  type ScenarioSource,
+  type ScenarioState,
+  type ScenarioUse,
+  type ScenarioWorkload,
 } from "./story.ts";
 
 const BURSTS = 6;
 const EVENTS_MAX = 4;
 
 /** What happens to the agent comes from the group's number, all else of a sequence from its own seed alone. */
-export function drawStory(group: number, seeds: readonly number[]): Story {
-  const dice = takeDice(1_000_000 + group);
+export function drawScenario(group: number, seeds: readonly number[]): Scenario {
+  const dice = seededRandom(1_000_000 + group);
   const rollAtOnce = dice.pick([1, 3, 50]);
   const acts = Array.from({ length: BURSTS }, () => drawAct(dice));
   const isAlone = isRunning(group);
@@ -40,25 +40,30 @@ function isRunning(group: number): boolean {
   return group % 4 === 3;
 }
 
-function drawAct(dice: Dice): AgentAct {
-  const acts: readonly [AgentAct, ...AgentAct[]] = ["restart", "rotate", "forget", "lose-keys"];
+function drawAct(dice: Random): AgentAction {
+  const acts: readonly [AgentAction, ...AgentAction[]] = [
+    "restart",
+    "rotate",
+    "forget",
+    "lose-keys",
+  ];
   return dice.chance(0.5) ? "nothing" : dice.pick(acts);
 }
 
 interface Sequence {
-  readonly start: StoryState;
-  readonly bursts: readonly (readonly StoryEvent[])[];
+  readonly start: ScenarioState;
+  readonly bursts: readonly (readonly ScenarioEvent[])[];
 }
 
 function drawSequence(
   seed: number,
-  { acts, isAlone }: { readonly acts: readonly AgentAct[]; readonly isAlone: boolean },
+  { acts, isAlone }: { readonly acts: readonly AgentAction[]; readonly isAlone: boolean },
 ): Sequence {
-  const dice = takeDice(seed);
+  const dice = seededRandom(seed);
   const start = drawStart(seed, dice);
   let state = start;
   const bursts = acts.map((act) => {
-    const events: StoryEvent[] = [];
+    const events: ScenarioEvent[] = [];
     const most = isAlone ? 1 : 1 + dice.int(EVENTS_MAX);
     // Without any key no content can be told from another: nothing may change meanwhile.
     const count = act === "lose-keys" ? 0 : most;
@@ -73,7 +78,7 @@ function drawSequence(
   return { start, bursts };
 }
 
-function drawStart(seed: number, dice: Dice): StoryState {
+function drawStart(seed: number, dice: Random): ScenarioState {
   const sources = Array.from({ length: 2 + dice.int(3) }, (_, index) => {
     const isInGit = dice.chance(0.2);
     const isAbsent = !isInGit && dice.chance(0.2);
@@ -84,7 +89,7 @@ function drawStart(seed: number, dice: Dice): StoryState {
       content: isAbsent ? undefined : 0,
       isLabelled: isAbsent || dice.chance(0.8),
       note: 0,
-    } satisfies StorySource;
+    } satisfies ScenarioSource;
   });
   const workloads = Array.from({ length: 1 + dice.int(3) }, (_, index) => {
     const used = sources.filter(() => dice.chance(0.7));
@@ -95,7 +100,7 @@ function drawStart(seed: number, dice: Dice): StoryState {
       uses: used.map(({ name }) => drawUse(dice, name)),
       tag: 0,
       note: 0,
-    } satisfies StoryWorkload;
+    } satisfies ScenarioWorkload;
   });
   return {
     sources: new Map(sources.map((each) => [each.name, each])),
@@ -103,16 +108,16 @@ function drawStart(seed: number, dice: Dice): StoryState {
   };
 }
 
-function drawUse(dice: Dice, source: string): StoryUse {
+function drawUse(dice: Random, source: string): ScenarioUse {
   return { source, isOptional: dice.chance(0.3) };
 }
 
 /** One more event of a burst. To one object one thing happens in it; only its content may change twice. */
 function drawEvent(
-  dice: Dice,
-  state: StoryState,
-  before: readonly StoryEvent[],
-): StoryEvent | undefined {
+  dice: Random,
+  state: ScenarioState,
+  before: readonly ScenarioEvent[],
+): ScenarioEvent | undefined {
   const isWorkload = dice.chance(0.3);
   const all = isWorkload ? [...state.workloads.keys()] : [...state.sources.keys()];
   const name = all[dice.int(all.length)] ?? "";
@@ -141,10 +146,10 @@ const OF_WORKLOADS = ["image", "image", "annotate", "use", "roll", "lose", "rese
  * what its return means.
  */
 function drawOfSource(
-  dice: Dice,
-  source: StorySource,
-  earlier: readonly StoryEvent[],
-): StoryEvent | undefined {
+  dice: Random,
+  source: ScenarioSource,
+  earlier: readonly ScenarioEvent[],
+): ScenarioEvent | undefined {
   const { name, content, isInGit, isLabelled } = source;
   if (earlier.some(({ what }) => what !== "content")) return undefined;
   if (earlier.length > 0) return { what: "content", name, content: drawContent(dice, content) };
@@ -152,25 +157,25 @@ function drawOfSource(
     return { what: "recreate", name, content: dice.pick([0, 0, 1 + dice.int(1000)]) };
   }
   const isDrifting = isInGit && dice.chance(0.2);
-  const event: StoryEvent = isDrifting
+  const event: ScenarioEvent = isDrifting
     ? { what: "drift", name }
     : drawOfPresent(dice, { name, content, isLabelled });
   return mayHappen(event, source) ? event : undefined;
 }
 
-function mayHappen({ what }: StoryEvent, { isInGit, isLabelled }: StorySource): boolean {
+function mayHappen({ what }: ScenarioEvent, { isInGit, isLabelled }: ScenarioSource): boolean {
   if (what === "recreate") return !isInGit;
   return what !== "delete" || (!isInGit && isLabelled);
 }
 
 function drawOfPresent(
-  dice: Dice,
+  dice: Random,
   {
     name,
     content,
     isLabelled,
   }: { readonly name: string; readonly content: number; readonly isLabelled: boolean },
-): StoryEvent {
+): ScenarioEvent {
   const what = dice.pick(OF_SOURCES);
   switch (what) {
     case "content":
@@ -186,16 +191,16 @@ function drawOfPresent(
 }
 
 /** Mostly one that was never there; now and then that of the start again. */
-function drawContent(dice: Dice, present: number | undefined): number {
+function drawContent(dice: Random, present: number | undefined): number {
   const fresh = 1 + dice.int(1_000_000);
   return present !== 0 && dice.chance(0.3) ? 0 : fresh;
 }
 
 function drawOfWorkload(
-  dice: Dice,
-  { name, uses }: StoryWorkload,
+  dice: Random,
+  { name, uses }: ScenarioWorkload,
   sources: readonly string[],
-): StoryEvent | undefined {
+): ScenarioEvent | undefined {
   const what = dice.pick(OF_WORKLOADS);
   if (what !== "use") return { what, name };
   const source = sources[dice.int(sources.length)] ?? "";

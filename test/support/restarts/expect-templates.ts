@@ -1,7 +1,14 @@
-import type { AgentAct, Burst, Story, StoryState, StoryUse, StoryWorkload } from "./story.ts";
+import type {
+  AgentAction,
+  Burst,
+  Scenario,
+  ScenarioState,
+  ScenarioUse,
+  ScenarioWorkload,
+} from "./story.ts";
 
 /** What the pods of a workload know of a source, by the rules for people. */
-type Known =
+type Baseline =
   | { readonly kind: "absent" }
   | { readonly kind: "content"; readonly content: number; readonly key: number };
 
@@ -10,21 +17,21 @@ export interface Expected {
   /** By workload: how many pod templates it has had. */
   readonly templates: ReadonlyMap<string, number>;
   /** By workload and source: what a change is measured by. */
-  readonly known: ReadonlyMap<string, Known>;
+  readonly known: ReadonlyMap<string, Baseline>;
   /** Numbers of the keys of the ring, the newest last. */
   readonly keys: readonly number[];
 }
 
 /** Of workloads that were all just made. */
-export function expectStart(story: Story): Expected {
-  const workloads = [...story.start.workloads.values()];
+export function expectStart(scenario: Scenario): Expected {
+  const workloads = [...scenario.start.workloads.values()];
   const first = {
     templates: new Map(workloads.map(({ name }) => [name, 1])),
-    known: new Map<string, Known>(),
+    known: new Map<string, Baseline>(),
     keys: [1],
   };
   const known = workloads.flatMap((workload) => [
-    ...learn(workload, { story, state: story.start, before: first }).known,
+    ...updateBaselines(workload, { story: scenario, state: scenario.start, before: first }).known,
   ]);
   return { ...first, known: new Map(known) };
 }
@@ -37,17 +44,21 @@ export function expectStart(story: Story): Expected {
 export function expectAfter(
   before: Expected,
   burst: Burst,
-  { story, state }: { readonly story: Story; readonly state: StoryState },
+  { story: scenario, state }: { readonly story: Scenario; readonly state: ScenarioState },
 ): Expected {
-  const keys = turnKeys(before.keys, burst.act);
+  const keys = changeKeys(before.keys, burst.act);
   const judged = [...state.workloads.values()].map((workload) => {
     const events = burst.events.filter(({ name }) => name === workload.name);
-    const isMadeAnew = events.some(({ what }) => what === "lose");
+    const isRecreated = events.some(({ what }) => what === "lose");
     const isOfGit = events.some(({ what }) => what === "image" || what === "use");
     const isRolled = events.some(({ what }) => what === "roll");
-    const known = isMadeAnew ? new Map<string, Known>() : before.known;
-    const learned = learn(workload, { story, state, before: { ...before, known, keys } });
-    const isOurs = isMadeAnew || isOfGit || learned.isChanged;
+    const known = isRecreated ? new Map<string, Baseline>() : before.known;
+    const learned = updateBaselines(workload, {
+      story: scenario,
+      state,
+      before: { ...before, known, keys },
+    });
+    const isOurs = isRecreated || isOfGit || learned.isChanged;
     const count = (before.templates.get(workload.name) ?? 0) + (isOurs ? 1 : 0);
     return { name: workload.name, count: count + (isRolled ? 1 : 0), known: learned.known };
   });
@@ -58,31 +69,33 @@ export function expectAfter(
   };
 }
 
-interface Sight {
-  readonly story: Story;
-  readonly state: StoryState;
+interface ModelInput {
+  readonly story: Scenario;
+  readonly state: ScenarioState;
   readonly before: Expected;
 }
 
-function learn(
-  workload: StoryWorkload,
-  sight: Sight,
-): { readonly known: ReadonlyMap<string, Known>; readonly isChanged: boolean } {
+function updateBaselines(
+  workload: ScenarioWorkload,
+  input: ModelInput,
+): { readonly known: ReadonlyMap<string, Baseline>; readonly isChanged: boolean } {
   const all = workload.uses.map((use) => {
     const place = `${workload.name} ${use.source}`;
-    return { place, ...learnOne(workload, use, sight) };
+    return { location: place, ...updateBaseline(workload, use, input) };
   });
   return {
-    known: new Map(all.flatMap(({ place, now }) => (now === undefined ? [] : [[place, now]]))),
+    known: new Map(
+      all.flatMap(({ location: place, now }) => (now === undefined ? [] : [[place, now]])),
+    ),
     isChanged: all.some(({ isChanged }) => isChanged),
   };
 }
 
-function learnOne(
-  { name, choice }: StoryWorkload,
-  { source: used, isOptional }: StoryUse,
-  { story, state, before }: Sight,
-): { readonly now: Known | undefined; readonly isChanged: boolean } {
+function updateBaseline(
+  { name, choice }: ScenarioWorkload,
+  { source: used, isOptional }: ScenarioUse,
+  { story: scenario, state, before }: ModelInput,
+): { readonly now: Baseline | undefined; readonly isChanged: boolean } {
   const source = state.sources.get(used);
   const last = before.known.get(`${name} ${used}`);
   if (source === undefined || choice === "off") return { now: undefined, isChanged: false };
@@ -90,20 +103,20 @@ function learnOne(
   if (content === undefined) {
     return { now: last ?? (isOptional ? { kind: "absent" } : undefined), isChanged: false };
   }
-  const isWatched = story.isWatchingAll || choice === "on" || isLabelled;
+  const isWatched = scenario.isWatchingAll || choice === "on" || isLabelled;
   if (!isWatched) return { now: undefined, isChanged: false };
   const key = before.keys.at(-1) ?? 0;
   return { now: { kind: "content", content, key }, isChanged: isOther(last, content, before.keys) };
 }
 
-function isOther(last: Known | undefined, content: number, keys: readonly number[]): boolean {
+function isOther(last: Baseline | undefined, content: number, keys: readonly number[]): boolean {
   if (last === undefined) return false;
   if (last.kind === "absent") return true;
   return keys.includes(last.key) && last.content !== content;
 }
 
 /** No key has the number of an earlier one, also after a ring was lost. */
-function turnKeys(keys: readonly number[], act: AgentAct): readonly number[] {
+function changeKeys(keys: readonly number[], act: AgentAction): readonly number[] {
   const newest = keys.at(-1) ?? 0;
   if (act === "rotate") return [...keys, newest + 1];
   if (act === "forget") return [newest];

@@ -5,22 +5,22 @@ import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { create } from "../plan/restart-scene.ts";
-import { type FollowedTemplates, followTemplates } from "../rollout/follow-templates.ts";
+import { type WatchedTemplates, watchTemplates } from "../rollout/follow-templates.ts";
 import { eventually } from "../runner/eventually.ts";
 import { hasCaughtUp } from "../stack/has-caught-up.ts";
 import { strayWrites } from "../stack/stray-writes.ts";
 import { openTestStack, type TestStack, type WhenDone } from "../stack/test-stack.ts";
 import { type Expected, expectAfter, expectStart } from "./expect-templates.ts";
 import {
-  type AgentAct,
+  type AgentAction,
   type Burst,
   briefEvent,
   changeState,
   isOfGit,
-  type Story,
-  type StoryEvent,
-  type StorySource,
-  type StoryState,
+  type Scenario,
+  type ScenarioEvent,
+  type ScenarioSource,
+  type ScenarioState,
 } from "./story.ts";
 import { contentOf, gitManifests, sourceObject } from "./story-manifests.ts";
 
@@ -29,89 +29,89 @@ const QUIET_MS = 60_000;
 /** No story draws it. */
 const FOREIGN_CONTENT = 2_000_000;
 
-interface Play {
-  readonly story: Story;
+interface Run {
+  readonly story: Scenario;
   readonly whenDone: WhenDone;
-  readonly templates: FollowedTemplates;
+  readonly templates: WatchedTemplates;
   stack: TestStack;
-  state: StoryState;
+  state: ScenarioState;
   /** Names of the ring's keys, the newest last. */
   keys: readonly number[];
   readonly trace: string[];
 }
 
 /** What a story came to. */
-export interface StoryEnd {
+export interface ScenarioResult {
   /** One line for each workload that had other pod templates than it should have had, and for each write that nobody asked for. */
   readonly faults: readonly string[];
   readonly trace: readonly string[];
 }
 
 /** Plays a story in a namespace of its own and judges each quiet point. */
-export async function playStory(story: Story, whenDone: WhenDone): Promise<StoryEnd> {
-  const config = configOf(story);
+export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promise<ScenarioResult> {
+  const config = configOf(scenario);
   const mark = await auditMark();
   const stack = await openTestStack({ whenDone, config });
-  const templates = await followTemplates(stack.namespace, whenDone);
-  const { start: state } = story;
-  const play: Play = { story, whenDone, templates, stack, state, keys: [1], trace: [] };
+  const templates = await watchTemplates(stack.namespace, whenDone);
+  const { start: state } = scenario;
+  const run: Run = { story: scenario, whenDone, templates, stack, state, keys: [1], trace: [] };
   for (const source of state.sources.values()) {
     if (source.isInGit || source.content === undefined) continue;
     await create(stack, sourceObject(source));
   }
   await stack.commit(manifestFiles(...gitManifests(state)));
-  let expected = expectStart(story);
-  if (story.isRunning) stack.start();
-  await settle(play);
-  const faults = [...(await compare(play, expected, "at the start"))];
-  for (const burst of story.bursts) {
+  let expected = expectStart(scenario);
+  if (scenario.isRunning) stack.start();
+  await settle(run);
+  const faults = [...(await compare(run, expected, "at the start"))];
+  for (const burst of scenario.bursts) {
     if (faults.length > 0) break;
-    await playBurst(play, burst);
-    expected = expectAfter(expected, burst, { story, state: play.state });
-    await settle(play);
+    await runBurst(run, burst);
+    expected = expectAfter(expected, burst, { story: scenario, state: run.state });
+    await settle(run);
     const where = `after ${burst.act}; ${burst.events.map(briefEvent).join("; ")}`;
-    play.trace.push(where);
-    faults.push(...(await compare(play, expected, where)));
+    run.trace.push(where);
+    faults.push(...(await compare(run, expected, where)));
   }
-  return { faults: [...faults, ...(await findStray(play, mark))], trace: play.trace };
+  return { faults: [...faults, ...(await findStray(run, mark))], trace: run.trace };
 }
 
 /** The agent writes what is in Git, and nothing else that pods use. */
-async function findStray({ stack, state }: Play, mark: number): Promise<readonly string[]> {
+async function findStray({ stack, state }: Run, mark: number): Promise<readonly string[]> {
   const ofGit = [...state.sources.values()].filter(({ isInGit }) => isInGit);
   const names = ofGit.map(({ kind, name }) => `${kind.toLowerCase()}s/${name}`);
   return strayWrites(stack, mark, names);
 }
 
-function configOf({ isRunning, isWatchingAll, rollAtOnce }: Story): readonly string[] {
+function configOf({ isRunning, isWatchingAll, rollAtOnce }: Scenario): readonly string[] {
   const watch = isWatchingAll ? "all" : "labelled";
   const window = isRunning ? "400ms" : "100ms";
   return [`secrets: { watch: ${watch}, window: ${window}, rollAtOnce: ${rollAtOnce} }`];
 }
 
-async function playBurst(play: Play, { act, events }: Burst): Promise<void> {
-  const { isRunning } = play.story;
-  if (act === "restart") await play.stack.stack.close();
-  else if (isRunning) play.stack.start();
-  await turnKeys(play, act);
-  const before = play.state;
+async function runBurst(run: Run, { act, events }: Burst): Promise<void> {
+  const { isRunning } = run.story;
+  if (act === "restart") await run.stack.stack.close();
+  else if (isRunning) run.stack.start();
+  await changeKeys(run, act);
+  const before = run.state;
   for (const event of events) {
-    play.state = changeState(play.state, event);
-    if (!isOfGit(before, event)) await perform(play, event);
+    run.state = changeState(run.state, event);
+    if (!isOfGit(before, event)) await perform(run, event);
   }
   if (events.some((event) => isOfGit(before, event))) {
-    await play.stack.commit(manifestFiles(...gitManifests(play.state)));
+    await run.stack.commit(manifestFiles(...gitManifests(run.state)));
   }
   if (act !== "restart") return;
-  const { stack: like, story, whenDone } = play;
-  play.stack = await openTestStack({ like, whenDone, config: configOf(story) });
-  if (isRunning) play.stack.start();
+  const { stack: like, story: scenario, whenDone } = run;
+  run.stack = await openTestStack({ like, whenDone, config: configOf(scenario) });
+  if (isRunning) run.stack.start();
 }
 
 /** Passes until nothing is to be done, and what was decided on is what the server stores. */
-async function settle(play: Play): Promise<void> {
-  const { stack } = play;
-  if (play.story.isRunning) await untilInSync(play);
+async function settle(run: Run): Promise<void> {
+  const { stack } = run;
+  if (run.story.isRunning) await untilInSync(run);
   await stack.stop();
   // What is not followed before a first pass is listed by it.
   if (stack.stack.status.revision !== "") {
@@ -122,12 +122,12 @@ async function settle(play: Play): Promise<void> {
   } catch (error) {
     const { objects, refusals } = stack.stack.status;
     const open = objects.filter(({ phase }) => phase !== "Ready");
-    throw new Error(JSON.stringify({ trace: play.trace, open, refusals }), { cause: error });
+    throw new Error(JSON.stringify({ trace: run.trace, open, refusals }), { cause: error });
   }
 }
 
 /** The loop itself brings it there. */
-async function untilInSync({ stack }: Play): Promise<void> {
+async function untilInSync({ stack }: Run): Promise<void> {
   await eventually(
     "the loop has done it",
     async () => isAtRest(stack.stack.status) && (await hasCaughtUp(stack)),
@@ -150,7 +150,7 @@ function isAtRest({ inSync, objects }: StackStatus): boolean {
 }
 
 async function compare(
-  { stack, state, templates }: Play,
+  { stack, state, templates }: Run,
   expected: Expected,
   where: string,
 ): Promise<readonly string[]> {
@@ -165,42 +165,45 @@ async function compare(
   return all.flat();
 }
 
-async function turnKeys(play: Play, act: AgentAct): Promise<void> {
-  const { agentNamespace: namespace } = play.stack;
+async function changeKeys(run: Run, act: AgentAction): Promise<void> {
+  const { agentNamespace: namespace } = run.stack;
   const target = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
-  const newest = play.keys.at(-1) ?? 1;
+  const newest = run.keys.at(-1) ?? 1;
   // Where no workload uses anything, nothing needs them yet.
   if (act === "nothing" || (await admin().find(target)) === undefined) return;
   if (act === "rotate") {
     const data = { [`k${newest + 1}`]: randomBytes(32).toString("base64") };
     await admin().patch(target, { merge: { data } }, { as: "person" });
-    play.keys = [...play.keys, newest + 1];
+    run.keys = [...run.keys, newest + 1];
   }
   if (act === "forget") {
-    const older = play.keys.filter((key) => key !== newest);
+    const older = run.keys.filter((key) => key !== newest);
     const data = Object.fromEntries(older.map((key) => [`k${key}`, null]));
     await admin().patch(target, { merge: { data } }, { as: "person" });
-    play.keys = [newest];
+    run.keys = [newest];
   }
   if (act !== "lose-keys") return;
   await admin().delete(target);
-  play.keys = [1];
+  run.keys = [1];
 }
 
 /** What somebody does who is not Git. */
-async function perform({ stack, state }: Play, event: StoryEvent): Promise<void> {
+async function perform({ stack, state }: Run, event: ScenarioEvent): Promise<void> {
   const { namespace } = stack;
   const source = state.sources.get(event.name);
   if (source === undefined) {
     const kind = state.workloads.get(event.name)?.kind ?? "";
-    return disturb({ apiVersion: "apps/v1", kind, namespace, name: event.name }, event);
+    return changeLiveWorkload({ apiVersion: "apps/v1", kind, namespace, name: event.name }, event);
   }
-  return DEEDS.get(event.what)?.(stack, source);
+  return SOURCE_ACTIONS.get(event.what)?.(stack, source);
 }
 
-type Deed = (stack: TestStack, source: StorySource) => Promise<void>;
+type SourceAction = (stack: TestStack, source: ScenarioSource) => Promise<void>;
 
-const DEEDS: ReadonlyMap<StoryEvent["what"], Deed> = new Map<StoryEvent["what"], Deed>([
+const SOURCE_ACTIONS: ReadonlyMap<ScenarioEvent["what"], SourceAction> = new Map<
+  ScenarioEvent["what"],
+  SourceAction
+>([
   ["content", async (stack, source) => fill(stack, source)],
   ["drift", async (stack, source) => fill(stack, { ...source, content: FOREIGN_CONTENT })],
   ["metadata", editMetadata],
@@ -215,23 +218,23 @@ const DEEDS: ReadonlyMap<StoryEvent["what"], Deed> = new Map<StoryEvent["what"],
   ],
 ]);
 
-function targetOf({ namespace }: TestStack, { kind, name }: StorySource): Target {
+function targetOf({ namespace }: TestStack, { kind, name }: ScenarioSource): Target {
   return { apiVersion: "v1", kind, namespace, name };
 }
 
-async function fill(stack: TestStack, source: StorySource): Promise<void> {
+async function fill(stack: TestStack, source: ScenarioSource): Promise<void> {
   const { data: _, binaryData: __, ...rest } = await admin().get(targetOf(stack, source));
   const content = contentOf(source.kind, source.content ?? 0);
   await admin().update({ ...rest, ...content }, { as: "person" });
 }
 
-async function editMetadata(stack: TestStack, source: StorySource): Promise<void> {
+async function editMetadata(stack: TestStack, source: ScenarioSource): Promise<void> {
   const labels = { "lockstep.dev/watched-by": source.isLabelled ? "lockstep" : null };
   const metadata = { labels, annotations: { note: `n${source.note}` } };
   await admin().patch(targetOf(stack, source), { merge: { metadata } }, { as: "person" });
 }
 
-async function disturb(target: Target, { what }: StoryEvent): Promise<void> {
+async function changeLiveWorkload(target: Target, { what }: ScenarioEvent): Promise<void> {
   if (what === "lose") return admin().delete(target);
   if (what === "reset") {
     const json = [{ op: "replace", path: "/metadata/managedFields", value: [{}] }];

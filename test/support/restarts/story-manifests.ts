@@ -1,9 +1,9 @@
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { WATCHED } from "../plan/restart-scene.ts";
-import type { StorySource, StoryState, StoryWorkload } from "./story.ts";
+import type { ScenarioSource, ScenarioState, ScenarioWorkload } from "./story.ts";
 
 /** The manifests of Git for a state. */
-export function gitManifests({ sources, workloads }: StoryState): readonly JsonObject[] {
+export function gitManifests({ sources, workloads }: ScenarioState): readonly JsonObject[] {
   const ofGit = [...sources.values()].filter(({ isInGit }) => isInGit);
   return [
     ...ofGit.map(sourceObject),
@@ -17,7 +17,7 @@ export function sourceObject({
   content = 0,
   isLabelled,
   note,
-}: StorySource): JsonObject {
+}: ScenarioSource): JsonObject {
   return {
     apiVersion: "v1",
     kind,
@@ -31,7 +31,7 @@ export function sourceObject({
 }
 
 /** Other contents have other values, and some other keys, too; a ConfigMap has bytes now and then. */
-export function contentOf(kind: StorySource["kind"], content: number): JsonObject {
+export function contentOf(kind: ScenarioSource["kind"], content: number): JsonObject {
   const key = `key-${content % 2}`;
   const text = `value ${content}`;
   const bytes = Buffer.from(text).toString("base64");
@@ -40,8 +40,8 @@ export function contentOf(kind: StorySource["kind"], content: number): JsonObjec
 }
 
 function workloadObject(
-  { kind, name, choice, uses, tag, note }: StoryWorkload,
-  sources: StoryState["sources"],
+  { kind, name, choice, uses, tag, note }: ScenarioWorkload,
+  sources: ScenarioState["sources"],
 ): JsonObject {
   const envFrom = uses.map(({ source, isOptional }) => {
     const field = sources.get(source)?.kind === "ConfigMap" ? "configMapRef" : "secretRef";

@@ -6,7 +6,7 @@ const GROUP = 5;
 const DEFAULT_RANGE = suiteSize({ sample: "100-129", soak: "30-129" });
 
 /** The seeds to play, by the stack that they share: with `RESTART_SEED=17` only that one, with `RESTART_SEEDS=400-499` those. */
-export function storySeeds(): readonly (readonly [group: number, seeds: readonly number[]])[] {
+export function scenarioSeeds(): readonly (readonly [group: number, seeds: readonly number[]])[] {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
   const { RESTART_SEED: one, RESTART_SEEDS: range } = process.env;
   const [from = "0", to = from] = (one ?? range ?? DEFAULT_RANGE).split("-");

@@ -6,7 +6,7 @@ import { realCluster } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 
 /** Every pod template that the workloads of a namespace have had, as the store has seen them. */
-export interface FollowedTemplates {
+export interface WatchedTemplates {
   /** How many a workload has had; one that comes back after another counts again, and so does a workload that was made anew. */
   count(name: string): number;
   /** Waits until the version of an object was seen. */
@@ -22,10 +22,10 @@ interface Seen {
 const PLURALS = ["daemonsets", "deployments", "statefulsets"] as const;
 
 /** Watches from before the first workload is made; no version is missed. */
-export async function followTemplates(
+export async function watchTemplates(
   namespace: string,
   whenDone: (end: () => Promise<void>) => void,
-): Promise<FollowedTemplates> {
+): Promise<WatchedTemplates> {
   const { url, ca, token } = realCluster();
   const agent = new Agent({ connect: { ca } });
   whenDone(async () => agent.destroy());

@@ -5,7 +5,7 @@ import { resourceVersionOf } from "../../../src/core/object/live-object.ts";
 import type { KubeAddress } from "../cluster/kube-client.ts";
 
 /** What a watch has shown of versions, in the order in which the server wrote it. */
-export interface FollowedVersions {
+export interface WatchedVersions {
   /** Such as `Kibana wants 9.1.0`, `Kibana runs 9.1.0`; each once. */
   seen(): readonly string[];
   stop(): Promise<void>;
@@ -17,10 +17,10 @@ interface Sight {
 }
 
 /** Watches kinds whose objects have `spec.version` and `status.version`, from now on. */
-export async function followVersions(
+export async function watchVersions(
   address: KubeAddress,
   paths: readonly string[],
-): Promise<FollowedVersions> {
+): Promise<WatchedVersions> {
   const agent = new Agent({ connect: { ca: address.ca } });
   const sights: Sight[] = [];
   await Promise.all(

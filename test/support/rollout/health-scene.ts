@@ -21,7 +21,7 @@ export const ONE_POD: JsonObject = { containers: [{ name: "a", image: "a:1.0.0" 
 export const ONE_OFF: JsonObject = { restartPolicy: "Never", ...ONE_POD };
 
 /** A namespace of the real cluster, objects in it, and what the agent makes of them. */
-export interface HealthScene {
+export interface HealthFixture {
   readonly namespace: string;
   readonly suffix: string;
   /** Base64 of something that looks like a CA to the API server. */
@@ -37,7 +37,7 @@ export interface HealthScene {
   untilVerdict(object: JsonObject, verdict: string): Promise<void>;
 }
 
-export async function openScene(): Promise<HealthScene> {
+export async function openHealthFixture(): Promise<HealthFixture> {
   const namespace = await freshNamespace();
   const { cluster } = await connectTestCluster();
   const suffix = randomBytes(4).toString("hex");
@@ -122,7 +122,7 @@ async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> 
       managers: [],
     },
   );
-  const reading = answer.ask === "object" ? answer.reading : undefined;
+  const reading = answer.ask === "object" ? answer.rollout : undefined;
   return reading === undefined ? "absent" : briefVerdict(assessHealth(reading));
 }
 

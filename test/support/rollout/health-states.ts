@@ -55,7 +55,7 @@ function joinFields(...fields: readonly string[]): string {
 }
 
 /** The label that Lockstep gives the state. */
-export function judgeState({ object }: HealthState): string {
+export function assessState({ object }: HealthState): string {
   const { kind } = assessHealth(readingOf(object));
   return kind === "ok" ? "ready" : kind;
 }

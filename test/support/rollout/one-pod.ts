@@ -5,14 +5,14 @@ import {
   numberAt,
   textAt,
 } from "../../../src/core/object/json.ts";
-import type { ControllerWorld } from "../embedded/controller-world.ts";
+import type { ControllerFixture } from "../embedded/controller-world.ts";
 
 /** The pod that such a test is about. */
 export const ONE = { apiVersion: "v1", kind: "Pod", name: "one" };
 
 /** `Running ready main=running` or `Pending main=ErrImagePull r2`. */
-export function briefPod(world: ControllerWorld): string {
-  const live = world.get(ONE);
+export function briefPod(context: ControllerFixture): string {
+  const live = context.get(ONE);
   if (live === undefined) return "gone";
   const ready = listAt(live, "status", "conditions").find(
     (each) => textAt(each, "type") === "Ready",
@@ -36,9 +36,9 @@ export function briefPod(world: ControllerWorld): string {
 }
 
 /** Another image for its one container, in place. */
-export function setImage(world: ControllerWorld, image: string): void {
-  const [live] = listAt(world.get(ONE), "spec", "containers").filter(isJsonObject);
-  world.patch(ONE, { spec: { containers: [{ ...live, image }] } });
+export function setImage(context: ControllerFixture, image: string): void {
+  const [live] = listAt(context.get(ONE), "spec", "containers").filter(isJsonObject);
+  context.patch(ONE, { spec: { containers: [{ ...live, image }] } });
 }
 
 export function containers(image: string, more: JsonObject = {}): JsonObject {

@@ -2,16 +2,16 @@ import { Memos } from "../../../src/core/base/memoize.ts";
 import { type Edge, type Gate, makeEdge } from "../../../src/core/graph/model/edge.ts";
 import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
 import { idOf } from "../../../src/core/object/live-object.ts";
-import type { GateFinding } from "../../../src/core/rollout/gates/finding.ts";
-import type { Party } from "../../../src/core/rollout/party.ts";
-import type { KindFacts, RolloutReading } from "../../../src/core/rollout/reading.ts";
+import type { GateResult } from "../../../src/core/rollout/gates/finding.ts";
+import type { EdgeEndpoint } from "../../../src/core/rollout/party.ts";
+import type { KindFacts, RolloutStatus } from "../../../src/core/rollout/reading.ts";
 import type { Blocker, Verdict } from "../../../src/core/rollout/verdict.ts";
 import { idFrom, yaml } from "../plan/graph-builders.ts";
 
 const FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: false };
 
 /** A reading of an object that is written as YAML. */
-export function readingOf(object: JsonObject, rest: Partial<RolloutReading> = {}): RolloutReading {
+export function readingOf(object: JsonObject, rest: Partial<RolloutStatus> = {}): RolloutStatus {
   return { object, pods: [], replicaSets: [], facts: FACTS, readAtMs: 0, source: "fresh", ...rest };
 }
 
@@ -57,7 +57,7 @@ export function workload(
     readonly spec?: string;
     readonly status?: string;
   },
-): RolloutReading {
+): RolloutStatus {
   const object = liveObject(`${kind}.apps/shop/x`);
   const spec: JsonObject = {
     replicas: 3,
@@ -125,7 +125,7 @@ export function elastic(
   text: string,
   version: string,
   status: { readonly version?: string | undefined; readonly more?: string } = {},
-): RolloutReading {
+): RolloutStatus {
   const reported = status.version === undefined ? {} : { version: status.version };
   const more = yaml(status.more ?? "{observedGeneration: 2, health: green}");
   const object = {
@@ -139,12 +139,12 @@ export function elastic(
 }
 
 /** A settled party of ours: present, its live spec is what Git wants. */
-export function partyOf(reading: RolloutReading, rest: Partial<Party> = {}): Party {
+export function endpointOf(reading: RolloutStatus, rest: Partial<EdgeEndpoint> = {}): EdgeEndpoint {
   return {
     id: idOf(reading.object),
-    sighting: "present",
-    reading,
-    intent: reading.object,
+    observation: "present",
+    rollout: reading,
+    desired: reading.object,
     change: "none",
     memos: new Memos(),
     isRecreated: false,
@@ -156,13 +156,13 @@ export function partyOf(reading: RolloutReading, rest: Partial<Party> = {}): Par
 }
 
 /** A party that is not in the cluster. */
-export function absentParty(text: string, rest: Partial<Party> = {}): Party {
-  const present = partyOf(readingOf(liveObject(text)));
-  return { ...present, sighting: "absent", reading: undefined, intent: undefined, ...rest };
+export function absentEndpoint(text: string, rest: Partial<EdgeEndpoint> = {}): EdgeEndpoint {
+  const present = endpointOf(readingOf(liveObject(text)));
+  return { ...present, observation: "absent", rollout: undefined, desired: undefined, ...rest };
 }
 
 export function edgeBetween(
-  ends: { readonly dependent: Party; readonly target: Party; readonly gate: Gate },
+  ends: { readonly dependent: EdgeEndpoint; readonly target: EdgeEndpoint; readonly gate: Gate },
   choices: Partial<Edge> = {},
 ): Edge {
   const { dependent, target, gate } = ends;
@@ -182,7 +182,7 @@ export function briefVerdict(verdict: Verdict): string {
 }
 
 /** A finding on one line: `open`, or `VersionBehind, wants 9.1.0, has 8.19.2`; overrides as `allowed: …`. */
-export function briefFinding(finding: GateFinding): string {
+export function briefFinding(finding: GateResult): string {
   const lines = [
     ...finding.blockers.map(briefBlocker),
     ...finding.overrides.map((each) => `allowed: ${each.detail}`),

@@ -5,7 +5,7 @@ import type { TestStack } from "../stack/test-stack.ts";
  * What happened in the stack's namespace since the mark, in the order of the audit log: `db written` for each write of a
  * workload by the agent, `a pod of db gone` when a pod's node says that it has stopped.
  */
-export async function rolloutStory(stack: TestStack, mark: number): Promise<readonly string[]> {
+export async function rolloutScenario(stack: TestStack, mark: number): Promise<readonly string[]> {
   const seen = await auditSince(mark, { namespace: stack.namespace, isWrite: true });
   const gone = new Set<string>();
   return seen.flatMap((entry) => {

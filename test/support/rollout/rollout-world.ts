@@ -2,140 +2,146 @@ import { Memos } from "../../../src/core/base/memoize.ts";
 import { type Edge, makeEdge } from "../../../src/core/graph/model/edge.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import type { ObjectId } from "../../../src/core/object/object-id.ts";
-import type { EdgeEnd } from "../../../src/core/rollout/gates/edge-end.ts";
+import type { ResolvedEdge } from "../../../src/core/rollout/gates/edge-end.ts";
 import { evaluateGate } from "../../../src/core/rollout/gates/gate.ts";
 import { checkSkew } from "../../../src/core/rollout/gates/skew.ts";
-import type { Party } from "../../../src/core/rollout/party.ts";
-import type { RolloutReading } from "../../../src/core/rollout/reading.ts";
+import type { EdgeEndpoint } from "../../../src/core/rollout/party.ts";
+import type { RolloutStatus } from "../../../src/core/rollout/reading.ts";
 import { idFrom } from "../plan/graph-builders.ts";
 import { readingOf } from "./rollout-builders.ts";
 
 /** What is asked of an object. `config` stands for all else than its version; a `bad` one hangs after its first pod. */
-export interface Wish {
+export interface ModelSpec {
   readonly version: number;
   readonly config: number;
   readonly bad: boolean;
 }
 
 /** An object of the model: its truth, of which a reading shows only a part. */
-export interface WorldObject {
+export interface ModelObject {
   readonly index: number;
   /** `pods`: a StatefulSet; `status`: a kind that reports only its lowest version. */
   readonly kind: "pods" | "status";
   readonly targets: readonly number[];
-  git: Wish;
-  applied: Wish | undefined;
-  live: { spec: Wish; isObserved: boolean } | undefined;
-  pods: Wish[];
+  git: ModelSpec;
+  applied: ModelSpec | undefined;
+  live: { spec: ModelSpec; isObserved: boolean } | undefined;
+  pods: ModelSpec[];
 }
 
 const REPLICAS = 3;
 
-function isSameWish(a: Wish | undefined, b: Wish | undefined): boolean {
+function isSameSpec(a: ModelSpec | undefined, b: ModelSpec | undefined): boolean {
   return a !== undefined && b !== undefined && revisionOf(a) === revisionOf(b);
 }
 
 /** The highest version that really runs or is about to; below all when nothing is there. */
-export function trueCeil(object: WorldObject): number {
+export function trueCeil(object: ModelObject): number {
   return Math.max(...truth(object), Number.NEGATIVE_INFINITY);
 }
 
 /** The lowest version that really runs or is about to; below all when nothing is there. */
-export function trueFloor(object: WorldObject): number {
+export function trueFloor(object: ModelObject): number {
   return object.live === undefined ? Number.NEGATIVE_INFINITY : Math.min(...truth(object));
 }
 
-function truth(object: WorldObject): readonly number[] {
+function truth(object: ModelObject): readonly number[] {
   if (object.live === undefined) return [];
   return [...object.pods, object.live.spec].map((each) => each.version);
 }
 
 /** One move of the controller: it observes, or replaces one pod by one of the present spec, if it can. */
-export function roll(object: WorldObject): void {
+export function roll(object: ModelObject): void {
   if (object.live === undefined) return;
   if (!object.live.isObserved) {
     object.live.isObserved = true;
     return;
   }
   const { spec } = object.live;
-  const updated = object.pods.filter((pod) => isSameWish(pod, spec)).length;
+  const updated = object.pods.filter((pod) => isSameSpec(pod, spec)).length;
   if (spec.bad && updated > 0) return;
-  const old = object.pods.findIndex((pod) => !isSameWish(pod, spec));
+  const old = object.pods.findIndex((pod) => !isSameSpec(pod, spec));
   if (old >= 0) object.pods[old] = spec;
   else if (object.pods.length < REPLICAS) object.pods.push(spec);
 }
 
 /** Somebody else writes the live spec. */
-export function edit(object: WorldObject | undefined, spec: Wish): void {
+export function edit(object: ModelObject | undefined, spec: ModelSpec): void {
   if (object?.live !== undefined) object.live = { spec, isObserved: false };
 }
 
 /** Somebody else deletes it, and its pods with it. */
-export function vanish(object: WorldObject | undefined): void {
+export function vanish(object: ModelObject | undefined): void {
   if (object === undefined) return;
   object.live = undefined;
   object.pods = [];
 }
 
-export function isConverged(object: WorldObject): boolean {
+export function isConverged(object: ModelObject): boolean {
   return (
-    isSameWish(object.live?.spec, object.git) &&
+    isSameSpec(object.live?.spec, object.git) &&
     object.pods.length === REPLICAS &&
-    object.pods.every((pod) => isSameWish(pod, object.git))
+    object.pods.every((pod) => isSameSpec(pod, object.git))
   );
 }
 
 /** One write that the rules allowed, with how things were before. */
-export interface WorldWrite {
-  readonly object: WorldObject;
+export interface ModelWrite {
+  readonly object: ModelObject;
   readonly before: { readonly ceil: number; readonly floor: number };
 }
 
 /** One pass of the agent over readings made at its start, in the given order. `onWrite` is called after each write. */
 export function runPass(
-  world: readonly WorldObject[],
+  model: readonly ModelObject[],
   order: readonly number[],
-  onWrite: (write: WorldWrite) => void,
+  onWrite: (write: ModelWrite) => void,
 ): void {
-  const start = world.map((object) => partyOfObject(object));
-  const parties = start.map((party, index) => {
-    const object = world[index];
+  const start = model.map((object) => endpointOfObject(object));
+  const endpoints = start.map((endpoint, index) => {
+    const object = model[index];
     const isHeldBelow = object !== undefined && isHeld(object, start);
-    return { ...party, isHeldBelow };
+    return { ...endpoint, isDowngradeHeld: isHeldBelow };
   });
   for (const index of order) {
-    const object = world[index];
+    const object = model[index];
     if (object === undefined) continue;
-    const chosen = chooseWrite(object, parties);
+    const chosen = chooseWrite(object, endpoints);
     if (chosen === undefined) continue;
     const before = { ceil: trueCeil(object), floor: trueFloor(object) };
     object.live = { spec: chosen, isObserved: false };
     object.applied = chosen;
-    const party = parties[index];
-    if (party !== undefined) {
-      parties[index] = { ...party, change: "sent", planned: bodyOf(object, chosen) };
+    const endpoint = endpoints[index];
+    if (endpoint !== undefined) {
+      endpoints[index] = { ...endpoint, change: "sent", planned: bodyOf(object, chosen) };
     }
     onWrite({ object, before });
   }
 }
 
-function chooseWrite(object: WorldObject, parties: readonly Party[]): Wish | undefined {
-  const isPending = !isSameWish(object.applied, object.git);
-  if (isPending && isOpen("change", object.git, { object, parties })) return object.git;
+function chooseWrite(
+  object: ModelObject,
+  endpoints: readonly EdgeEndpoint[],
+): ModelSpec | undefined {
+  const isPending = !isSameSpec(object.applied, object.git);
+  if (isPending && isOpen("change", object.git, { object, parties: endpoints })) return object.git;
   const { applied } = object;
-  if (applied === undefined || isSameWish(object.live?.spec, applied)) return undefined;
-  return isOpen("revert", applied, { object, parties }) ? applied : undefined;
+  if (applied === undefined || isSameSpec(object.live?.spec, applied)) return undefined;
+  return isOpen("revert", applied, { object, parties: endpoints }) ? applied : undefined;
 }
 
 function isOpen(
   kind: "change" | "revert",
-  wish: Wish,
-  { object, parties }: { readonly object: WorldObject; readonly parties: readonly Party[] },
+  wish: ModelSpec,
+  {
+    object,
+    parties: endpoints,
+  }: { readonly object: ModelObject; readonly parties: readonly EdgeEndpoint[] },
 ): boolean {
-  const self = parties[object.index];
+  const self = endpoints[object.index];
   if (self === undefined) return false;
-  const targets = object.targets.flatMap((index) => endsOf(self, parties[index]));
-  const dependents = dependentsOf(object, self, parties);
+  const targets = object.targets.flatMap((index) => endsOf(self, endpoints[index]));
+  const dependents = dependentsOf(object, self, endpoints);
   const skew = checkSkew(
     { kind, self, body: bodyOf(object, wish), targets, dependents },
     new Map(),
@@ -144,29 +150,29 @@ function isOpen(
   return [skew, ...gates].every((each) => each.blockers.length === 0);
 }
 
-function isHeld(object: WorldObject, parties: readonly Party[]): boolean {
-  const self = parties[object.index];
+function isHeld(object: ModelObject, endpoints: readonly EdgeEndpoint[]): boolean {
+  const self = endpoints[object.index];
   if (self?.change !== "pending") return false;
-  const dependents = dependentsOf(object, self, parties);
+  const dependents = dependentsOf(object, self, endpoints);
   const write = { kind: "change", self, body: bodyOf(object, object.git), dependents } as const;
   return checkSkew({ ...write, targets: [] }, new Map()).blockers.length > 0;
 }
 
 function dependentsOf(
-  object: WorldObject,
-  self: Party,
-  parties: readonly Party[],
-): readonly EdgeEnd[] {
-  return parties.flatMap((party) =>
-    targetsOf(party).includes(object.index) ? endsOf(party, self, party) : [],
+  object: ModelObject,
+  self: EdgeEndpoint,
+  endpoints: readonly EdgeEndpoint[],
+): readonly ResolvedEdge[] {
+  return endpoints.flatMap((endpoint) =>
+    targetsOf(endpoint).includes(object.index) ? endsOf(endpoint, self, endpoint) : [],
   );
 }
 
 function endsOf(
-  dependent: Party,
-  target: Party | undefined,
-  other: Party | undefined = target,
-): readonly EdgeEnd[] {
+  dependent: EdgeEndpoint,
+  target: EdgeEndpoint | undefined,
+  other: EdgeEndpoint | undefined = target,
+): readonly ResolvedEdge[] {
   if (target === undefined || other === undefined) return [];
   const edge: Edge = makeEdge({
     dependent: dependent.id,
@@ -174,42 +180,42 @@ function endsOf(
     gate: { kind: "lockstep" },
     origin: "world",
   });
-  return [{ edge, party: other }];
+  return [{ edge, endpoint: other }];
 }
 
 /** The model keeps the edges in the names: `o3-0-1` depends on 0 and 1. */
-function targetsOf(party: Party): readonly number[] {
-  return party.id.name.split("-").slice(1).map(Number);
+function targetsOf(endpoint: EdgeEndpoint): readonly number[] {
+  return endpoint.id.name.split("-").slice(1).map(Number);
 }
 
-function partyOfObject(object: WorldObject): Party {
+function endpointOfObject(object: ModelObject): EdgeEndpoint {
   const reading = readingOfObject(object);
   return {
     id: idOfObject(object),
-    sighting: reading === undefined ? "absent" : "present",
-    reading,
-    intent: bodyOf(object, object.git),
-    change: isSameWish(object.applied, object.git) ? "none" : "pending",
+    observation: reading === undefined ? "absent" : "present",
+    rollout: reading,
+    desired: bodyOf(object, object.git),
+    change: isSameSpec(object.applied, object.git) ? "none" : "pending",
     memos: new Memos(),
     isRecreated: false,
-    isDrifted: object.applied !== undefined && !isSameWish(object.live?.spec, object.applied),
+    isDrifted: object.applied !== undefined && !isSameSpec(object.live?.spec, object.applied),
     refusal: undefined,
     stall: undefined,
   };
 }
 
-function idOfObject(object: WorldObject): ObjectId {
+function idOfObject(object: ModelObject): ObjectId {
   const name = [`o${object.index}`, ...object.targets].join("-");
   const kind =
     object.kind === "pods" ? "StatefulSet.apps" : "Elasticsearch.elasticsearch.k8s.elastic.co";
   return idFrom(`${kind}/n/${name}`);
 }
 
-function revisionOf(wish: Wish): string {
+function revisionOf(wish: ModelSpec): string {
   return `r${wish.version}-${wish.config}-${wish.bad}`;
 }
 
-function bodyOf(object: WorldObject, wish: Wish): JsonObject {
+function bodyOf(object: ModelObject, wish: ModelSpec): JsonObject {
   const { group, kind, name, namespace } = idOfObject(object);
   const metadata = { name, namespace, uid: name };
   const version = `9.${wish.version}.0`;
@@ -224,7 +230,7 @@ function bodyOf(object: WorldObject, wish: Wish): JsonObject {
   return { apiVersion: `${group}/v1`, kind, metadata, spec };
 }
 
-function labelsOf(name: string, wish: Wish): JsonObject {
+function labelsOf(name: string, wish: ModelSpec): JsonObject {
   return {
     app: name,
     "app.kubernetes.io/version": `9.${wish.version}.0`,
@@ -232,7 +238,7 @@ function labelsOf(name: string, wish: Wish): JsonObject {
   };
 }
 
-function readingOfObject(object: WorldObject): RolloutReading | undefined {
+function readingOfObject(object: ModelObject): RolloutStatus | undefined {
   const { live } = object;
   if (live === undefined) return undefined;
   const { name } = idOfObject(object);
@@ -244,8 +250,8 @@ function readingOfObject(object: WorldObject): RolloutReading | undefined {
   return readingOf({ ...bodyOf(object, live.spec), metadata, status }, { pods });
 }
 
-function elasticStatus(object: WorldObject, spec: Wish): JsonObject {
-  const isUpdated = object.pods.every((pod) => isSameWish(pod, spec));
+function elasticStatus(object: ModelObject, spec: ModelSpec): JsonObject {
+  const isUpdated = object.pods.every((pod) => isSameSpec(pod, spec));
   const lowest = Math.min(...object.pods.map((pod) => pod.version));
   return {
     health: "green",
@@ -254,22 +260,22 @@ function elasticStatus(object: WorldObject, spec: Wish): JsonObject {
   };
 }
 
-function setStatus(object: WorldObject, spec: Wish): JsonObject {
+function setStatus(object: ModelObject, spec: ModelSpec): JsonObject {
   const ready = isReady(object, spec) ? REPLICAS : 0;
   return {
     updateRevision: revisionOf(spec),
     replicas: object.pods.length,
-    updatedReplicas: object.pods.filter((pod) => isSameWish(pod, spec)).length,
+    updatedReplicas: object.pods.filter((pod) => isSameSpec(pod, spec)).length,
     readyReplicas: ready,
     availableReplicas: ready,
   };
 }
 
-function isReady(object: WorldObject, spec: Wish): boolean {
+function isReady(object: ModelObject, spec: ModelSpec): boolean {
   return object.pods.length === REPLICAS && !spec.bad;
 }
 
-function podOf(name: string, wish: Wish): JsonObject {
+function podOf(name: string, wish: ModelSpec): JsonObject {
   const ownerReferences = [{ kind: "StatefulSet", name, uid: name, controller: true }];
   return {
     metadata: { name: `${name}-pod`, labels: labelsOf(name, wish), ownerReferences },

@@ -1,9 +1,15 @@
 import type { Edge } from "../../../src/core/graph/model/edge.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import type { EdgeEnd } from "../../../src/core/rollout/gates/edge-end.ts";
+import type { ResolvedEdge } from "../../../src/core/rollout/gates/edge-end.ts";
 import { checkSkew } from "../../../src/core/rollout/gates/skew.ts";
-import type { Party } from "../../../src/core/rollout/party.ts";
-import { absentParty, briefFinding, edgeBetween, elastic, partyOf } from "./rollout-builders.ts";
+import type { EdgeEndpoint } from "../../../src/core/rollout/party.ts";
+import {
+  absentEndpoint,
+  briefFinding,
+  edgeBetween,
+  elastic,
+  endpointOf,
+} from "./rollout-builders.ts";
 
 export const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 export const KB = "Kibana.kibana.k8s.elastic.co/n/kb";
@@ -11,7 +17,7 @@ const GREEN = "{observedGeneration: 2, health: green}";
 export const RED = "{observedGeneration: 2, health: red}";
 
 /** An Elastic object: `git` is what Git wants, `spec` what is live, `status` what it reports. */
-export function party(
+export function endpoint(
   id: string,
   state: {
     readonly git?: string;
@@ -19,40 +25,51 @@ export function party(
     readonly status?: string;
     readonly more?: string;
   },
-  rest: Partial<Party> = {},
-): Party {
+  rest: Partial<EdgeEndpoint> = {},
+): EdgeEndpoint {
   const { git = state.spec, spec, status = spec, more = GREEN } = state;
   const reading = elastic(id, spec, { version: status === "none" ? undefined : status, more });
   const change = git === spec ? "none" : "pending";
-  return partyOf(reading, { intent: elastic(id, git).object, change, ...rest });
+  return endpointOf(reading, { desired: elastic(id, git).object, change, ...rest });
 }
 
 interface Writes {
   readonly kind?: "change" | "revert";
   readonly choices?: Partial<Edge>;
   readonly body?: JsonObject;
-  readonly isMadeAnew?: boolean;
+  readonly isRecreate?: boolean;
 }
 
 /** The dependent is written, to Git's version unless a body is given. */
-export function dependentWrite(self: Party, target: Party, writes: Writes = {}): string {
+export function dependentWrite(
+  self: EdgeEndpoint,
+  target: EdgeEndpoint,
+  writes: Writes = {},
+): string {
   const edge = edgeBetween({ dependent: self, target, gate: { kind: "lockstep" } }, writes.choices);
-  return written(self, { targets: [{ edge, party: target }], dependents: [] }, writes);
+  return written(self, { targets: [{ edge, endpoint: target }], dependents: [] }, writes);
 }
 
 /** The target is written. */
-export function targetWrite(self: Party, dependent: Party, writes: Writes = {}): string {
+export function targetWrite(
+  self: EdgeEndpoint,
+  dependent: EdgeEndpoint,
+  writes: Writes = {},
+): string {
   const edge = edgeBetween({ dependent, target: self, gate: { kind: "lockstep" } }, writes.choices);
-  return written(self, { targets: [], dependents: [{ edge, party: dependent }] }, writes);
+  return written(self, { targets: [], dependents: [{ edge, endpoint: dependent }] }, writes);
 }
 
 export function written(
-  self: Party,
-  ends: { readonly targets: readonly EdgeEnd[]; readonly dependents: readonly EdgeEnd[] },
-  { kind = "change", body = self.intent ?? {}, isMadeAnew = false }: Writes,
+  self: EdgeEndpoint,
+  ends: { readonly targets: readonly ResolvedEdge[]; readonly dependents: readonly ResolvedEdge[] },
+  { kind = "change", body = self.desired ?? {}, isRecreate: isMadeAnew = false }: Writes,
 ): string {
-  return briefFinding(checkSkew({ kind, self, body, isMadeAnew, ...ends }, new Map()));
+  return briefFinding(checkSkew({ kind, self, body, isRecreate: isMadeAnew, ...ends }, new Map()));
 }
 
-export const NEW_KB = absentParty(KB, { intent: elastic(KB, "9.1.0").object, change: "pending" });
+export const NEW_KB = absentEndpoint(KB, {
+  desired: elastic(KB, "9.1.0").object,
+  change: "pending",
+});
 export const BUMPED = { git: "9.1.0", spec: "8.19.2" };

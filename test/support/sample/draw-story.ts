@@ -1,4 +1,4 @@
-import { type Dice, takeDice } from "../../property/simulation/dice.ts";
+import { type Random, seededRandom } from "../../property/simulation/dice.ts";
 
 /** Two kinds whose pods kwok plays, and three for which the test plays the operator. */
 type PartKind = "Deployment" | "StatefulSet" | "Elasticsearch" | "Kibana" | "ApmServer";
@@ -10,11 +10,11 @@ export interface Part {
   /** The operator's, between two of its steps. */
   readonly paceMs: number;
   /** The operator says the version before it says that it has seen the spec. */
-  readonly saysVersionFirst: boolean;
+  readonly reportsVersionFirst: boolean;
 }
 
 /** What one commit wants of one part. */
-export interface Wish {
+export interface DesiredState {
   /** The minor version. */
   readonly version: number;
   readonly replicas: number;
@@ -27,7 +27,7 @@ export interface Wish {
 
 /** What happens in a story, so long after what was before; or so long after all is as the last commit wants it. */
 export type Act = { readonly afterMs: number; readonly isAfterRest: boolean } & (
-  | { readonly what: "commit"; readonly wishes: readonly Wish[] }
+  | { readonly what: "commit"; readonly edits: readonly DesiredState[] }
   | { readonly what: "edit"; readonly part: number; readonly edit: Edit }
   /** As soon as so many objects carry the last commit. */
   | { readonly what: "kill"; readonly written: number }
@@ -40,7 +40,7 @@ export type Edit =
   | { readonly field: "replicas" | "version" | "all versions"; readonly value: number };
 
 /** All that is drawn of one seed; only how it interleaves with the cluster is not in it. */
-export interface Story {
+export interface Scenario {
   readonly parts: readonly Part[];
   readonly acts: readonly Act[];
 }
@@ -53,25 +53,25 @@ const WAYS = ["up", "down", "both", "cut"] as const;
 
 const FIELDS = ["label", "history", "replicas", "version", "version"] as const;
 
-export function drawStory(seed: number): Story {
-  const dice = takeDice(seed);
+export function drawScenario(seed: number): Scenario {
+  const dice = seededRandom(seed);
   const parts = Array.from({ length: 3 + dice.int(4) }, (_, index) => ({
     name: `o${index}`,
     kind: dice.pick(KINDS),
     paceMs: 100 + dice.int(900),
-    saysVersionFirst: dice.chance(0.4),
+    reportsVersionFirst: dice.chance(0.4),
   }));
   let wishes = satisfiable(
-    parts.map((_, index) => firstWish(dice, index)),
+    parts.map((_, index) => firstDesiredState(dice, index)),
     () => dice.chance(0.5),
   );
-  const acts: Act[] = [{ what: "commit", ...AT_ONCE, wishes }];
+  const acts: Act[] = [{ what: "commit", ...AT_ONCE, edits: wishes }];
   const commits = 1 + dice.int(3);
   const killAt = dice.chance(0.3) ? dice.int(commits) : -1;
   for (let index = 0; index < commits; index += 1) {
     if (index === 0 || dice.chance(0.4)) acts.push(drawEdit(dice, parts));
-    wishes = nextWishes(dice, wishes);
-    acts.push({ what: "commit", ...drawTime(dice), wishes });
+    wishes = nextDesiredStates(dice, wishes);
+    acts.push({ what: "commit", ...drawTime(dice), edits: wishes });
     if (index === killAt) acts.push(...drawKill(dice));
     // In the middle of what it began.
     if (dice.chance(0.4)) acts.push({ ...drawEdit(dice, parts), isAfterRest: false });
@@ -81,11 +81,11 @@ export function drawStory(seed: number): Story {
 
 const AT_ONCE = { afterMs: 0, isAfterRest: false } as const;
 
-function drawTime(dice: Dice): Pick<Act, "afterMs" | "isAfterRest"> {
+function drawTime(dice: Random): Pick<Act, "afterMs" | "isAfterRest"> {
   return { afterMs: 200 + dice.int(3500), isAfterRest: dice.chance(0.6) };
 }
 
-function firstWish(dice: Dice, index: number): Wish {
+function firstDesiredState(dice: Random, index: number): DesiredState {
   return {
     version: drawVersion(dice),
     replicas: 1 + dice.int(2),
@@ -95,7 +95,7 @@ function firstWish(dice: Dice, index: number): Wish {
 }
 
 /** Most go up, most go down, both in one commit, or a reference goes together with a downgrade of what it named. */
-function nextWishes(dice: Dice, before: readonly Wish[]): readonly Wish[] {
+function nextDesiredStates(dice: Random, before: readonly DesiredState[]): readonly DesiredState[] {
   const way = dice.pick(WAYS);
   if (way === "cut") return cutEdge(dice, before);
   const by = 1 + dice.int(2);
@@ -109,7 +109,7 @@ function nextWishes(dice: Dice, before: readonly Wish[]): readonly Wish[] {
   return satisfiable(next, () => way !== "down" && dice.chance(0.4));
 }
 
-function cutEdge(dice: Dice, before: readonly Wish[]): readonly Wish[] {
+function cutEdge(dice: Random, before: readonly DesiredState[]): readonly DesiredState[] {
   const edges = before.flatMap(({ targets }, from) => targets.map((to) => ({ from, to })));
   const [first, ...rest] = edges;
   if (first === undefined) return before;
@@ -123,15 +123,15 @@ function cutEdge(dice: Dice, before: readonly Wish[]): readonly Wish[] {
   return satisfiable(next, () => false);
 }
 
-function drawVersion(dice: Dice): number {
+function drawVersion(dice: Random): number {
   return 3 + dice.int(VERSION_MAX - 4);
 }
 
-function drawSpeeds(dice: Dice): { readonly readyMs: number; readonly stopsMs: number } {
+function drawSpeeds(dice: Random): { readonly readyMs: number; readonly stopsMs: number } {
   return { readyMs: 100 + dice.int(1200), stopsMs: 50 + dice.int(1200) };
 }
 
-function drawTargets(dice: Dice, index: number): readonly number[] {
+function drawTargets(dice: Random, index: number): readonly number[] {
   const earlier = Array.from({ length: index }, (_, target) => target);
   // The first two always belong together: no story is without an edge.
   if (index === 1) return earlier;
@@ -139,8 +139,11 @@ function drawTargets(dice: Dice, index: number): readonly number[] {
 }
 
 /** No part wants more than its targets; some want as much, so that they have to wait for them. */
-function satisfiable(wishes: readonly Wish[], wantsAsMuch: () => boolean): readonly Wish[] {
-  const fitting: Wish[] = [];
+function satisfiable(
+  wishes: readonly DesiredState[],
+  wantsAsMuch: () => boolean,
+): readonly DesiredState[] {
+  const fitting: DesiredState[] = [];
   for (const wish of wishes) {
     const limits = wish.targets.map((target) => fitting[target]?.version ?? VERSION_MAX);
     const version = limits.length > 0 && wantsAsMuch() ? VERSION_MAX : wish.version;
@@ -150,13 +153,13 @@ function satisfiable(wishes: readonly Wish[], wantsAsMuch: () => boolean): reado
 }
 
 /** While nobody holds the stack, others have the time to carry out what they want. */
-function drawKill(dice: Dice): readonly Act[] {
+function drawKill(dice: Random): readonly Act[] {
   const kill: Act = { what: "kill", ...AT_ONCE, written: 1 + dice.int(2) };
   const edit: Edit = { field: "all versions", value: 1 + dice.int(3) };
   return dice.chance(0.6) ? [kill, { what: "edit", ...AT_ONCE, part: 0, edit }] : [kill];
 }
 
-function drawEdit(dice: Dice, parts: readonly Part[]): Act {
+function drawEdit(dice: Random, parts: readonly Part[]): Act {
   const field = dice.pick(FIELDS);
   const edit: Edit =
     field === "label" || field === "history"
@@ -166,7 +169,7 @@ function drawEdit(dice: Dice, parts: readonly Part[]): Act {
 }
 
 /** The story as a part of a title: `4 objects, 3 commits, 1 edit, a kill`. */
-export function briefStory({ parts, acts }: Story): string {
+export function briefScenario({ parts, acts }: Scenario): string {
   const edits = acts.filter(({ what }) => what === "edit").length;
   return [
     `${parts.length} objects`,

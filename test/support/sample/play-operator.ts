@@ -4,10 +4,10 @@ import { elasticTarget } from "../rollout/elastic-objects.ts";
 import { type ElasticStatus, setElasticStatus } from "../rollout/set-elastic-status.ts";
 import type { Part } from "./draw-story.ts";
 import { type History, hasHiddenPods, isSettled } from "./observer/history.ts";
-import type { Sight } from "./observer/sight.ts";
+import type { Observation } from "./observer/sight.ts";
 import { versionText } from "./write-manifest.ts";
 
-const LOOK_EVERY_MS = 50;
+const POLL_MS = 50;
 
 /** What it does for one generation of one object. */
 interface Rollout {
@@ -22,7 +22,7 @@ interface Rollout {
  * Plays the operator of the Elastic kinds in one namespace until aborted. It is slow, begins anew when the spec changes under
  * its hands, and never says a version that is higher than what all pods run.
  */
-export async function playOperator(
+export async function runFakeOperator(
   client: KubeClient,
   stage: { readonly namespace: string; readonly history: History; readonly parts: readonly Part[] },
   signal: AbortSignal,
@@ -33,15 +33,16 @@ export async function playOperator(
       const object = stage.history.latest(part.name);
       if (object === undefined || !hasHiddenPods(object)) continue;
       const status = nextStatus(part, object, rollouts);
-      if (status !== undefined) await say(client, { part, namespace: stage.namespace, status });
+      if (status !== undefined)
+        await writeStatus(client, { part, namespace: stage.namespace, status });
     }
-    await delay(LOOK_EVERY_MS, undefined, { signal }).catch(() => undefined);
+    await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 
 function nextStatus(
   part: Part,
-  object: Sight,
+  object: Observation,
   rollouts: Map<string, Rollout>,
 ): ElasticStatus | undefined {
   const { generation } = object;
@@ -61,7 +62,7 @@ function nextStatus(
 
 function stepsOf(
   part: Part,
-  { generation, version, saidVersion }: Sight,
+  { generation, version, reportedVersion: saidVersion }: Observation,
 ): readonly ElasticStatus[] {
   const seen = {
     observedGeneration: generation,
@@ -73,10 +74,10 @@ function stepsOf(
   const first = isDown ? { version: versionText(version) } : {};
   const last = { version: versionText(version) };
   const end = { ...last, observedGeneration: generation, phase: "Ready", health: "green" } as const;
-  return part.saysVersionFirst ? [first, last, end] : [seen, { ...seen, ...first }, end];
+  return part.reportsVersionFirst ? [first, last, end] : [seen, { ...seen, ...first }, end];
 }
 
-async function say(
+async function writeStatus(
   client: KubeClient,
   {
     part,

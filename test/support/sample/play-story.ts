@@ -9,14 +9,14 @@ import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { withTag } from "../manifests/workload-manifests.ts";
 import { elasticTarget } from "../rollout/elastic-objects.ts";
 import { openTestStack, type TestStack, type WhenDone } from "../stack/test-stack.ts";
-import type { Act, Edit, Part, Story, Wish } from "./draw-story.ts";
-import { findUnlike } from "./observer/find-unlike.ts";
-import { type FollowedNamespace, followNamespace } from "./observer/follow-namespace.ts";
-import { type Judgement, judgeWrites } from "./observer/judge-writes.ts";
+import type { Act, DesiredState, Edit, Part, Scenario } from "./draw-story.ts";
+import { findMismatches } from "./observer/find-unlike.ts";
+import { type WatchedNamespace, watchNamespace } from "./observer/follow-namespace.ts";
+import { type CheckResult, checkWrites } from "./observer/judge-writes.ts";
 import { readRequests } from "./observer/read-requests.ts";
 import { EDITED_LIMIT } from "./observer/sight.ts";
-import { playOperator } from "./play-operator.ts";
-import { tellStory } from "./tell-story.ts";
+import { runFakeOperator } from "./play-operator.ts";
+import { traceHistory } from "./tell-story.ts";
 import { versionText, writeManifest } from "./write-manifest.ts";
 
 /** So long nothing moves at most in a stack that is on its way. A dead agent's Lease is the longest of its pauses. */
@@ -29,133 +29,133 @@ const REST_MS = 15_000;
 const WRITTEN_MS = 4000;
 
 /** A story while it is played. */
-interface Play {
-  readonly story: Story;
+interface Run {
+  readonly story: Scenario;
   readonly stack: TestStack;
-  readonly followed: FollowedNamespace;
+  readonly followed: WatchedNamespace;
   readonly foreign: Set<number>;
   readonly commits: Map<string, ReadonlyMap<string, readonly string[]>>;
   readonly trace: string[];
-  wishes: readonly Wish[];
+  edits: readonly DesiredState[];
   tip: string;
   agent: KillableAgent | undefined;
 }
 
 /** What a story came to; the trace says what happened. */
-export interface StoryEnd extends Judgement {
+export interface ScenarioResult extends CheckResult {
   readonly trace: readonly string[];
 }
 
 /** Plays a story in a namespace of its own with an agent of its own, and judges what the agent wrote. */
-export async function playStory(story: Story, whenDone: WhenDone): Promise<StoryEnd> {
+export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promise<ScenarioResult> {
   const from = await auditMark();
   const stack = await openTestStack({ whenDone });
   const { namespace, user } = stack;
-  const followed = await followNamespace(realCluster(), namespace);
+  const followed = await watchNamespace(realCluster(), namespace);
   const ended = new AbortController();
-  const stage = { namespace, history: followed.history, parts: story.parts };
-  const operator = playOperator(admin(), stage, ended.signal);
+  const stage = { namespace, history: followed.history, parts: scenario.parts };
+  const operator = runFakeOperator(admin(), stage, ended.signal);
   whenDone(async () => {
     ended.abort();
     await Promise.all([operator, followed.stop()]);
   });
-  const play: Play = {
-    story,
+  const run: Run = {
+    story: scenario,
     stack,
     followed,
     foreign: new Set(),
     commits: new Map(),
     trace: [],
-    wishes: [],
+    edits: [],
     tip: "",
     agent: undefined,
   };
-  for (const act of story.acts) {
-    if (act.isAfterRest) await untilConverged(play, REST_MS);
+  for (const act of scenario.acts) {
+    if (act.isAfterRest) await untilConverged(run, REST_MS);
     await delay(act.afterMs);
-    await perform(play, act, whenDone);
-    if (act === story.acts[0]) await start(play, whenDone);
+    await perform(run, act, whenDone);
+    if (act === scenario.acts[0]) await start(run, whenDone);
   }
-  const unlike = await untilNothingMoves(play);
+  const mismatches = await untilNothingMoves(run);
   const requests = await readRequests(
     { path: realCluster().auditLog, from },
     { user: user.name, namespace },
   );
   const { history, faults } = followed;
-  const judged = judgeWrites({ history, requests, foreign: play.foreign, commits: play.commits });
+  const judged = checkWrites({ history, requests, foreign: run.foreign, commits: run.commits });
   return {
-    faults: [...faults, ...judged.faults, ...unlike],
+    faults: [...faults, ...judged.faults, ...mismatches],
     judged: judged.judged,
-    trace: [...play.trace, ...tellStory(history), play.agent?.said() ?? ""],
+    trace: [...run.trace, ...traceHistory(history), run.agent?.said() ?? ""],
   };
 }
 
 /** Where it is to be killed, the agent has to be a process of its own. */
-async function start(play: Play, whenDone: WhenDone): Promise<void> {
-  const isToBeKilled = play.story.acts.some(({ what }) => what === "kill");
-  if (isToBeKilled) play.agent = await startAgent(play.stack, { whenDone });
-  else play.stack.start();
+async function start(run: Run, whenDone: WhenDone): Promise<void> {
+  const isToBeKilled = run.story.acts.some(({ what }) => what === "kill");
+  if (isToBeKilled) run.agent = await startAgent(run.stack, { whenDone });
+  else run.stack.start();
 }
 
-async function perform(play: Play, act: Act, whenDone: WhenDone): Promise<void> {
+async function perform(run: Run, act: Act, whenDone: WhenDone): Promise<void> {
   switch (act.what) {
     case "commit":
-      return commit(play, act.wishes);
+      return commit(run, act.edits);
     case "edit":
-      return edit(play, act);
+      return edit(run, act);
     case "kill": {
-      const { history } = play.followed;
-      await history.until(() => carriers(play).length >= act.written, WRITTEN_MS);
-      await play.agent?.kill();
-      play.trace.push(`killed when ${carriers(play).join(" ")} carried the last commit`);
-      play.agent = await startAgent(play.stack, { whenDone });
+      const { history } = run.followed;
+      await history.until(() => carriers(run).length >= act.written, WRITTEN_MS);
+      await run.agent?.kill();
+      run.trace.push(`killed when ${carriers(run).join(" ")} carried the last commit`);
+      run.agent = await startAgent(run.stack, { whenDone });
     }
   }
 }
 
 /** Who carries the last commit. */
-function carriers({ followed: { history }, tip }: Play): readonly string[] {
+function carriers({ followed: { history }, tip }: Run): readonly string[] {
   return history.names().filter((name) => history.latest(name)?.commit === tip);
 }
 
-async function commit(play: Play, wishes: readonly Wish[]): Promise<void> {
-  const { parts } = play.story;
+async function commit(run: Run, wishes: readonly DesiredState[]): Promise<void> {
+  const { parts } = run.story;
   const manifests = wishes.map((wish, index) => writeManifest(parts, index, wish));
-  play.wishes = wishes;
-  play.tip = await play.stack.commit(manifestFiles(...manifests));
+  run.edits = wishes;
+  run.tip = await run.stack.commit(manifestFiles(...manifests));
   const targets = wishes.map(
     (wish, index) =>
       [nameAt(parts, index), wish.targets.map((target) => nameAt(parts, target))] as const,
   );
-  play.commits.set(play.tip, new Map(targets));
+  run.commits.set(run.tip, new Map(targets));
   const wanted = wishes.map(
     ({ version, replicas }, index) =>
       `${nameAt(parts, index)} ${parts[index]?.kind} 9.${version} x${replicas} after [${targets[index]?.[1].join(" ")}]`,
   );
-  play.trace.push(`commit ${play.tip.slice(0, 6)}: ${wanted.join("; ")}`);
+  run.trace.push(`commit ${run.tip.slice(0, 6)}: ${wanted.join("; ")}`);
 }
 
 function nameAt(parts: readonly Part[], index: number): string {
   return parts[index]?.name ?? "";
 }
 
-async function edit(play: Play, act: Act & { what: "edit" }): Promise<void> {
-  const { parts } = play.story;
+async function edit(run: Run, act: Act & { what: "edit" }): Promise<void> {
+  const { parts } = run.story;
   const edited = act.edit.field === "all versions" ? parts : parts.slice(act.part, act.part + 1);
-  await Promise.all(edited.map(async (part) => editPart(play, part, act.edit)));
+  await Promise.all(edited.map(async (part) => editPart(run, part, act.edit)));
 }
 
-async function editPart(play: Play, part: Part, change: Edit): Promise<void> {
-  if (play.followed.history.latest(part.name) === undefined) return;
+async function editPart(run: Run, part: Part, change: Edit): Promise<void> {
+  if (run.followed.history.latest(part.name) === undefined) return;
   const isWorkload = part.kind === "Deployment" || part.kind === "StatefulSet";
   const patch = patchOf(part, change, isWorkload);
   const after = await admin().patch(
-    targetOf(part, play.stack.namespace),
+    targetOf(part, run.stack.namespace),
     isWorkload ? { strategic: patch } : { merge: patch },
     { as: "kubectl-edit" },
   );
-  play.foreign.add(Number(resourceVersionOf(after)));
-  play.trace.push(`edit ${part.name} at ${resourceVersionOf(after)}: ${JSON.stringify(patch)}`);
+  run.foreign.add(Number(resourceVersionOf(after)));
+  run.trace.push(`edit ${part.name} at ${resourceVersionOf(after)}: ${JSON.stringify(patch)}`);
 }
 
 function targetOf({ kind, name }: Part, namespace: string): Target {
@@ -182,24 +182,24 @@ function patchOf({ name }: Part, change: Edit, isWorkload: boolean): JsonObject 
 }
 
 /** Nobody disturbs any more. A slow machine has its time: only a stack that stands still is given up. */
-async function untilNothingMoves(play: Play): Promise<readonly string[]> {
-  const { history } = play.followed;
+async function untilNothingMoves(run: Run): Promise<readonly string[]> {
+  const { history } = run.followed;
   const count = history.count;
-  const unlike = await untilConverged(play, QUIET_MS);
-  return unlike.length > 0 && history.count > count ? untilNothingMoves(play) : unlike;
+  const mismatches = await untilConverged(run, QUIET_MS);
+  return mismatches.length > 0 && history.count > count ? untilNothingMoves(run) : mismatches;
 }
 
 /** Waits until all is as the last commit wants it; else says what is not. */
 async function untilConverged(
-  { story, followed, wishes }: Play,
+  { story: scenario, followed, edits: wishes }: Run,
   timeoutMs: number,
 ): Promise<readonly string[]> {
   const { history } = followed;
   const wanted = wishes.map(({ version, replicas }, index) => ({
-    name: nameAt(story.parts, index),
+    name: nameAt(scenario.parts, index),
     version,
     size: replicas,
   }));
-  await history.until(() => findUnlike(history, wanted).length === 0, timeoutMs);
-  return findUnlike(history, wanted);
+  await history.until(() => findMismatches(history, wanted).length === 0, timeoutMs);
+  return findMismatches(history, wanted);
 }

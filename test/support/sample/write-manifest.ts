@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { workload } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
-import type { Part, Wish } from "./draw-story.ts";
+import type { DesiredState, Part } from "./draw-story.ts";
 
 const GROUPS = {
   Deployment: "apps",
@@ -16,7 +16,11 @@ export function versionText(version: number): string {
 }
 
 /** The manifest of one part of the list as one commit wants it. An edge is a reference where its kinds have one, else an annotation. */
-export function writeManifest(parts: readonly Part[], index: number, wish: Wish): JsonObject {
+export function writeManifest(
+  parts: readonly Part[],
+  index: number,
+  wish: DesiredState,
+): JsonObject {
   const part = parts[index];
   if (part === undefined) throw new Error(`no part ${index}`);
   const { after, references } = chooseEdges(
@@ -59,7 +63,7 @@ function edgeText({ kind, name }: Part): string {
   return `${kind}.${GROUPS[kind]}/${name}@lockstep`;
 }
 
-function workloadSpec({ name }: Part, wish: Wish): JsonObject {
+function workloadSpec({ name }: Part, wish: DesiredState): JsonObject {
   return {
     replicas: wish.replicas,
     template: {

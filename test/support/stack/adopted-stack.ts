@@ -1,5 +1,5 @@
 import { type JsonObject, type Step, valueAt } from "../../../src/core/object/json.ts";
-import type { Dice } from "../../property/simulation/dice.ts";
+import type { Random } from "../../property/simulation/dice.ts";
 import type { Target } from "../cluster/kube-client.ts";
 
 /** A value that somebody edits live, and where; `null` removes the key. */
@@ -212,7 +212,7 @@ function places(namespace: string): readonly (readonly [Target, readonly Step[]]
 
 /** So many edits of different places; `isMapsOnly`: of ConfigMaps, and none removes. A port is a number; only keys of a ConfigMap are removed. */
 export function drawEdits(
-  dice: Dice,
+  dice: Random,
   count: number,
   { namespace, isMapsOnly = false }: { readonly namespace: string; readonly isMapsOnly?: boolean },
 ): readonly MadeEdit[] {
@@ -229,7 +229,7 @@ export function drawEdits(
   return edits;
 }
 
-function drawValue(dice: Dice, { kind }: Target, steps: readonly Step[]): MadeEdit["value"] {
+function drawValue(dice: Random, { kind }: Target, steps: readonly Step[]): MadeEdit["value"] {
   if (steps.at(-1) === "port") return 1_000 + dice.int(60_000);
   if (kind === "ConfigMap" && dice.chance(0.1)) return null;
   const text = dice.pick(TEXTS);

@@ -1,9 +1,9 @@
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
-import { createExternal } from "../../../src/adapters/external/client.ts";
-import { openOffers } from "../../../src/adapters/forge/connection.ts";
-import { openLedger } from "../../../src/adapters/git/branches/report-branch.ts";
+import { createExternalClient } from "../../../src/adapters/external/client.ts";
+import { openProposalPorts } from "../../../src/adapters/forge/connection.ts";
+import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
 import { chooseCommitter } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
 import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
@@ -109,9 +109,12 @@ export function connectStack(to: StackConnection): {
       ports: {
         cluster: to.wrapCluster(cluster),
         source: openSource(stackConfig.source, surroundings),
-        ledger: openLedger(stackConfig.source, { branch, ...commits }, surroundings),
-        external: createExternal({ findServer }),
-        proposals: openOffers(stackConfig, commits, { ...surroundings, forgeToken: undefined }),
+        ledger: openReportBranch(stackConfig.source, { branch, ...commits }, surroundings),
+        external: createExternalClient({ findServer }),
+        proposals: openProposalPorts(stackConfig, commits, {
+          ...surroundings,
+          forgeToken: undefined,
+        }),
         clock: to.clock,
         log: to.log,
         metrics: {
@@ -135,7 +138,7 @@ export function connectStack(to: StackConnection): {
             return pathWith("helm", "kustomize", "sops");
           },
         }),
-      openSibling: ({ name, source }) =>
+      openOtherSource: ({ name, source }) =>
         openSource(source, { ...surroundings, workDir: join(to.folder, "siblings", name) }),
     }),
     to.family,

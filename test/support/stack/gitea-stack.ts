@@ -11,7 +11,7 @@ import {
   numberAt,
   textAt,
 } from "../../../src/core/object/json.ts";
-import type { GiteaWorld } from "../forge/forge-world.ts";
+import type { GiteaFixture } from "../forge/forge-world.ts";
 import type { GiteaClient } from "../forge/gitea-client.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 
@@ -50,7 +50,7 @@ export interface GiteaStack {
 
 /** Opens the stack. `lines`: of its config, beside `reports`; `reports`: keys of that section beside `pullRequest`. */
 export async function openGiteaStack(
-  world: GiteaWorld,
+  forge: GiteaFixture,
   options: Omit<TestStackOptions, "source" | "config"> & {
     readonly lines?: readonly string[];
     readonly reports?: JsonObject;
@@ -60,17 +60,17 @@ export async function openGiteaStack(
     readonly through?: string;
   } = {},
 ): Promise<GiteaStack> {
-  const repository = options.at ?? (await world.makeRepository());
-  const person = world.gitea.admin;
+  const repository = options.at ?? (await forge.makeRepository());
+  const person = forge.gitea.admin;
   const folder = await mkdtemp(join(tmpdir(), "lockstep-gitea-stack-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   const tokenFile = join(folder, "token");
   async function setToken(token: string): Promise<void> {
     await writeFile(tokenFile, `${token}\n`);
   }
-  await setToken(world.token);
-  const { lines = [], reports = {}, at: _, through = world.gitea.url, ...rest } = options;
-  const pullRequest = { forge: "gitea", api: world.gitea.api, repository, tokenFile };
+  await setToken(forge.token);
+  const { lines = [], reports = {}, at: _, through = forge.gitea.url, ...rest } = options;
+  const pullRequest = { forge: "gitea", api: forge.gitea.api, repository, tokenFile };
   const source = { url: `${through}/${repository}.git`, tokenFile, username: person.user };
   const ends = `reports: ${JSON.stringify({ every: "1s", ...reports, pullRequest })}`;
   const view = { repository, person, setToken, config: [...lines, ends] };

@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
-import type { Following } from "../../../src/ports/cluster-port.ts";
+import type { ResourceWatch } from "../../../src/ports/cluster-port.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { TestStack } from "./test-stack.ts";
 
@@ -23,7 +23,7 @@ export async function hasCaughtUp({ stack }: TestStack): Promise<boolean> {
   return all.every(Boolean);
 }
 
-async function isEqualToStored(following: Following): Promise<boolean> {
+async function isEqualToStored(following: ResourceWatch): Promise<boolean> {
   const { apiVersion, kind, namespace, labelSelector, name } = following.selection;
   const place = namespace === "" ? {} : { namespace };
   const stored = await admin().list({ apiVersion, kind, ...place }, labelSelector);

@@ -55,7 +55,7 @@ export function interpose(cluster: ClusterPort, actions: Interposed): ClusterPor
       await actions.beforeDelete?.();
       return cluster.delete(request);
     },
-    follow: (selection, onChange) => cluster.follow(selection, onChange),
+    watch: (selection, onChange) => cluster.watch(selection, onChange),
     recordEvent: async (event) => cluster.recordEvent(event),
     requestCounts: () => cluster.requestCounts(),
     close: async () => cluster.close(),

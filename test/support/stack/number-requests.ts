@@ -1,13 +1,13 @@
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 
 /** What happens in place of one request: it sends it, or not, and answers as it wants. */
-type Deed = (send: () => Promise<unknown>) => Promise<unknown>;
+type Interceptor = (send: () => Promise<unknown>) => Promise<unknown>;
 
 /** A cluster port whose requests are counted, with a deed at one of them. */
 export interface NumberedRequests {
   readonly wrap: (cluster: ClusterPort) => ClusterPort;
   /** The next request has number 0; at number `at` comes the deed, once. */
-  arm(at: number, deed: Deed): void;
+  arm(at: number, deed: Interceptor): void;
   /** Whether the request came. */
   hasCome(): boolean;
   /** From here on nothing is sent any more, as of a process that was killed. */
@@ -20,7 +20,7 @@ export class Killed extends Error {
 }
 
 export function numberRequests(): NumberedRequests {
-  let armed: { readonly at: number; readonly deed: Deed } | undefined;
+  let armed: { readonly at: number; readonly deed: Interceptor } | undefined;
   let next = 0;
   let isCut = false;
   async function pass<Answer>(send: () => Promise<Answer>): Promise<Answer> {
@@ -66,7 +66,7 @@ function numbered(cluster: ClusterPort, pass: Pass): ClusterPort {
     probeCreate: async (request) => pass(async () => cluster.probeCreate(request)),
     patchOwnership: async (request) => pass(async () => cluster.patchOwnership(request)),
     delete: async (request) => pass(async () => cluster.delete(request)),
-    follow: (selection, onChange) => cluster.follow(selection, onChange),
+    watch: (selection, onChange) => cluster.watch(selection, onChange),
     recordEvent: async (event) => pass(async () => cluster.recordEvent(event)),
     requestCounts: () => cluster.requestCounts(),
     close: async () => cluster.close(),

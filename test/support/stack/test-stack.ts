@@ -93,12 +93,12 @@ export interface TestStack {
 
 export async function openTestStack(options: TestStackOptions = {}): Promise<TestStack> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-stack-"));
-  const place = await choosePlace(options, folder);
-  const { repository, user } = place;
+  const location = await chooseLocation(options, folder);
+  const { repository, user } = location;
   const logged: string[] = [];
   const installation = installationOf(user);
   const { stack, lease, config } = connectStack({
-    ...place,
+    ...location,
     installation,
     clusterName: options.clusterName,
     clock: options.clock ?? realClock,
@@ -106,7 +106,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     folder,
     config: options.config ?? [],
     renamedFrom: options.renamedFrom ?? [],
-    siblings: siblingsOf(options.family, place),
+    siblings: siblingsOf(options.family, location),
     family: options.family?.open ?? new StackRegistry(),
     wrapCluster: options.wrapCluster ?? ((cluster) => cluster),
     log: recordingLog(logged),
@@ -127,10 +127,10 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   if (installation !== undefined) {
     await installation.install(config.agent, stack.setup.config);
     // Generated roles always give the note about cluster-wide lists. test/e2e/cli/install.test.ts asserts it.
-    stack.setup.ports.cluster.findLints = () => [];
+    stack.setup.ports.cluster.findWarnings = () => [];
   }
   return {
-    ...place,
+    ...location,
     stack,
     lease,
     logged,
@@ -173,32 +173,32 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   };
 }
 
-type Place = Pick<
+type Location = Pick<
   TestStack,
   "name" | "namespace" | "agentNamespace" | "repository" | "source" | "user"
 >;
 
 /** What is told stays as told; of a stack opened before all but the user is the same; the rest is new. */
-async function choosePlace(options: TestStackOptions, folder: string): Promise<Place> {
+async function chooseLocation(options: TestStackOptions, folder: string): Promise<Location> {
   const { like, asAdminBecause } = options;
   const user = asAdminBecause === undefined ? options.user : await takeUser();
-  const told: Partial<Place> = { ...options, ...like, ...(user === undefined ? {} : { user }) };
+  const given: Partial<Location> = { ...options, ...like, ...(user === undefined ? {} : { user }) };
   const suffix = randomBytes(4).toString("hex");
-  const repository = told.repository ?? (await makeRepository(join(folder, "repository.git")));
-  const agentNamespace = told.agentNamespace ?? `agent-${suffix}`;
+  const repository = given.repository ?? (await makeRepository(join(folder, "repository.git")));
+  const agentNamespace = given.agentNamespace ?? `agent-${suffix}`;
   return {
-    name: told.name ?? `s-${suffix}`,
-    namespace: told.namespace ?? (await freshNamespace()),
+    name: given.name ?? `s-${suffix}`,
+    namespace: given.namespace ?? (await freshNamespace()),
     agentNamespace,
     repository,
-    source: told.source ?? { url: repository },
-    user: told.user ?? (await createAgentAccount(agentNamespace)),
+    source: given.source ?? { url: repository },
+    user: given.user ?? (await createAgentAccount(agentNamespace)),
   };
 }
 
 function siblingsOf(
   family: TestStackOptions["family"],
-  { name: own, source }: Place,
+  { name: own, source }: Location,
 ): ReadonlyMap<string, WrittenSource> {
   const names = (family?.names ?? []).filter((name) => name !== own);
   return new Map(

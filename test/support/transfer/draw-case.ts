@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { type Dice, takeDice } from "../../property/simulation/dice.ts";
+import { type Random, seededRandom } from "../../property/simulation/dice.ts";
 import { FUZZ_KINDS, type FuzzKind, type Part } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 
@@ -71,7 +71,7 @@ export interface FuzzCase {
 }
 
 export function drawCase(seed: number): FuzzCase {
-  const dice = takeDice(seed);
+  const dice = seededRandom(seed);
   const kind = FUZZ_KINDS[seed % FUZZ_KINDS.length] ?? FUZZ_KINDS[0];
   const name = `o-${seed}`;
   const before = kind.parts.filter(() => dice.chance(0.8));
@@ -97,7 +97,7 @@ export function briefCase({ seed, kind, start, acts }: FuzzCase): string {
   return `seed ${seed}: ${kind.kind}, start: ${start}; then: ${told}`;
 }
 
-function drawAct(dice: Dice, kind: FuzzKind, parts: readonly Part[]): DrawnAct {
+function drawAct(dice: Random, kind: FuzzKind, parts: readonly Part[]): DrawnAct {
   return {
     act: dice.pick(ACTS),
     by: dice.pick(PEOPLE),
@@ -106,7 +106,7 @@ function drawAct(dice: Dice, kind: FuzzKind, parts: readonly Part[]): DrawnAct {
   };
 }
 
-function drawOne<Item>(dice: Dice, items: readonly Item[]): Item | undefined {
+function drawOne<Item>(dice: Random, items: readonly Item[]): Item | undefined {
   return items[dice.int(items.length)];
 }
 

@@ -8,11 +8,11 @@ import {
 import { entriesOf, entryOf, ownedPaths, ownersOf } from "../ownership/managed-fields.ts";
 import type { FuzzCase } from "./draw-case.ts";
 import type { Part } from "./kinds.ts";
-import { findLacks, valueIn } from "./merge-parts.ts";
+import { findMissingFields, valueIn } from "./merge-parts.ts";
 import { ALLOWED } from "./play-acts.ts";
 
 /** One object as the server stores it. */
-export interface JudgedObjects {
+export interface CheckedObjects {
   /** When Git dropped its parts. */
   readonly before: JsonObject;
   readonly after: JsonObject;
@@ -21,11 +21,11 @@ export interface JudgedObjects {
 }
 
 /** What is wrong with an object after the passes that followed the last commit. Reads only what the server says. */
-export function judgeCase(story: FuzzCase, objects: JudgedObjects): readonly string[] {
+export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after } = objects;
   return [
-    ...findMissing(story, after),
-    ...findRemains(story, objects),
+    ...findMissing(fuzzCase, after),
+    ...findRemains(fuzzCase, objects),
     ...findAdditions(before, after),
     ...findLost(before, after),
   ];
@@ -33,28 +33,29 @@ export function judgeCase(story: FuzzCase, objects: JudgedObjects): readonly str
 
 /** What Git wants is there. */
 function findMissing({ last }: FuzzCase, after: JsonObject): readonly string[] {
-  return findLacks(last, after).map(
-    ({ place, value }) => `Git's ${place.join(" ")} = ${JSON.stringify(value)} is not there`,
+  return findMissingFields(last, after).map(
+    ({ location: place, value }) =>
+      `Git's ${place.join(" ")} = ${JSON.stringify(value)} is not there`,
   );
 }
 
 /** What Git dropped, at first or in the end, is gone, or is what somebody owns who may. */
-export function findRemains(story: FuzzCase, objects: JudgedObjects): readonly string[] {
+export function findRemains(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after, clean } = objects;
-  const { kind, last } = story;
+  const { kind, last } = fuzzCase;
   const kept = allowedOwned(before);
-  const dropped = kind.parts.filter((part) => findLacks(part.fields, last).length > 0);
+  const dropped = kind.parts.filter((part) => findMissingFields(part.fields, last).length > 0);
   return dropped
     .filter((part) => !kept.some((path) => path === part.owned))
     .flatMap((part) =>
-      findLacks(part.fields, last).flatMap((lack) => remains(part, lack, { after, clean })),
+      findMissingFields(part.fields, last).flatMap((lack) => remains(part, lack, { after, clean })),
     );
 }
 
 function remains(
   part: Part,
-  { place, value }: { readonly place: readonly string[]; readonly value: Json },
-  { after, clean }: Pick<JudgedObjects, "after" | "clean">,
+  { location: place, value }: { readonly location: readonly string[]; readonly value: Json },
+  { after, clean }: Pick<CheckedObjects, "after" | "clean">,
 ): readonly string[] {
   const there = valueIn(after, place);
   if (there === undefined || !holdsValue(there, value)) return [];

@@ -37,32 +37,32 @@ function mergeValues(first: Json | undefined, second: Json): Json {
 }
 
 /** Something that is in the first body and not in the second. */
-export interface Lack {
+export interface MissingField {
   /** Where, from the object's root: names of fields and of items. */
-  readonly place: readonly string[];
+  readonly location: readonly string[];
   readonly value: Json;
 }
 
 /** The highest places of the first body that the second lacks, and its values that are others there. */
-export function findLacks(
+export function findMissingFields(
   first: Json,
   second: Json | undefined,
   place: readonly string[] = [],
-): readonly Lack[] {
-  if (second === undefined) return [{ place, value: first }];
+): readonly MissingField[] {
+  if (second === undefined) return [{ location: place, value: first }];
   if (isJsonObject(first) && isJsonObject(second)) {
     return Object.entries(first).flatMap(([name, value]) =>
-      findLacks(value, second[name], [...place, name]),
+      findMissingFields(value, second[name], [...place, name]),
     );
   }
   if (isJsonList(first) && isJsonList(second)) {
     return first.flatMap((item) => {
       const name = itemName(item);
       const other = second.find((each) => itemName(each) === name);
-      return findLacks(item, other, [...place, name]);
+      return findMissingFields(item, other, [...place, name]);
     });
   }
-  return isJsonEqual(first, second) ? [] : [{ place, value: first }];
+  return isJsonEqual(first, second) ? [] : [{ location: place, value: first }];
 }
 
 /** What stands at a place of a body. */

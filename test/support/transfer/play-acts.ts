@@ -18,38 +18,43 @@ export function targetIn(namespace: string, { kind, name }: FuzzCase): Target {
 }
 
 /** Makes the object as its story says that it was before us. */
-export async function playStart(story: FuzzCase, namespace: string): Promise<void> {
-  const { theirs } = story;
+export async function createInitialObject(fuzzCase: FuzzCase, namespace: string): Promise<void> {
+  const { theirs } = fuzzCase;
   const body = mergeParts(theirs, { metadata: { namespace } });
-  await STARTS[story.start](body, story);
+  await STARTS[fuzzCase.start](body, fuzzCase);
 }
 
-const STARTS: Readonly<Record<Start, (body: JsonObject, story: FuzzCase) => Promise<unknown>>> = {
-  none: async () => undefined,
-  "kubectl apply": async (body) =>
-    admin().create(marked(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }), {
-      as: "kubectl-client-side-apply",
-    }),
-  "kubectl create": async (body) => admin().create(body, { as: "kubectl-create" }),
-  "our name, Update": async (body) => admin().create(body, { as: "lockstep" }),
-  "an earlier name": async (body) => admin().apply(body, { as: EARLIER_NAME }),
-  "a peer's apply": async (body) => admin().apply(body, { as: "argocd-controller" }),
-  "unnamed client": async (body) => admin().create(body),
-  async reset(body) {
-    await admin().create(body, { as: "somebody" });
-    await reset(targetOf(body));
-  },
-  "another version": async (body, { kind }) =>
-    admin().create(
-      { ...body, apiVersion: kind.otherVersion ?? kind.apiVersion },
-      { as: "kubectl-create" },
-    ),
-};
+const STARTS: Readonly<Record<Start, (body: JsonObject, fuzzCase: FuzzCase) => Promise<unknown>>> =
+  {
+    none: async () => undefined,
+    "kubectl apply": async (body) =>
+      admin().create(marked(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }), {
+        as: "kubectl-client-side-apply",
+      }),
+    "kubectl create": async (body) => admin().create(body, { as: "kubectl-create" }),
+    "our name, Update": async (body) => admin().create(body, { as: "lockstep" }),
+    "an earlier name": async (body) => admin().apply(body, { as: EARLIER_NAME }),
+    "a peer's apply": async (body) => admin().apply(body, { as: "argocd-controller" }),
+    "unnamed client": async (body) => admin().create(body),
+    async reset(body) {
+      await admin().create(body, { as: "somebody" });
+      await reset(targetOf(body));
+    },
+    "another version": async (body, { kind }) =>
+      admin().create(
+        { ...body, apiVersion: kind.otherVersion ?? kind.apiVersion },
+        { as: "kubectl-create" },
+      ),
+  };
 
 /** Does what other people do to a live object. What the server refuses was not done. */
-export async function playAct(drawn: DrawnAct, story: FuzzCase, namespace: string): Promise<void> {
+export async function runAct(
+  drawn: DrawnAct,
+  fuzzCase: FuzzCase,
+  namespace: string,
+): Promise<void> {
   try {
-    await doAct(drawn, story, targetIn(namespace, story));
+    await doAct(drawn, fuzzCase, targetIn(namespace, fuzzCase));
   } catch (error) {
     if (!(error instanceof KubeRefusal) || error.status >= 500) throw error;
   }

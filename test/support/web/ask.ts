@@ -1,17 +1,17 @@
 import { request } from "node:http";
 
-export interface Asked {
+export interface HttpResult {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body: string;
 }
 
 /** One HTTP request to this machine, on a connection of its own. */
-export async function ask(
+export async function httpRequest(
   port: number,
   path: string,
   options: { readonly method?: string; readonly host?: string; readonly body?: string } = {},
-): Promise<Asked> {
+): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
     const asked = request(
       {

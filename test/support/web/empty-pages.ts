@@ -14,7 +14,7 @@ export function newStacksPage(): PageDocument {
   const commit = "";
   return pageOf(
     pageStack(stackStatus({ name: "first-look", revision: commit, inSync: false }), {
-      lookedAt: "",
+      lastPassAt: "",
     }),
     pageStack(stackStatus({ name: "no-manifests", inSync: true }), { mode: "observe" }),
     pageStack(

@@ -2,14 +2,14 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { openHookSecret } from "../../../src/adapters/files/secrets.ts";
-import { startHooksServer } from "../../../src/web/webhooks/server.ts";
+import { openWebhookSecret } from "../../../src/adapters/files/secrets.ts";
+import { startWebhookServer } from "../../../src/web/webhooks/server.ts";
 
 /** The secret in the file `secret` of a bench. */
 export const HOOK_SECRET = "a secret of hooks";
 
 /** A listener for hooks, with what it did. */
-export interface HookBench {
+export interface WebhookFixture {
   readonly port: number;
   /** Where the file with the secret is. */
   readonly folder: string;
@@ -27,18 +27,18 @@ export interface HookBench {
 }
 
 /** Listens on a free port until the test ends. @param secret The text of the file with the secret, or that there is none. */
-export async function openHookBench(
+export async function openWebhookFixture(
   secret: { readonly text: string } | "no file" = { text: `${HOOK_SECRET}\n` },
-): Promise<HookBench> {
+): Promise<WebhookFixture> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-hooks-"));
   if (secret !== "no file") await writeFile(join(folder, "secret"), secret.text);
   const listen = { host: "127.0.0.1", port: 0 };
   const bench = { folder, rung: [], outcomes: [], logged: [], masked: [], called: 1, nowMs: 0 };
-  const records: Omit<HookBench, "port"> = bench;
+  const records: Omit<WebhookFixture, "port"> = bench;
   function record(message: string, fields: object = {}): void {
     records.logged.push(`${message} ${JSON.stringify(fields)}`);
   }
-  const readSecret = openHookSecret(
+  const readSecret = openWebhookSecret(
     { listen, secretFile: "secret", secretEnv: undefined },
     {
       configFolder: folder,
@@ -47,13 +47,13 @@ export async function openHookBench(
     },
   );
   if (readSecret === undefined) throw new Error("a config with hooks has a secret");
-  const server = await startHooksServer(listen, {
+  const server = await startWebhookServer(listen, {
     readSecret,
-    ring(repositories) {
+    triggerFetch(repositories) {
       records.rung.push(repositories);
       return records.called;
     },
-    metrics: { hookAnswered: (outcome) => records.outcomes.push(outcome) },
+    metrics: { webhookHandled: (outcome) => records.outcomes.push(outcome) },
     log: { debug: record, info: record, warn: record, error: record },
     now: () => records.nowMs,
   });

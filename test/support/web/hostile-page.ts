@@ -79,7 +79,7 @@ export function hostilePage(): PageDocument {
     });
     return pageStack(status, {
       source: { url: bad, branch: bad, path: bad },
-      lookedAt: bad,
+      lastPassAt: bad,
       edges: [pageEdge(bad, bad, bad, bad)],
       passes: [passRecord({ at: bad, revision: bad, steps: [{ id: bad, done: "created" }] })],
     });

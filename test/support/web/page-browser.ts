@@ -1,6 +1,6 @@
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
-import type { HubPace } from "../../../src/web/events/hub.ts";
+import type { HubTiming } from "../../../src/web/events/hub.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { readPageAssets, startPageServer } from "../../../src/web/page-server.ts";
 import { fakeView } from "../agent/fake-view.ts";
@@ -8,7 +8,7 @@ import { NOW_MS } from "../documents/status-builder.ts";
 import { programPath } from "../real/programs.ts";
 
 /** The page in a browser, with the server behind it. */
-export interface SeenPage {
+export interface OpenPage {
   readonly page: Page;
   readonly address: string;
   /** What the browser complained of, as it came. */
@@ -32,11 +32,11 @@ export async function launchChromium(): Promise<Browser> {
 }
 
 /** Opens the page and waits until its script follows the events (without scripts: until it is loaded). */
-export async function seePage(
+export async function openPage(
   browser: Browser,
   document: PageDocument,
-  options: BrowserContextOptions & { readonly pace?: Partial<HubPace> } = {},
-): Promise<SeenPage> {
+  options: BrowserContextOptions & { readonly pace?: Partial<HubTiming> } = {},
+): Promise<OpenPage> {
   const { pace = { coalesceMs: 20 }, ...contextOptions } = options;
   const served = await servePage(document, pace);
   const context = await browser.newContext({ viewport: DESKTOP, ...contextOptions });
@@ -64,11 +64,11 @@ export async function seePage(
 }
 
 interface ServedPage
-  extends Pick<SeenPage, "show" | "advanceClock" | "stopServer" | "startServer"> {
+  extends Pick<OpenPage, "show" | "advanceClock" | "stopServer" | "startServer"> {
   port(): number;
 }
 
-async function servePage(document: PageDocument, pace: Partial<HubPace>): Promise<ServedPage> {
+async function servePage(document: PageDocument, pace: Partial<HubTiming>): Promise<ServedPage> {
   const assets = await readPageAssets();
   let nowMs = NOW_MS;
   const { view, show } = fakeView(document);

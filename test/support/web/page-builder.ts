@@ -17,7 +17,7 @@ export function pageStack(status: StackStatus, written: Partial<PageStack> = {})
     status,
     mode: "enforce",
     source: { url: "https://git.example/team/stack", branch: "main", path: "." },
-    lookedAt: ago(4),
+    lastPassAt: ago(4),
     edges: [],
     passes: [],
     ...written,

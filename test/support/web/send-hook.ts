@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import { request } from "node:http";
-import type { Asked } from "./ask.ts";
+import type { HttpResult } from "./ask.ts";
 
 /** Headers as the forges send them. */
 type Headers = Readonly<Record<string, string>>;
@@ -13,7 +13,7 @@ export interface HookToSend {
 }
 
 /** One request to the listener for hooks of this machine, on a connection of its own. */
-export async function sendHook(port: number, hook: HookToSend): Promise<Asked> {
+export async function sendHook(port: number, hook: HookToSend): Promise<HttpResult> {
   const { path = "/hooks/git", method = "POST", headers = {}, body = "" } = hook;
   return new Promise((resolve, reject) => {
     const sent = request(

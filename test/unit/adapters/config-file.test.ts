@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { watchText } from "../../../src/adapters/files/config-file.ts";
+import { watchConfigFile } from "../../../src/adapters/files/config-file.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 let folder = "";
 beforeAll(async () => {
@@ -23,17 +23,17 @@ interface Watched {
 /** Watches a file. `answers` are the results of the first reloads, and later ones succeed. */
 function watch(name: string, answers: readonly boolean[] = []): Watched {
   let [calls, running, most] = [0, 0, 0];
-  const stop = watchText(
+  const stop = watchConfigFile(
     join(folder, name),
     async () => {
       running += 1;
       most = Math.max(most, running);
-      await delay(2 * LOOK_MS);
+      await delay(2 * POLL_MS);
       running -= 1;
       calls += 1;
       return answers[calls - 1] ?? true;
     },
-    LOOK_MS,
+    POLL_MS,
   );
   onTestFinished(stop);
   return { calls: () => calls, most: () => most };
@@ -43,7 +43,7 @@ test("loads a file on the first poll, and not again while it is unchanged", asyn
   await writeFile(join(folder, "a"), "1");
   const watched = watch("a");
   await eventually("it is taken", () => watched.calls() === 1);
-  await delay(10 * LOOK_MS);
+  await delay(10 * POLL_MS);
   expect(watched.calls()).toBe(1);
 });
 
@@ -62,7 +62,7 @@ test("retries a failed reload on each poll", async () => {
   await writeFile(join(folder, "c"), "1");
   const watched = watch("c", [false, false]);
   await eventually("it is taken", () => watched.calls() === 3);
-  await delay(10 * LOOK_MS);
+  await delay(10 * POLL_MS);
   expect(watched.calls()).toBe(3);
 });
 

@@ -1,7 +1,7 @@
 import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { type Certificate, makeCertificate } from "./certificate.ts";
-import { readPrivateFile, sweepDrafts, writePrivateFile } from "./private-file.ts";
+import { readPrivateFile, removeTemporaryFiles, writePrivateFile } from "./private-file.ts";
 
 interface Credentials {
   readonly certificate: Certificate;
@@ -18,31 +18,34 @@ const RENEW_MS = 30 * 24 * 60 * 60 * 1000;
  * Loads the certificate and token from `folder`, or creates them there with mode 0600. The folder
  * must exist. Without one, nothing is stored. `now` is in epoch milliseconds.
  */
-export async function keepCredentials(
+export async function loadOrCreateCredentials(
   folder: string | undefined,
   now: number,
 ): Promise<Credentials> {
   if (folder === undefined) return { certificate: await makeCertificate(now), token: newToken() };
-  for (const name of ["tls.key", "tls.crt", "token"]) sweepDrafts(join(folder, name));
-  return { certificate: await keepCertificate(folder, now), token: keepToken(folder) };
+  for (const name of ["tls.key", "tls.crt", "token"]) removeTemporaryFiles(join(folder, name));
+  return {
+    certificate: await loadOrCreateCertificate(folder, now),
+    token: loadOrCreateToken(folder),
+  };
 }
 
-async function keepCertificate(folder: string, now: number): Promise<Certificate> {
+async function loadOrCreateCertificate(folder: string, now: number): Promise<Certificate> {
   const keyFile = join(folder, "tls.key");
   const certFile = join(folder, "tls.crt");
-  const kept = { key: readPrivateFile(keyFile) ?? "", cert: readPrivateFile(certFile) ?? "" };
-  if (isGood(kept, now)) return kept;
-  const made = await makeCertificate(now);
-  writePrivateFile(keyFile, made.key);
-  writePrivateFile(certFile, made.cert);
-  return made;
+  const stored = { key: readPrivateFile(keyFile) ?? "", cert: readPrivateFile(certFile) ?? "" };
+  if (isUsable(stored, now)) return stored;
+  const created = await makeCertificate(now);
+  writePrivateFile(keyFile, created.key);
+  writePrivateFile(certFile, created.cert);
+  return created;
 }
 
 /**
  * Whether the key and certificate parse, match, and do not expire soon. Otherwise they are silently
  * replaced.
  */
-function isGood({ key, cert }: Certificate, now: number): boolean {
+function isUsable({ key, cert }: Certificate, now: number): boolean {
   try {
     const certificate = new X509Certificate(cert);
     return (
@@ -55,13 +58,13 @@ function isGood({ key, cert }: Certificate, now: number): boolean {
   }
 }
 
-function keepToken(folder: string): string {
+function loadOrCreateToken(folder: string): string {
   const path = join(folder, "token");
-  const kept = readPrivateFile(path)?.trim();
-  if (kept !== undefined && TOKEN.test(kept)) return kept;
-  const made = newToken();
-  writePrivateFile(path, `${made}\n`);
-  return made;
+  const stored = readPrivateFile(path)?.trim();
+  if (stored !== undefined && TOKEN.test(stored)) return stored;
+  const created = newToken();
+  writePrivateFile(path, `${created}\n`);
+  return created;
 }
 
 function newToken(): string {

@@ -1,12 +1,17 @@
 import { readdirSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { type FoundFile, noFile, notWritable, readRegularFile } from "../../store/file-access.ts";
+import {
+  type FoundFile,
+  notRegularFile,
+  notWritable,
+  readRegularFile,
+} from "../../store/file-access.ts";
 
 const MODE = 0o600;
 
 const BYTES_MAX = 1024 * 1024;
 /** The suffix of a temporary file. Earlier versions included the process id. */
-const DRAFT = /^(?:\.\d+)?\.new$/;
+const TEMPORARY_SUFFIX = /^(?:\.\d+)?\.new$/;
 
 /**
  * The text of a file, or `undefined` if it does not exist.
@@ -15,7 +20,7 @@ const DRAFT = /^(?:\.\d+)?\.new$/;
  */
 export function readPrivateFile(path: string): string | undefined {
   const found = readFound(path);
-  if (found.kind === "odd") throw noFile(path);
+  if (found.kind === "odd") throw notRegularFile(path);
   return found.kind === "file" ? found.bytes.toString("utf8") : undefined;
 }
 
@@ -32,19 +37,21 @@ function readFound(path: string): FoundFile {
  *
  * @throws {EmbeddedError}
  */
-export function sweepDrafts(path: string): void {
+export function removeTemporaryFiles(path: string): void {
   try {
-    for (const draft of findDrafts(path)) unlinkSync(draft);
+    for (const temporary of findTemporaryFiles(path)) unlinkSync(temporary);
   } catch (error) {
     throw notWritable(error, `its file ${path}`);
   }
 }
 
-function findDrafts(path: string): readonly string[] {
+function findTemporaryFiles(path: string): readonly string[] {
   const folder = dirname(path);
   const name = basename(path);
   return readdirSync(folder)
-    .filter((entry) => entry.startsWith(`${name}.`) && DRAFT.test(entry.slice(name.length)))
+    .filter(
+      (entry) => entry.startsWith(`${name}.`) && TEMPORARY_SUFFIX.test(entry.slice(name.length)),
+    )
     .map((entry) => join(folder, entry));
 }
 
@@ -54,14 +61,14 @@ function findDrafts(path: string): readonly string[] {
  * @throws {EmbeddedError}
  */
 export function writePrivateFile(path: string, text: string): void {
-  const draft = `${path}.new`;
+  const temporary = `${path}.new`;
   // A leftover file may have wider permissions, which writing into it would keep.
-  sweepDrafts(path);
+  removeTemporaryFiles(path);
   try {
-    writeFileSync(draft, text, { mode: MODE, flag: "wx", flush: true });
-    renameSync(draft, path);
+    writeFileSync(temporary, text, { mode: MODE, flag: "wx", flush: true });
+    renameSync(temporary, path);
   } catch (error) {
-    sweepDrafts(path);
+    removeTemporaryFiles(path);
     throw notWritable(error, `its file ${path}`);
   }
 }

@@ -4,11 +4,11 @@ import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
 import { methodNotAllowed } from "../../base/status-error.ts";
 import type { Resource, Subresource } from "../../kinds/model/resource.ts";
 import type { ApiRequest } from "../http/api-request.ts";
-import { chooseForm, JSON_WANTED, parseAccept } from "../http/negotiation.ts";
+import { JSON_MEDIA_RANGES, negotiateFormat, parseAccept } from "../http/negotiation.ts";
 import { jsonText, objectReply, type Reply } from "../http/reply.ts";
 import type { Discovery } from "../http/target.ts";
 
-interface Served {
+interface DiscoveryInput {
   readonly resources: readonly Resource[];
   /** `HOST:PORT`. */
   readonly address: string;
@@ -16,10 +16,10 @@ interface Served {
 
 const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 /** Serves a discovery document. @throws {StatusError} 405 or 406. */
-export function answerDiscovery(
+export function handleDiscovery(
   document: Discovery,
   request: ApiRequest,
-  { resources, address }: Served,
+  { resources, address }: DiscoveryInput,
 ): Reply {
   switch (document.kind) {
     case "core-versions":
@@ -44,7 +44,7 @@ function plainReply(
   object: JsonObject,
   { isCustom }: { readonly isCustom: boolean } = { isCustom: true },
 ): Reply {
-  const { syntax } = chooseForm(request.accept, { isCustom, isDocument: true, verb: "get" });
+  const { syntax } = negotiateFormat(request.accept, { isCustom, isDocument: true, verb: "get" });
   return objectReply(object, { status: 200, syntax, request });
 }
 
@@ -61,7 +61,7 @@ function aggregatedReply(request: ApiRequest, object: JsonObject): Reply {
 /** Whether the `Accept` header prefers aggregated discovery to the legacy form. */
 function wantsAggregated(accept: string): boolean {
   for (const { type, params } of parseAccept(accept)) {
-    const isJson = JSON_WANTED.includes(type);
+    const isJson = JSON_MEDIA_RANGES.includes(type);
     const as = params.get("as");
     const isPlain = type === "application/yaml" || (isJson && as === undefined);
     if (isPlain) return false;
@@ -118,7 +118,7 @@ export function renderResources(
  * @see https://kubernetes.io/docs/concepts/overview/kubernetes-api/#aggregated-discovery
  */
 export function renderAggregated(
-  part: "core" | "groups",
+  subresource: "core" | "groups",
   resources: readonly Resource[],
 ): JsonObject {
   const groups = groupsOf(resources);
@@ -126,7 +126,7 @@ export function renderAggregated(
     kind: "APIGroupDiscoveryList",
     apiVersion: "apidiscovery.k8s.io/v2",
     metadata: {},
-    items: (part === "core" ? [""] : groups).map((group) => ({
+    items: (subresource === "core" ? [""] : groups).map((group) => ({
       metadata: group === "" ? {} : { name: group },
       versions: versionsOf(group, resources).map((version) => ({
         version,
@@ -163,29 +163,29 @@ function describeResource(resource: Resource): JsonObject {
     namespaced: resource.isNamespaced,
     kind: resource.kind,
     verbs: resource.verbs,
-    ...listed("shortNames", resource.shortNames),
-    ...listed("categories", resource.categories),
+    ...listField("shortNames", resource.shortNames),
+    ...listField("categories", resource.categories),
     ...(resource.verbs.includes("get") ? { storageVersionHash: storageHash(resource) } : {}),
   };
 }
 
-function describeSubresource(resource: Resource, part: Subresource): JsonObject {
-  const isOther = part.group !== resource.group || part.version !== resource.version;
+function describeSubresource(resource: Resource, subresource: Subresource): JsonObject {
+  const isOther = subresource.group !== resource.group || subresource.version !== resource.version;
   return {
-    name: `${resource.plural}/${part.name}`,
+    name: `${resource.plural}/${subresource.name}`,
     singularName: "",
     namespaced: resource.isNamespaced,
-    ...(isOther ? { group: part.group, version: part.version } : {}),
-    kind: part.kind,
-    verbs: part.verbs,
+    ...(isOther ? { group: subresource.group, version: subresource.version } : {}),
+    kind: subresource.kind,
+    verbs: subresource.verbs,
   };
 }
 
 function discoverResource(resource: Resource): JsonObject {
-  const subresources = resource.subresources.map((part) => ({
-    subresource: part.name,
-    responseKind: responseKind(part, resource),
-    verbs: part.verbs,
+  const subresources = resource.subresources.map((subresource) => ({
+    subresource: subresource.name,
+    responseKind: responseKind(subresource, resource),
+    verbs: subresource.verbs,
   }));
   return {
     resource: resource.plural,
@@ -193,9 +193,9 @@ function discoverResource(resource: Resource): JsonObject {
     scope: resource.isNamespaced ? "Namespaced" : "Cluster",
     singularResource: resource.singular,
     verbs: resource.verbs,
-    ...listed("shortNames", resource.shortNames),
-    ...listed("categories", resource.categories),
-    ...listed("subresources", subresources),
+    ...listField("shortNames", resource.shortNames),
+    ...listField("categories", resource.categories),
+    ...listField("subresources", subresources),
   };
 }
 
@@ -204,11 +204,11 @@ function responseKind(
   { group, version, kind }: Pick<Resource, "group" | "version" | "kind">,
   owner: Resource,
 ): JsonObject {
-  const isSaid = !owner.isCustom && group === owner.group && version === owner.version;
-  return isSaid ? { group: "", version: "", kind } : { group, version, kind };
+  const isImplied = !owner.isCustom && group === owner.group && version === owner.version;
+  return isImplied ? { group: "", version: "", kind } : { group, version, kind };
 }
 
-function listed(key: string, values: readonly (string | JsonObject)[]): JsonObject {
+function listField(key: string, values: readonly (string | JsonObject)[]): JsonObject {
   return values.length === 0 ? {} : { [key]: values };
 }
 

@@ -10,10 +10,10 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { groupResource } from "../../base/status-error.ts";
 import { CRDS } from "../../kinds/model/collections.ts";
-import type { Resource, World } from "../../kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { patchTypesOf } from "../../requests/call/patch-types.ts";
 import type { ApiRequest } from "../http/api-request.ts";
-import { JSON_WANTED, parseAccept } from "../http/negotiation.ts";
+import { JSON_MEDIA_RANGES, parseAccept } from "../http/negotiation.ts";
 import { emptyReply, type Reply, textReply } from "../http/reply.ts";
 import type { OpenApiDocument } from "../http/target.ts";
 import { encodeOpenApi } from "./open-api-protobuf.ts";
@@ -34,12 +34,12 @@ const META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
  * changes.
  */
 export class OpenApi {
-  readonly #world: World;
+  readonly #world: ClusterContext;
   readonly #groups = new Map<string, { members: readonly Resource[]; document: OpenApiText }>();
   #whole: { resources: readonly Resource[]; document: OpenApiText; bytes: Buffer } | undefined;
 
-  constructor(world: World) {
-    this.#world = world;
+  constructor(context: ClusterContext) {
+    this.#world = context;
   }
 
   /** `/openapi/v2`, as JSON and as Protocol Buffers. */
@@ -92,25 +92,25 @@ function hashed(document: JsonObject): OpenApiText {
   return { text, hash: createHash("sha512").update(text).digest("hex").toUpperCase() };
 }
 
-function groupDocument(members: readonly Resource[], world: World): JsonObject {
-  const { paths, types } = describeAll(members, world, "v3");
+function groupDocument(members: readonly Resource[], context: ClusterContext): JsonObject {
+  const { paths, types } = describeAll(members, context, "v3");
   return { openapi: "3.0.0", info: INFO, paths, components: { schemas: types } };
 }
 
-function wholeDocument(resources: readonly Resource[], world: World): JsonObject {
-  const { paths, types } = describeAll(resources, world, "v2");
+function wholeDocument(resources: readonly Resource[], context: ClusterContext): JsonObject {
+  const { paths, types } = describeAll(resources, context, "v2");
   return { swagger: "2.0", info: INFO, paths, definitions: types };
 }
 
 function describeAll(
   resources: readonly Resource[],
-  world: World,
+  context: ClusterContext,
   version: OpenApiVersion,
 ): { readonly paths: JsonObject; readonly types: JsonObject } {
   const document = new SchemaDocument(version);
   const paths: Record<string, JsonObject> = {};
   for (const resource of resources) {
-    const reference = describeKind(resource, world, document);
+    const reference = describeKind(resource, context, document);
     for (const [path, item] of Object.entries(operationPaths(resource, { version, reference }))) {
       if (isJsonObject(item)) paths[path] = item;
     }
@@ -119,13 +119,17 @@ function describeAll(
 }
 
 /** Adds a kind's type with its `x-kubernetes-group-version-kind`, and returns a reference to it. */
-function describeKind(resource: Resource, world: World, document: SchemaDocument): JsonObject {
+function describeKind(
+  resource: Resource,
+  context: ClusterContext,
+  document: SchemaDocument,
+): JsonObject {
   const { group, version, kind, schema } = resource;
   const metadata = schema.properties.get("metadata");
   const meta = metadata?.typeName === META ? document.reference(metadata) : { type: "object" };
   const name = schema.typeName === "" ? customTypeName(resource) : schema.typeName;
   if (schema.typeName !== "") document.reference(schema);
-  const body = resource.isCustom ? customBody(resource, world, meta) : document.type(name);
+  const body = resource.isCustom ? customBody(resource, context, meta) : document.type(name);
   document.define(name, { ...body, "x-kubernetes-group-version-kind": [{ group, kind, version }] });
   return document.referenceTo(name);
 }
@@ -136,7 +140,11 @@ function customTypeName({ group, version, kind }: Resource): string {
 }
 
 /** The schema as it is written in the CRD, with its descriptions. */
-function customBody(resource: Resource, { store }: World, metadata: JsonObject): JsonObject {
+function customBody(
+  resource: Resource,
+  { store }: ClusterContext,
+  metadata: JsonObject,
+): JsonObject {
   const crd = store.get({ ...CRDS, namespace: "", name: groupResource(resource) });
   const version = listAt(crd, "spec", "versions").find(
     (each) => textAt(each, "name") === resource.version,
@@ -152,9 +160,12 @@ function customBody(resource: Resource, { store }: World, metadata: JsonObject):
 
 /** The content type of the response. Clients may also request it under a second spelling. */
 const PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
-const PROTOBUF_ASKED = [PROTOBUF, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"];
+const PROTOBUF_MEDIA_TYPES = [
+  PROTOBUF,
+  "application/com.github.proto-openapi.spec.v2@v1.0+protobuf",
+];
 
-export function answerOpenApi(
+export function handleOpenApi(
   document: OpenApiDocument,
   request: ApiRequest,
   openApi: OpenApi,
@@ -172,24 +183,27 @@ export function answerOpenApi(
 /** Responds with Protocol Buffers if the client prefers them to JSON. */
 function wholeReply(request: ApiRequest, openApi: OpenApi): Reply {
   const wanted = parseAccept(request.accept).find(({ type }) =>
-    [...JSON_WANTED, ...PROTOBUF_ASKED].includes(type),
+    [...JSON_MEDIA_RANGES, ...PROTOBUF_MEDIA_TYPES].includes(type),
   );
   if (wanted === undefined) return emptyReply(406, { vary: "Accept" });
   const { document, bytes } = openApi.whole();
   const reply = documentReply(document, request);
-  return PROTOBUF_ASKED.includes(wanted.type) && reply.status === 200
+  return PROTOBUF_MEDIA_TYPES.includes(wanted.type) && reply.status === 200
     ? { ...reply, contentType: PROTOBUF, body: bytes }
     : reply;
 }
 
 /** A URL with an outdated hash redirects to the current one. */
 function groupReply(path: string, request: ApiRequest, openApi: OpenApi): Reply {
-  const isTaken = parseAccept(request.accept).some(({ type }) => JSON_WANTED.includes(type));
-  if (!isTaken) return emptyReply(406, { vary: "Accept" });
+  const isAccepted = parseAccept(request.accept).some(({ type }) =>
+    JSON_MEDIA_RANGES.includes(type),
+  );
+  if (!isAccepted) return emptyReply(406, { vary: "Accept" });
   const document = openApi.ofGroup(path);
   if (document === undefined) return emptyReply(404);
-  const asked = request.query.get("hash");
-  if (asked === null || asked === document.hash) return documentReply(document, request);
+  const requestedHash = request.query.get("hash");
+  if (requestedHash === null || requestedHash === document.hash)
+    return documentReply(document, request);
   const location = `/openapi/v3/${path}?hash=${document.hash}`;
   return { ...emptyReply(301, { location }), contentType: "application/json" };
 }
@@ -203,7 +217,7 @@ function documentReply({ text, hash }: OpenApiText, { ifNoneMatch }: ApiRequest)
     : { status: 200, contentType, headers, body: text };
 }
 
-interface Writing {
+interface OperationContext {
   readonly version: OpenApiVersion;
   /** A reference to the body's type. */
   readonly reference: JsonObject;
@@ -236,12 +250,12 @@ const ON_OBJECT: readonly Operation[] = [
  * The paths of one kind. kubectl reads them to map a path to its kind, and checks the parameters of
  * `patch` for support of field validation and dry runs.
  */
-function operationPaths(resource: Resource, writing: Writing): JsonObject {
+function operationPaths(resource: Resource, operationContext: OperationContext): JsonObject {
   const { group, version, plural } = resource;
   const root = group === "" ? `/api/${version}` : `/apis/${group}/${version}`;
   const scoped = resource.isNamespaced ? `${root}/namespaces/{namespace}` : root;
-  const onCollection = operations(ON_COLLECTION, resource, writing);
-  const onObject = operations(ON_OBJECT, resource, writing);
+  const onCollection = operations(ON_COLLECTION, resource, operationContext);
+  const onObject = operations(ON_OBJECT, resource, operationContext);
   const everywhere = objectAt(onCollection, "get");
   return {
     ...(resource.isNamespaced && everywhere !== undefined
@@ -252,20 +266,28 @@ function operationPaths(resource: Resource, writing: Writing): JsonObject {
   };
 }
 
-function operations(known: readonly Operation[], resource: Resource, writing: Writing): JsonObject {
+function operations(
+  known: readonly Operation[],
+  resource: Resource,
+  operationContext: OperationContext,
+): JsonObject {
   const served = known.filter(({ verb }) => resource.verbs.includes(verb));
   return Object.fromEntries(
-    served.map((operation) => [operation.method, describe(operation, resource, writing)]),
+    served.map((operation) => [operation.method, describe(operation, resource, operationContext)]),
   );
 }
 
-function describe(operation: Operation, resource: Resource, writing: Writing): JsonObject {
+function describe(
+  operation: Operation,
+  resource: Resource,
+  operationContext: OperationContext,
+): JsonObject {
   const { group, version, kind } = resource;
-  const isV2 = writing.version === "v2";
-  const schema = writing.reference;
+  const isV2 = operationContext.version === "v2";
+  const schema = operationContext.reference;
   return {
     ...(isV2 && operation.method === "patch" ? { consumes: patchTypesOf(resource) } : {}),
-    parameters: operation.params.map((name) => parameter(name, writing.version)),
+    parameters: operation.params.map((name) => parameter(name, operationContext.version)),
     ...(isV2 || operation.method !== "patch" ? {} : { requestBody: patchBody(resource) }),
     responses: {
       "200": isV2
@@ -284,8 +306,8 @@ function patchBody(resource: Resource): Json {
 
 function parameter(name: string, version: OpenApiVersion): JsonObject {
   const type = name === "force" ? "boolean" : "string";
-  const place = { name, in: "query" };
+  const location = { name, in: "query" };
   return version === "v2"
-    ? { ...place, type, uniqueItems: true }
-    : { ...place, schema: { type, uniqueItems: true } };
+    ? { ...location, type, uniqueItems: true }
+    : { ...location, schema: { type, uniqueItems: true } };
 }

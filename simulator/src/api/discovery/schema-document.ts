@@ -51,49 +51,53 @@ export class SchemaDocument {
    * The schema of a field. A named type becomes a reference, with the field's own default and merge
    * keywords.
    */
-  #at(schema: Schema): JsonObject {
+  #fieldSchema(schema: Schema): JsonObject {
     if (schema.typeName === "") return this.#body(schema);
     const reference = this.reference(schema);
-    const place = { ...defaultOf(schema), ...placeWords(schema) };
-    if (Object.keys(place).length === 0) return reference;
-    return this.#version === "v2" ? { ...reference, ...place } : { ...place, allOf: [reference] };
+    const keywords = { ...defaultOf(schema), ...mergeKeywords(schema) };
+    if (Object.keys(keywords).length === 0) return reference;
+    return this.#version === "v2"
+      ? { ...reference, ...keywords }
+      : { ...keywords, allOf: [reference] };
   }
 
   #body(schema: Schema): JsonObject {
     const properties = [...schema.properties].map(([name, each]): [string, Json] => [
       name,
-      this.#at(each),
+      this.#fieldSchema(each),
     ]);
     const body: JsonObject = {
-      ...this.#typeWords(schema),
+      ...this.#typeKeywords(schema),
       ...(properties.length === 0 ? {} : { properties: Object.fromEntries(properties) }),
       ...(schema.required.length === 0 ? {} : { required: schema.required }),
-      ...(schema.values === undefined ? {} : { additionalProperties: this.#at(schema.values) }),
-      ...(schema.items === undefined ? {} : { items: this.#at(schema.items) }),
+      ...(schema.values === undefined
+        ? {}
+        : { additionalProperties: this.#fieldSchema(schema.values) }),
+      ...(schema.items === undefined ? {} : { items: this.#fieldSchema(schema.items) }),
     };
     return {
       ...body,
       ...typeExtensions(schema),
-      ...(schema.typeName === "" ? placeWords(schema) : {}),
+      ...(schema.typeName === "" ? mergeKeywords(schema) : {}),
     };
   }
 
-  #typeWords({ type, format }: Schema): JsonObject {
+  #typeKeywords({ type, format }: Schema): JsonObject {
     if (type === "any") return {};
-    if (type === "int-or-string") return portWords(this.#version);
-    if (format === "quantity") return quantityWords(this.#version);
-    const told = format === "date-time-micro" ? "date-time" : format;
-    return told === "" ? { type } : { type, format: told };
+    if (type === "int-or-string") return intOrStringKeywords(this.#version);
+    if (format === "quantity") return quantityKeywords(this.#version);
+    const publishedFormat = format === "date-time-micro" ? "date-time" : format;
+    return publishedFormat === "" ? { type } : { type, format: publishedFormat };
   }
 }
 
-function quantityWords(version: OpenApiVersion): JsonObject {
+function quantityKeywords(version: OpenApiVersion): JsonObject {
   return version === "v2"
     ? { type: "string" }
     : { oneOf: [{ type: "string" }, { type: "number" }] };
 }
 
-function portWords(version: OpenApiVersion): JsonObject {
+function intOrStringKeywords(version: OpenApiVersion): JsonObject {
   return version === "v2"
     ? { type: "string", format: "int-or-string" }
     : { format: "int-or-string", oneOf: [{ type: "integer" }, { type: "string" }] };
@@ -108,17 +112,17 @@ function defaultOf({ defaultValue }: Schema): JsonObject {
 }
 
 /** The keywords that control how a field's list or map is merged. */
-function placeWords(schema: Schema): JsonObject {
+function mergeKeywords(schema: Schema): JsonObject {
   const strategies = schema.patchStrategies.join(",");
   const key: Json | undefined = schema.patchMergeKey;
   return {
-    ...(schema.type === "array" ? listWords(schema) : {}),
+    ...(schema.type === "array" ? listKeywords(schema) : {}),
     ...(strategies === "" ? {} : { "x-kubernetes-patch-strategy": strategies }),
     ...(key === undefined ? {} : { "x-kubernetes-patch-merge-key": key }),
   };
 }
 
-function listWords({ listType, mapKeys }: Schema): JsonObject {
+function listKeywords({ listType, mapKeys }: Schema): JsonObject {
   const keys = mapKeys.length === 0 ? {} : { "x-kubernetes-list-map-keys": mapKeys };
   return { "x-kubernetes-list-type": listType, ...keys };
 }

@@ -55,15 +55,15 @@ const BODY_BYTES_MAX = 3 * 1024 * 1024;
  * @throws {StatusError} 413 if it is too large, 429 if all buffered bodies together are.
  */
 export async function readBody(message: IncomingMessage, backlog: Backlog): Promise<Buffer> {
-  if (isTooLong(message)) throw refusals.tooLarge(BODY_BYTES_MAX);
+  if (isTooLong(message)) throw httpErrors.tooLarge(BODY_BYTES_MAX);
   const chunks: Buffer[] = [];
   let size = 0;
   try {
     for await (const chunk of bytesOf(message)) {
       size += chunk.length;
       backlog.receive(chunk.length);
-      if (size > BODY_BYTES_MAX) throw refusals.tooLarge(BODY_BYTES_MAX);
-      if (!backlog.makeRoom()) throw refusals.tooManyRequests();
+      if (size > BODY_BYTES_MAX) throw httpErrors.tooLarge(BODY_BYTES_MAX);
+      if (!backlog.makeRoom()) throw httpErrors.tooManyRequests();
       chunks.push(chunk);
     }
   } finally {
@@ -83,7 +83,7 @@ function bytesOf(message: IncomingMessage): AsyncIterable<Buffer> {
 }
 
 /** Errors that are not about a particular object. */
-export const refusals = {
+export const httpErrors = {
   unauthorized: (): StatusError =>
     new StatusError(401, { reason: "Unauthorized", message: "Unauthorized" }),
   tooLarge: (limitBytes: number): StatusError =>

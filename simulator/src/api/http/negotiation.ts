@@ -12,23 +12,23 @@ const OBJECT_TYPES = ["application/json", "application/yaml"];
 export const PROTOBUF = "application/vnd.kubernetes.protobuf";
 
 /** The `Accept` values that allow JSON. */
-export const JSON_WANTED = ["*/*", "application/*", "application/json"];
+export const JSON_MEDIA_RANGES = ["*/*", "application/*", "application/json"];
 
-export interface Form {
+export interface ResponseFormat {
   readonly syntax: "json" | "yaml";
   readonly shape: "object" | "table" | "metadata" | "metadata-list";
   /** The `meta.k8s.io` version, for every shape except `object`. */
   readonly version: "v1" | "v1beta1";
 }
 
-export interface Asked {
+export interface NegotiationInput {
   readonly isCustom: boolean;
   /** True for a document such as discovery, which has only the `object` shape. */
   readonly isDocument?: boolean;
   readonly verb: string;
 }
 
-interface Entry {
+interface AcceptEntry {
   readonly type: string;
   readonly params: ReadonlyMap<string, string>;
   readonly weight: number;
@@ -38,10 +38,10 @@ interface Entry {
 const ENTRIES_MAX = 50;
 
 /** Error messages match the real server's, although responses here are never protobuf. */
-const OFFERED = [...OBJECT_TYPES, PROTOBUF];
-const OFFERED_FOR_WATCH = ["application/json;stream=watch", `${PROTOBUF};stream=watch`];
+const MEDIA_TYPES = [...OBJECT_TYPES, PROTOBUF];
+const WATCH_MEDIA_TYPES = ["application/json;stream=watch", `${PROTOBUF};stream=watch`];
 
-const SHAPES: ReadonlyMap<string, Form["shape"]> = new Map([
+const SHAPES: ReadonlyMap<string, ResponseFormat["shape"]> = new Map([
   ["Table", "table"],
   ["PartialObjectMetadata", "metadata"],
   ["PartialObjectMetadataList", "metadata-list"],
@@ -53,24 +53,24 @@ const SHAPES: ReadonlyMap<string, Form["shape"]> = new Map([
  *
  * @throws {StatusError} 406 if no supported format is acceptable.
  */
-export function chooseForm(accept: string, asked: Asked): Form {
+export function negotiateFormat(accept: string, input: NegotiationInput): ResponseFormat {
   const entries = parseAccept(accept);
-  if (!asked.isCustom) checkTypes(entries, asked);
+  if (!input.isCustom) checkTypes(entries, input);
   for (const entry of entries) {
-    const syntax = syntaxOf(entry, asked);
-    const form = syntax === undefined ? undefined : formOf(entry, syntax);
-    const isFitting = form?.shape === "object" || asked.isDocument !== true;
+    const syntax = syntaxOf(entry, input);
+    const form = syntax === undefined ? undefined : formatOf(entry, syntax);
+    const isFitting = form?.shape === "object" || input.isDocument !== true;
     if (form !== undefined && isFitting) return form;
   }
-  const offered = asked.verb === "watch" ? OFFERED_FOR_WATCH : OFFERED;
+  const supported = input.verb === "watch" ? WATCH_MEDIA_TYPES : MEDIA_TYPES;
   throw new StatusError(406, {
     reason: "NotAcceptable",
-    message: `only the following media types are accepted: ${offered.join(", ")}`,
+    message: `only the following media types are accepted: ${supported.join(", ")}`,
   });
 }
 
 /** The syntax for an error response, which falls back to JSON. */
-export function chooseSyntax(accept: string): Form["syntax"] {
+export function chooseSyntax(accept: string): ResponseFormat["syntax"] {
   const syntaxes = parseAccept(accept).map((entry) => syntaxOf(entry, { verb: "get" }));
   return syntaxes.find((each) => each !== undefined) ?? "json";
 }
@@ -79,25 +79,31 @@ export function chooseSyntax(accept: string): Form["syntax"] {
  * For built-in kinds, the real server first checks the bare media types, with a different error
  * message.
  */
-function checkTypes(entries: readonly Entry[], { verb }: Asked): void {
+function checkTypes(entries: readonly AcceptEntry[], { verb }: NegotiationInput): void {
   const isList = verb === "list" || verb === "watch";
-  const isOffered = entries.some(({ type }) => type === "*/*" || OBJECT_TYPES.includes(type));
-  if (isOffered) return;
-  const offered = isList ? [...OFFERED, ...OFFERED_FOR_WATCH] : OFFERED;
+  const isSupported = entries.some(({ type }) => type === "*/*" || OBJECT_TYPES.includes(type));
+  if (isSupported) return;
+  const supported = isList ? [...MEDIA_TYPES, ...WATCH_MEDIA_TYPES] : MEDIA_TYPES;
   throw new StatusError(406, {
     reason: "NotAcceptable",
-    message: `406: Not Acceptable\n\nAvailable representations: ${offered.join(", ")}`,
+    message: `406: Not Acceptable\n\nAvailable representations: ${supported.join(", ")}`,
     details: {},
   });
 }
 
-function syntaxOf({ type }: Entry, { verb }: Pick<Asked, "verb">): Form["syntax"] | undefined {
-  if (JSON_WANTED.includes(type)) return "json";
+function syntaxOf(
+  { type }: AcceptEntry,
+  { verb }: Pick<NegotiationInput, "verb">,
+): ResponseFormat["syntax"] | undefined {
+  if (JSON_MEDIA_RANGES.includes(type)) return "json";
   return type === "application/yaml" && verb !== "watch" ? "yaml" : undefined;
 }
 
 /** Returns `undefined` for an unsupported shape. */
-function formOf({ params }: Entry, syntax: Form["syntax"]): Form | undefined {
+function formatOf(
+  { params }: AcceptEntry,
+  syntax: ResponseFormat["syntax"],
+): ResponseFormat | undefined {
   const as = params.get("as");
   if (as === undefined) {
     const isPlain = !params.has("g") && !params.has("v");
@@ -114,7 +120,7 @@ function formOf({ params }: Entry, syntax: Form["syntax"]): Form | undefined {
  * The entries of an `Accept` header, most preferred first. Weight 0 does not exclude an entry. An
  * empty header accepts anything.
  */
-export function parseAccept(accept: string): readonly Entry[] {
+export function parseAccept(accept: string): readonly AcceptEntry[] {
   const written = accept.trim() === "" ? "*/*" : accept;
   return written
     .split(",")
@@ -123,7 +129,7 @@ export function parseAccept(accept: string): readonly Entry[] {
     .toSorted((a, b) => b.weight - a.weight);
 }
 
-function parseEntry(text: string): Entry {
+function parseEntry(text: string): AcceptEntry {
   const [type = "", ...written] = text.split(";").map((part) => part.trim());
   const params = new Map(
     written.map((param) => {
@@ -135,7 +141,7 @@ function parseEntry(text: string): Entry {
   return { type: type.toLowerCase(), params, weight: Number.isNaN(weight) ? 1 : weight };
 }
 
-interface Sent {
+interface RequestBody {
   readonly verb: Verb;
   readonly isCustom: boolean;
   /** Without parameters, lower case. */
@@ -144,13 +150,13 @@ interface Sent {
 }
 
 /** @throws {StatusError} 415 if the verb does not accept this content type. */
-export function checkContentType({ verb, isCustom, contentType, hasBody }: Sent): void {
+export function checkContentType({ verb, isCustom, contentType, hasBody }: RequestBody): void {
   if (verb === "patch") {
     if (patchTypesOf({ isCustom }).includes(contentType)) return;
     throw wrongPatchType({ isCustom });
   }
   const isRead = verb === "create" || verb === "update" || hasBody;
   const isProtobuf = contentType === PROTOBUF && !isCustom;
-  const isTaken = contentType === "" || OBJECT_TYPES.includes(contentType) || isProtobuf;
-  if (isRead && !isTaken) throw unknownFormat([...OBJECT_TYPES, PROTOBUF]);
+  const isAccepted = contentType === "" || OBJECT_TYPES.includes(contentType) || isProtobuf;
+  if (isRead && !isAccepted) throw unknownFormat([...OBJECT_TYPES, PROTOBUF]);
 }

@@ -2,14 +2,14 @@
  * The most bytes written to a connection at once. Queued buffers are shared between clients, but
  * TLS copies written ones.
  */
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 /** A client that has read nothing for this long may be disconnected when memory is needed. */
-const PATIENCE_MS = 10_000;
+const STALL_MS = 10_000;
 /**
  * So may a client whose average rate is below this, so that trickling reads cannot hold memory for
  * hours.
  */
-const TAKEN_BYTES_MIN_PER_MS = 256;
+const READ_BYTES_MIN_PER_MS = 256;
 
 /** The parts of `ServerResponse` that are used here. */
 interface Connection {
@@ -21,21 +21,21 @@ interface Connection {
 }
 
 /** Writes one response in chunks, respecting backpressure. */
-export class Outlet implements Laggard {
+export class ResponseWriter implements SlowResponse {
   readonly #response: Connection;
   readonly #backlog: Backlog;
   readonly #waiting: Buffer[] = [];
   #waitingBytes = 0;
   /** How much of the first queued buffer has been written. */
-  #handedBytes = 0;
+  #writtenOffset = 0;
   #isBlocked = false;
   #isEnding = false;
-  #isOver = false;
+  #isClosed = false;
   #isWatch = false;
-  #movedAt = performance.now();
+  #progressAtMs = performance.now();
   /** When the client last had nothing to read. The average rate is measured from here. */
-  #beganAt = this.#movedAt;
-  #takenBytes = 0;
+  #startedAtMs = this.#progressAtMs;
+  #writtenBytes = 0;
 
   constructor(response: Connection, backlog: Backlog) {
     this.#response = response;
@@ -50,37 +50,37 @@ export class Outlet implements Laggard {
     });
   }
 
-  get ownBytes(): number {
+  get bufferedBytes(): number {
     return this.#response.writableLength;
   }
 
   get unreadBytes(): number {
-    return this.#waitingBytes - this.#handedBytes + this.ownBytes;
+    return this.#waitingBytes - this.#writtenOffset + this.bufferedBytes;
   }
 
   /**
    * A watch can resume, so it may always be evicted. Another response is evicted only if its client
    * has stalled.
    */
-  get isExpendable(): boolean {
+  get isEvictable(): boolean {
     if (this.unreadBytes === 0) return false;
-    return this.#isWatch || this.#isGone;
+    return this.#isWatch || this.#isStalled;
   }
 
-  get #isGone(): boolean {
+  get #isStalled(): boolean {
     const now = performance.now();
-    const allowedMs = PATIENCE_MS + this.#takenBytes / TAKEN_BYTES_MIN_PER_MS;
-    return now - this.#movedAt > PATIENCE_MS || now - this.#beganAt > allowedMs;
+    const allowedMs = STALL_MS + this.#writtenBytes / READ_BYTES_MIN_PER_MS;
+    return now - this.#progressAtMs > STALL_MS || now - this.#startedAtMs > allowedMs;
   }
 
-  becomeWatch(): void {
+  markAsWatch(): void {
     this.#isWatch = true;
   }
 
   /** The buffer may be shared with other responses, so it must not be modified. */
   send(bytes: Buffer): void {
-    if (this.#isOver || bytes.length === 0) return;
-    if (this.#waiting.length === 0) this.#movedAt = performance.now();
+    if (this.#isClosed || bytes.length === 0) return;
+    if (this.#waiting.length === 0) this.#progressAtMs = performance.now();
     if (this.unreadBytes === 0) this.#begin();
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
@@ -101,22 +101,22 @@ export class Outlet implements Laggard {
   }
 
   #begin(): void {
-    this.#beganAt = performance.now();
-    this.#takenBytes = 0;
+    this.#startedAtMs = performance.now();
+    this.#writtenBytes = 0;
   }
 
   #pump(): void {
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
-      if (this.#isOver || this.#isBlocked) return;
-      const piece = first.subarray(this.#handedBytes, this.#handedBytes + PIECE_BYTES);
-      this.#handedBytes += piece.length;
-      this.#takenBytes += piece.length;
-      this.#movedAt = performance.now();
-      this.#isBlocked = !this.#response.write(piece);
-      if (this.#handedBytes === first.length) this.#forgetFirst(first);
+      if (this.#isClosed || this.#isBlocked) return;
+      const chunk = first.subarray(this.#writtenOffset, this.#writtenOffset + CHUNK_BYTES);
+      this.#writtenOffset += chunk.length;
+      this.#writtenBytes += chunk.length;
+      this.#progressAtMs = performance.now();
+      this.#isBlocked = !this.#response.write(chunk);
+      if (this.#writtenOffset === first.length) this.#forgetFirst(first);
     }
-    if (this.#isEnding && !this.#isOver) {
-      this.#isOver = true;
+    if (this.#isEnding && !this.#isClosed) {
+      this.#isClosed = true;
       this.#response.end();
     }
   }
@@ -124,27 +124,27 @@ export class Outlet implements Laggard {
   #forgetFirst(first: Buffer): void {
     this.#waiting.shift();
     this.#waitingBytes -= first.length;
-    this.#handedBytes = 0;
+    this.#writtenOffset = 0;
     this.#backlog.release(first);
   }
 
   #release(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#backlog.remove(this);
     for (const bytes of this.#waiting.splice(0)) this.#backlog.release(bytes);
     this.#waitingBytes = 0;
-    this.#handedBytes = 0;
+    this.#writtenOffset = 0;
   }
 }
 
 /** A response that its client may read slowly. */
-export interface Laggard {
+export interface SlowResponse {
   /** Unread bytes that are buffered for this response alone. */
-  readonly ownBytes: number;
+  readonly bufferedBytes: number;
   /** All unread bytes, including those shared with other responses. */
   readonly unreadBytes: number;
   /** Whether it may be disconnected to free memory. */
-  readonly isExpendable: boolean;
+  readonly isEvictable: boolean;
   /** Disconnects the client, and removes the response from the backlog at once. */
   cut(): void;
 }
@@ -152,8 +152,8 @@ export interface Laggard {
 /** Limits the memory used by unread responses and incomplete request bodies. */
 export interface Backlog {
   /** Starts counting a response's own buffered bytes. */
-  add(answer: Laggard): void;
-  remove(answer: Laggard): void;
+  add(response: SlowResponse): void;
+  remove(response: SlowResponse): void;
   /** Counts a queued buffer once, however many responses share it. Returns whether it is new. */
   hold(bytes: Buffer): boolean;
   /** Undoes one `hold`. */
@@ -175,20 +175,20 @@ export interface Backlog {
 const BYTES_MAX = 128 * 1024 * 1024;
 
 export function openBacklog(): Backlog {
-  const answers = new Set<Laggard>();
+  const responses = new Set<SlowResponse>();
   const holders = new Map<Buffer, number>();
   let counted = 0;
   function isFull(): boolean {
     let bytes = counted;
-    for (const { ownBytes } of answers) bytes += ownBytes;
+    for (const { bufferedBytes: ownBytes } of responses) bytes += ownBytes;
     return bytes > BYTES_MAX;
   }
   return {
-    add(answer) {
-      answers.add(answer);
+    add(response) {
+      responses.add(response);
     },
-    remove(answer) {
-      answers.delete(answer);
+    remove(response) {
+      responses.delete(response);
     },
     hold(bytes) {
       const before = holders.get(bytes) ?? 0;
@@ -206,8 +206,8 @@ export function openBacklog(): Backlog {
     },
     makeRoom() {
       if (!isFull()) return true;
-      for (const laggard of expendable(answers)) {
-        laggard.cut();
+      for (const slowResponse of expendable(responses)) {
+        slowResponse.cut();
         if (!isFull()) return true;
       }
       return false;
@@ -216,8 +216,8 @@ export function openBacklog(): Backlog {
 }
 
 /** The evictable responses, largest first. */
-function expendable(answers: ReadonlySet<Laggard>): readonly Laggard[] {
-  return [...answers]
-    .filter(({ isExpendable }) => isExpendable)
+function expendable(responses: ReadonlySet<SlowResponse>): readonly SlowResponse[] {
+  return [...responses]
+    .filter(({ isEvictable: isExpendable }) => isExpendable)
     .toSorted((one, other) => other.unreadBytes - one.unreadBytes);
 }

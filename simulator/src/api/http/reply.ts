@@ -2,10 +2,10 @@ import type { ServerResponse } from "node:http";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { type StatusError, statusOf } from "../../base/status-error.ts";
-import { withoutHtml } from "../../schema/scalars/go-text.ts";
+import { escapeHtmlInJson } from "../../schema/scalars/go-text.ts";
 import type { ApiRequest } from "./api-request.ts";
-import { chooseSyntax, type Form } from "./negotiation.ts";
-import type { Outlet } from "./outlet.ts";
+import { chooseSyntax, type ResponseFormat } from "./negotiation.ts";
+import type { ResponseWriter } from "./outlet.ts";
 
 /** A complete response. */
 export interface Reply {
@@ -17,7 +17,7 @@ export interface Reply {
 }
 
 /** Browsers, curl and wget get indented JSON, as from the real server. */
-const PEOPLE = /^(?:curl|Wget|Mozilla\/5\.0)/;
+const INTERACTIVE_AGENTS = /^(?:curl|Wget|Mozilla\/5\.0)/;
 
 /** Kubernetes parses YAML 1.1, so strings such as `yes` and timestamps must be quoted. */
 const YAML_STYLE = {
@@ -37,7 +37,7 @@ export function objectReply(
     request,
   }: {
     readonly status: number;
-    readonly syntax: Form["syntax"];
+    readonly syntax: ResponseFormat["syntax"];
     readonly request: ApiRequest;
   },
 ): Reply {
@@ -54,8 +54,8 @@ export function objectReply(
  */
 export function jsonText(value: JsonObject, request: ApiRequest): string {
   return isPretty(request)
-    ? withoutHtml(JSON.stringify(value, undefined, 2))
-    : `${withoutHtml(JSON.stringify(value))}\n`;
+    ? escapeHtmlInJson(JSON.stringify(value, undefined, 2))
+    : `${escapeHtmlInJson(JSON.stringify(value))}\n`;
 }
 
 export function textReply(status: number, body: string): Reply {
@@ -67,7 +67,7 @@ export function emptyReply(status: number, headers: Reply["headers"] = {}): Repl
 }
 
 /** An error as a `Status` object. */
-export function refusalReply(error: StatusError, request: ApiRequest | undefined): Reply {
+export function errorReply(error: StatusError, request: ApiRequest | undefined): Reply {
   const seconds = error.details?.["retryAfterSeconds"];
   const warning = warningHeaders(error.warnings);
   const headers = {
@@ -84,7 +84,10 @@ export function refusalReply(error: StatusError, request: ApiRequest | undefined
 }
 
 export function sendReply(
-  { response, outlet }: { readonly response: ServerResponse; readonly outlet: Outlet },
+  {
+    response,
+    outlet: writer,
+  }: { readonly response: ServerResponse; readonly outlet: ResponseWriter },
   reply: Reply,
 ): void {
   if (response.headersSent || response.destroyed) return;
@@ -97,13 +100,15 @@ export function sendReply(
     "x-content-type-options": "nosniff",
     ...reply.headers,
   });
-  outlet.send(body);
-  outlet.end();
+  writer.send(body);
+  writer.end();
 }
 
 function isPretty({ query, userAgent }: ApiRequest): boolean {
   const pretty = query.get("pretty");
-  return pretty === null ? PEOPLE.test(userAgent) : pretty !== "false" && pretty !== "0";
+  return pretty === null
+    ? INTERACTIVE_AGENTS.test(userAgent)
+    : pretty !== "false" && pretty !== "0";
 }
 
 /**

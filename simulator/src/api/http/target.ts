@@ -5,7 +5,7 @@ export type Target =
   | ObjectsTarget
   | { readonly kind: "discovery"; readonly document: Discovery }
   | { readonly kind: "openapi"; readonly document: OpenApiDocument }
-  | { readonly kind: "about"; readonly document: About }
+  | { readonly kind: "about"; readonly document: ServerInfo }
   /** A 404: plain text for an unknown group, or a `Status` from a known one. */
   | { readonly kind: "nothing"; readonly form: "text" | "status" };
 
@@ -37,7 +37,7 @@ export type OpenApiDocument =
   | { readonly kind: "group"; readonly path: string };
 
 /** The path list, the version and the health endpoints. */
-export type About =
+export type ServerInfo =
   | { readonly kind: "paths" }
   | { readonly kind: "version" }
   | { readonly kind: "health"; readonly endpoint: string; readonly check: string };

@@ -6,7 +6,7 @@ import {
   notFound,
   StatusError,
 } from "../../base/status-error.ts";
-import type { Resource, World } from "../../kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { isTrue } from "../../requests/call/options.ts";
 import type { ObjectsTarget } from "./target.ts";
 
@@ -37,7 +37,7 @@ const OF_COLLECTION: ReadonlyMap<string, Verb> = new Map([
 const OF_CUSTOM_OBJECT = new Map<string, Verb>([...OF_OBJECT, ["POST", "create"]]);
 const OF_CUSTOM_COLLECTION = new Map([...OF_OBJECT, ...OF_COLLECTION]);
 /** On a collection of custom resources, these verbs fail with "name must be provided". */
-const NAMED: readonly Verb[] = ["update", "patch"];
+const VERBS_NEEDING_NAME: readonly Verb[] = ["update", "patch"];
 
 /**
  * The verb for a method and target, or `undefined` for a plain 404.
@@ -58,7 +58,7 @@ function builtInVerb(method: string, target: ObjectsTarget): Verb {
   const { resource, name, subresource } = target;
   if (subresource !== "") return subresourceVerb(method, target);
   const verb = (name === "" ? OF_COLLECTION : OF_OBJECT).get(method);
-  if (verb === undefined || isOutOfPlace(verb, target)) throw methodNotAllowed();
+  if (verb === undefined || isWrongScope(verb, target)) throw methodNotAllowed();
   if (name !== "" && !isStored(resource)) throw noSuchResource();
   if (!resource.verbs.includes(verb)) throw methodNotAllowed();
   return verb;
@@ -67,9 +67,9 @@ function builtInVerb(method: string, target: ObjectsTarget): Verb {
 /**
  * Without a namespace, a namespaced kind can only be listed. The `/watch/` paths allow only GET.
  */
-function isOutOfPlace(verb: Verb, { resource, namespace, isWatch }: ObjectsTarget): boolean {
-  const isElsewhere = resource.isNamespaced && namespace === "" && verb !== "list";
-  return isElsewhere || (isWatch && verb !== "list" && verb !== "get");
+function isWrongScope(verb: Verb, { resource, namespace, isWatch }: ObjectsTarget): boolean {
+  const lacksNamespace = resource.isNamespaced && namespace === "" && verb !== "list";
+  return lacksNamespace || (isWatch && verb !== "list" && verb !== "get");
 }
 
 /** Review kinds are never stored, so they have no object paths. */
@@ -88,12 +88,12 @@ function subresourceVerb(method: string, { resource, subresource }: ObjectsTarge
 /** The real server handles custom resources in separate code, with different errors. */
 function customVerb(method: string, target: ObjectsTarget): Verb | undefined {
   const { resource, namespace, name, subresource } = target;
-  const asked = method === "HEAD" ? "GET" : method;
-  if (subresource !== "") return customSubresourceVerb(asked, target);
-  const verb = (name === "" ? OF_CUSTOM_COLLECTION : OF_CUSTOM_OBJECT).get(asked);
+  const effectiveMethod = method === "HEAD" ? "GET" : method;
+  if (subresource !== "") return customSubresourceVerb(effectiveMethod, target);
+  const verb = (name === "" ? OF_CUSTOM_COLLECTION : OF_CUSTOM_OBJECT).get(effectiveMethod);
   if (resource.isNamespaced && namespace === "" && verb !== "list") return undefined;
   if (verb === undefined) throw unsupported("", resource);
-  if (name === "" && NAMED.includes(verb)) throw badRequest("name must be provided");
+  if (name === "" && VERBS_NEEDING_NAME.includes(verb)) throw badRequest("name must be provided");
   return verb;
 }
 
@@ -128,7 +128,7 @@ export function isConnection({ resource, subresource }: ObjectsTarget): boolean 
 }
 
 /** Such requests always fail: the pod is missing, or it has no real containers. */
-export function refuseConnection(target: ObjectsTarget, { store }: World): StatusError {
+export function connectionError(target: ObjectsTarget, { store }: ClusterContext): StatusError {
   const { resource, namespace, name, subresource } = target;
   const pod = store.get({ group: "", plural: "pods", namespace, name });
   if (pod === undefined) return notFound(resource, name);

@@ -55,7 +55,7 @@ export class ProtobufDecoder {
     return this.#types.named(`io.k8s.apimachinery.pkg.apis.meta.v1.${kind}`);
   }
 
-  #struct(message: Buffer, { schema, depth, row = schema.typeName }: Reading): JsonObject {
+  #struct(message: Buffer, { schema, depth, row = schema.typeName }: MessageContext): JsonObject {
     if (depth > DEPTH_MAX) throw new WireError("exceeded max depth");
     const names = this.#table.get(row) ?? new Map<number, string>();
     const groups = groupBy(readFields(message), (field) => field.number);
@@ -76,7 +76,7 @@ export class ProtobufDecoder {
   }
 
   /** Decodes a field. Lists and maps occur on the wire once per item. */
-  #value(fields: readonly WireField[], { schema, depth }: Reading): Json | undefined {
+  #value(fields: readonly WireField[], { schema, depth }: MessageContext): Json | undefined {
     const { items, values } = schema;
     if (schema.type === "array" && items !== undefined) {
       return fields.flatMap((field) => {
@@ -97,7 +97,7 @@ export class ProtobufDecoder {
   }
 
   /** One entry of a map: its key is field 1, its value field 2. */
-  #entry(message: Buffer, { schema, depth }: Reading): [string, Json][] {
+  #entry(message: Buffer, { schema, depth }: MessageContext): [string, Json][] {
     const fields = fieldsByNumber(message);
     const key = bytesOf(fields.get(1)).toString("utf8");
     const sent: WireField = fields.get(2) ?? { number: 2, kind: "bytes", value: Buffer.alloc(0) };
@@ -108,7 +108,7 @@ export class ProtobufDecoder {
   }
 }
 
-interface Reading {
+interface MessageContext {
   readonly schema: Schema;
   /** The nesting depth. */
   readonly depth: number;

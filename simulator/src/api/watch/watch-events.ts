@@ -35,7 +35,7 @@ interface LineForm {
 }
 
 /** Serializes the current change once for all watches that use the same format. */
-export class ToldLines {
+export class WatchLineCache {
   #change: Change | undefined;
   readonly #lines = new Map<object, Map<string, Buffer>>();
 

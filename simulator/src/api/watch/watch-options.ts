@@ -1,5 +1,5 @@
-import { type Fault, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
-import { isTrue, wholeNumber } from "../../requests/call/options.ts";
+import { type FieldError, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
+import { isTrue, parseInteger } from "../../requests/call/options.ts";
 import { readVersion } from "../../requests/call/resource-version.ts";
 
 export interface WatchOptions {
@@ -27,47 +27,47 @@ export function readWatchOptions(query: URLSearchParams): WatchOptions {
   const timeout = readInteger(query.get("timeoutSeconds"));
   readInteger(query.get("limit"));
   const written = query.get("resourceVersion") ?? "";
-  const sends = sendsInitialEvents(query);
-  checkMatch(query, { match: matchOf(query), sends });
+  const initialEvents = sendsInitialEvents(query);
+  checkMatch(query, { match: matchOf(query), sends: initialEvents });
   const after = readVersion(written);
   const sendsBookmarks = isTrue(query.get("allowWatchBookmarks"));
   return {
     after,
-    sendsInitial: sends === "asked" || (sends !== "declined" && after === 0),
-    marksInitialEnd: sends === "asked" && sendsBookmarks,
+    sendsInitial: initialEvents === "asked" || (initialEvents !== "declined" && after === 0),
+    marksInitialEnd: initialEvents === "asked" && sendsBookmarks,
     sendsBookmarks,
     timeoutSeconds: timeout === 0 ? undefined : timeout,
   };
 }
 
-type Sends = "asked" | "declined" | "unsaid";
+type InitialEvents = "asked" | "declined" | "unsaid";
 
 /** A legacy watch without a resource version, or from 0, implies initial events. */
-function sendsInitialEvents(query: URLSearchParams): Sends {
+function sendsInitialEvents(query: URLSearchParams): InitialEvents {
   const written = query.get("sendInitialEvents");
   if (written !== null) return isTrue(written) ? "asked" : "declined";
-  return isFromNothing(query) ? "asked" : "unsaid";
+  return hasNoStartVersion(query) ? "asked" : "unsaid";
 }
 
-function isFromNothing(query: URLSearchParams): boolean {
+function hasNoStartVersion(query: URLSearchParams): boolean {
   const version = query.get("resourceVersion") ?? "";
   return (query.get(MATCH) ?? "") === "" && (version === "" || version === "0");
 }
 
 function matchOf(query: URLSearchParams): string {
   const written = query.get(MATCH) ?? "";
-  return query.has("sendInitialEvents") || !isFromNothing(query) ? written : NOT_OLDER;
+  return query.has("sendInitialEvents") || !hasNoStartVersion(query) ? written : NOT_OLDER;
 }
 
 function checkMatch(
   query: URLSearchParams,
-  { match, sends }: { readonly match: string; readonly sends: Sends },
+  { match, sends: initialEvents }: { readonly match: string; readonly sends: InitialEvents },
 ): void {
   const isContinued = (query.get("continue") ?? "") !== "";
   const isOther = match !== NOT_OLDER;
-  const faults = [
-    ...(sends === "unsaid" ? faultsWithoutInitial(match) : []),
-    ...(sends !== "unsaid" && isOther
+  const errors = [
+    ...(initialEvents === "unsaid" ? errorsWithoutInitialEvents(match) : []),
+    ...(initialEvents !== "unsaid" && isOther
       ? [forbidden(MATCH, `sendInitialEvents requires setting ${MATCH} to ${NOT_OLDER}`)]
       : []),
     ...(match !== "" && isOther ? [notSupported(MATCH, match, [NOT_OLDER])] : []),
@@ -75,15 +75,15 @@ function checkMatch(
       ? [forbidden(MATCH, `${MATCH} is forbidden when continue is provided`)]
       : []),
   ];
-  if (faults.length === 0) return;
-  throw invalidObject({ group: "meta.k8s.io", kind: "ListOptions", name: "" }, faults);
+  if (errors.length === 0) return;
+  throw invalidObject({ group: "meta.k8s.io", kind: "ListOptions", name: "" }, errors);
 }
 
-function faultsWithoutInitial(match: string): readonly Fault[] {
+function errorsWithoutInitialEvents(match: string): readonly FieldError[] {
   if (match === "") return [];
   return [forbidden(MATCH, `${MATCH} is forbidden for watch unless sendInitialEvents is provided`)];
 }
 
 function readInteger(written: string | null): number | undefined {
-  return written === null || written === "" ? undefined : wholeNumber(written);
+  return written === null || written === "" ? undefined : parseInteger(written);
 }

@@ -3,11 +3,11 @@ import { isJsonEqual, type JsonObject, objectAt } from "../../../../src/core/obj
 import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
 import { StatusError, statusOf } from "../../base/status-error.ts";
 import { CRDS } from "../../kinds/model/collections.ts";
-import type { Resource, World } from "../../kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { futureVersion } from "../../requests/call/resource-version.ts";
 import type { Change } from "../../store/object-store.ts";
-import type { Outlet } from "../http/outlet.ts";
-import { eventOf, type ToldLines, type WatchEvent, type Watched } from "./watch-events.ts";
+import type { ResponseWriter } from "../http/outlet.ts";
+import { eventOf, type WatchEvent, type Watched, type WatchLineCache } from "./watch-events.ts";
 import type { WatchOptions } from "./watch-options.ts";
 
 interface WatchRequest extends Watched {
@@ -20,14 +20,14 @@ interface WatchRequest extends Watched {
   readonly shape: (object: JsonObject, isFirst: boolean) => JsonObject | undefined;
   /** Watches with the same name share their serialized lines. `undefined` turns sharing off. */
   readonly form: string | undefined;
-  readonly told: ToldLines;
+  readonly told: WatchLineCache;
   /** Receives internal errors. */
-  readonly onDefect: (error: unknown) => void;
+  readonly onInternalError: (error: unknown) => void;
 }
 
 export interface WatchClient {
   readonly response: ServerResponse;
-  readonly outlet: Outlet;
+  readonly outlet: ResponseWriter;
 }
 
 const LIMITS = {
@@ -35,7 +35,7 @@ const LIMITS = {
   unreadBytes: 16 * 1024 * 1024,
   bookmarkMs: 60_000,
   /** A last bookmark comes this long before the end. */
-  farewellMs: 2000,
+  lastBookmarkMs: 2000,
   /** A watch without `timeoutSeconds` ends after one to two times this. */
   timeoutMs: 30 * 60_000,
 } as const;
@@ -46,8 +46,12 @@ const INITIAL_END = { "k8s.io/initial-events-end": "true" };
  * Streams changes until the client disconnects, the watch times out or the server closes. Returns a
  * function that stops it.
  */
-export function startWatch(request: WatchRequest, client: WatchClient, world: World): () => void {
-  const watch = new Watch(request, client, world);
+export function startWatch(
+  request: WatchRequest,
+  client: WatchClient,
+  context: ClusterContext,
+): () => void {
+  const watch = new Watch(request, client, context);
   watch.start();
   return () => {
     watch.end();
@@ -57,21 +61,21 @@ export function startWatch(request: WatchRequest, client: WatchClient, world: Wo
 class Watch {
   readonly #request: WatchRequest;
   readonly #client: WatchClient;
-  readonly #world: World;
+  readonly #world: ClusterContext;
   readonly #timers: NodeJS.Timeout[] = [];
-  readonly #unfollows: (() => void)[] = [];
+  readonly #unsubscribes: (() => void)[] = [];
   #isFirst = true;
-  #isOver = false;
+  #isClosed = false;
 
-  constructor(request: WatchRequest, client: WatchClient, world: World) {
+  constructor(request: WatchRequest, client: WatchClient, context: ClusterContext) {
     this.#request = request;
     this.#client = client;
-    this.#world = world;
+    this.#world = context;
   }
 
   start(): void {
-    const { response, outlet } = this.#client;
-    outlet.becomeWatch();
+    const { response, outlet: writer } = this.#client;
+    writer.markAsWatch();
     response.writeHead(200, {
       "cache-control": "no-cache, private",
       "content-type": "application/json",
@@ -80,25 +84,25 @@ class Watch {
     response.on("close", () => {
       this.#release();
     });
-    this.#sendPast();
-    if (this.#isOver) return;
-    this.#follow();
+    this.#sendInitialEvents();
+    if (this.#isClosed) return;
+    this.#subscribe();
     this.#setTimers();
   }
 
   end(): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     this.#release();
     this.#client.outlet.end();
   }
 
   /** Sends the existing objects, or the changes since the requested version. */
-  #sendPast(): void {
+  #sendInitialEvents(): void {
     const { resource, options } = this.#request;
     const { store } = this.#world;
     if (options.sendsInitial) {
       if (options.after > store.revision) {
-        this.#refuse(futureVersion(options.after, store.revision));
+        this.#sendError(futureVersion(options.after, store.revision));
         return;
       }
       this.#sendObjects();
@@ -107,10 +111,10 @@ class Watch {
     if (options.after === 0) return;
     const changes = store.changesSince(resource, options.after);
     if (changes === undefined) {
-      this.#refuse(tooOld(options.after, store.revision));
+      this.#sendError(tooOld(options.after, store.revision));
       return;
     }
-    for (const change of changes) this.#tell(change);
+    for (const change of changes) this.#sendChange(change);
   }
 
   #sendObjects(): void {
@@ -120,23 +124,23 @@ class Watch {
     if (options.marksInitialEnd) this.#send(this.#bookmark(revision, INITIAL_END));
   }
 
-  #follow(): void {
+  #subscribe(): void {
     const { resource, options } = this.#request;
     const { store } = this.#world;
-    const unfollow = store.follow((change) => {
-      if (change.revision > options.after) this.#tell(change);
+    const unsubscribe = store.watch((change) => {
+      if (change.revision > options.after) this.#sendChange(change);
     }, resource);
-    this.#unfollows.push(unfollow);
+    this.#unsubscribes.push(unsubscribe);
     if (!resource.isCustom) return;
-    const forget = store.follow((change) => {
+    const forget = store.watch((change) => {
       if (endsWatch(change, resource)) this.end();
     }, CRDS);
-    this.#unfollows.push(forget);
+    this.#unsubscribes.push(forget);
   }
 
   #setTimers(): void {
     const { timeoutSeconds, sendsBookmarks } = this.#request.options;
-    const timeoutMs = timeoutSeconds === undefined ? ownTimeoutMs() : timeoutSeconds * 1000;
+    const timeoutMs = timeoutSeconds === undefined ? defaultTimeoutMs() : timeoutSeconds * 1000;
     const end = setTimeout(
       () => {
         this.end();
@@ -145,12 +149,14 @@ class Watch {
     );
     this.#timers.push(end);
     if (!sendsBookmarks) return;
-    const tell = (): void => {
+    const sendBookmark = (): void => {
       this.#send(this.#bookmark(this.#world.store.revision, undefined));
     };
-    this.#timers.push(setInterval(tell, LIMITS.bookmarkMs));
-    if (timeoutMs > LIMITS.farewellMs) {
-      this.#timers.push(setTimeout(tell, Math.min(timeoutMs - LIMITS.farewellMs, 2 ** 31 - 1)));
+    this.#timers.push(setInterval(sendBookmark, LIMITS.bookmarkMs));
+    if (timeoutMs > LIMITS.lastBookmarkMs) {
+      this.#timers.push(
+        setTimeout(sendBookmark, Math.min(timeoutMs - LIMITS.lastBookmarkMs, 2 ** 31 - 1)),
+      );
     }
   }
 
@@ -167,35 +173,35 @@ class Watch {
     };
   }
 
-  #refuse(error: StatusError): void {
+  #sendError(error: StatusError): void {
     this.#write(lineOf({ type: "ERROR", object: statusOf(error) }));
     this.end();
   }
 
-  #tell(change: Change): void {
+  #sendChange(change: Change): void {
     const event = eventOf(change, this.#request);
     if (event !== undefined) this.#send(event, change);
   }
 
   /** An internal error here must not fail the write that caused the event, or other watches. */
   #send(event: WatchEvent, change?: Change): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     try {
       const line = this.#lineFor(event, change);
       this.#isFirst = false;
       if (line === undefined) this.end();
       else this.#write(line);
     } catch (error) {
-      this.#request.onDefect(error);
-      this.#cut();
+      this.#request.onInternalError(error);
+      this.#disconnect();
     }
   }
 
   #lineFor(event: WatchEvent, change: Change | undefined): Buffer | undefined {
-    const { form, told, resource } = this.#request;
+    const { form, told: lineCache, resource } = this.#request;
     if (form === undefined || change === undefined) return this.#ownLine(event);
     const text = `${event.type} ${form}`;
-    return told.lineOf(change, { resource, text }, () => this.#ownLine(event));
+    return lineCache.lineOf(change, { resource, text }, () => this.#ownLine(event));
   }
 
   #ownLine(event: WatchEvent): Buffer | undefined {
@@ -204,19 +210,19 @@ class Watch {
   }
 
   #write(line: Buffer): void {
-    const { outlet } = this.#client;
-    outlet.send(line);
-    if (outlet.unreadBytes > LIMITS.unreadBytes) this.#cut();
+    const { outlet: writer } = this.#client;
+    writer.send(line);
+    if (writer.unreadBytes > LIMITS.unreadBytes) this.#disconnect();
   }
 
-  #cut(): void {
+  #disconnect(): void {
     this.#release();
     this.#client.outlet.cut();
   }
 
   #release(): void {
-    this.#isOver = true;
-    for (const unfollow of this.#unfollows.splice(0)) unfollow();
+    this.#isClosed = true;
+    for (const unsubscribe of this.#unsubscribes.splice(0)) unsubscribe();
     for (const timer of this.#timers.splice(0)) clearTimeout(timer);
   }
 }
@@ -226,14 +232,14 @@ function lineOf(event: WatchEvent): Buffer {
 }
 
 /** Jittered, so that watches that started together do not all reconnect at once. */
-function ownTimeoutMs(): number {
+function defaultTimeoutMs(): number {
   return Math.round(LIMITS.timeoutMs * (1 + Math.random()));
 }
 
-function tooOld(asked: number, oldest: number): StatusError {
+function tooOld(requested: number, oldest: number): StatusError {
   return new StatusError(410, {
     reason: "Expired",
-    message: `too old resource version: ${asked} (${oldest})`,
+    message: `too old resource version: ${requested} (${oldest})`,
   });
 }
 

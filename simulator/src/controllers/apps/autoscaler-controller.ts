@@ -8,17 +8,17 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
 import { groupOf } from "../../../../src/core/object/object-id.ts";
-import { conditionsWith, type Finding } from "../../base/conditions.ts";
+import { type ConditionUpdate, conditionsWith } from "../../base/conditions.ts";
 import { timeText } from "../../base/time-text.ts";
 import { AUTOSCALERS, isOf } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
-import { orNone, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import { normalEvent, omitZero, type Write, writeStatus } from "../runtime/writes.ts";
 
 /**
  * Keeps the targets of HorizontalPodAutoscalers within their bounds. The simulator has no metrics,
@@ -34,36 +34,41 @@ export function autoscalerController(): Controller {
   };
 }
 
-function concerns({ place, object }: Change, view: ClusterView): readonly Place[] {
-  if (isOf(place, AUTOSCALERS)) return [place];
+function concerns(
+  { place: location, object }: Change,
+  view: ClusterView,
+): readonly ObjectLocation[] {
+  if (isOf(location, AUTOSCALERS)) return [location];
   if (numberAt(object, "spec", "replicas") === undefined) return [];
   return view
-    .list(AUTOSCALERS, place.namespace)
+    .list(AUTOSCALERS, location.namespace)
     .filter((each) => {
       const target = objectAt(each, "spec", "scaleTargetRef");
-      return textAt(target, "name") === place.name && textAt(target, "kind") === idOf(object).kind;
+      return (
+        textAt(target, "name") === location.name && textAt(target, "kind") === idOf(object).kind
+      );
     })
-    .map((each) => ({ ...AUTOSCALERS, namespace: place.namespace, name: idOf(each).name }));
+    .map((each) => ({ ...AUTOSCALERS, namespace: location.namespace, name: idOf(each).name }));
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const autoscaler = view.get(place);
-  if (autoscaler === undefined || isTerminating(autoscaler)) return SETTLED;
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const autoscaler = view.get(location);
+  if (autoscaler === undefined || isTerminating(autoscaler)) return NO_WRITES;
   const target = targetOf(autoscaler, view);
-  if (target === undefined) return { writes: missing(autoscaler, view) };
+  if (target === undefined) return { writes: reportMissingTarget(autoscaler, view) };
   const have = numberAt(target, "spec", "replicas") ?? 1;
   if (have === 0) {
     return { writes: report(autoscaler, [ABLE, DISABLED], { have, wanted: undefined, view }) };
   }
   const wanted = withinBounds(autoscaler, have);
-  const isMoved = wanted !== have;
-  const able: Finding = isMoved ? { ...ABLE, ...rescaled(wanted) } : ABLE;
+  const needsRescale = wanted !== have;
+  const able: ConditionUpdate = needsRescale ? { ...ABLE, ...rescaled(wanted) } : ABLE;
   return {
     writes: [
-      ...(isMoved ? rescale(autoscaler, target, wanted) : []),
+      ...(needsRescale ? rescale(autoscaler, target, wanted) : []),
       ...report(autoscaler, [able, inactive(autoscaler)], {
         have,
-        wanted: isMoved ? wanted : undefined,
+        wanted: needsRescale ? wanted : undefined,
         view,
       }),
     ],
@@ -76,21 +81,21 @@ function withinBounds(autoscaler: JsonObject, replicas: number): number {
   return Math.min(Math.max(replicas, lowest), highest);
 }
 
-const ABLE: Finding = {
+const ABLE: ConditionUpdate = {
   type: "AbleToScale",
   status: "True",
   reason: "SucceededGetScale",
   message: "the HPA controller was able to get the target's current scale",
 };
 
-const DISABLED: Finding = {
+const DISABLED: ConditionUpdate = {
   type: "ScalingActive",
   status: "False",
   reason: "ScalingDisabled",
   message: "scaling is disabled since the replica count of the target is zero",
 };
 
-function rescaled(replicas: number): Pick<Finding, "reason" | "message"> {
+function rescaled(replicas: number): Pick<ConditionUpdate, "reason" | "message"> {
   return {
     reason: "SucceededRescale",
     message: `the HPA controller was able to update the target scale to ${replicas}`,
@@ -103,11 +108,11 @@ function rescale(autoscaler: JsonObject, target: JsonObject, replicas: number): 
   const text = `New size: ${replicas}; reason: Current number of replicas ${bound}`;
   return [
     { kind: "patch", of: target, patch: { spec: { replicas } }, subresource: "scale" },
-    tell(autoscaler, "SuccessfulRescale", text),
+    normalEvent(autoscaler, "SuccessfulRescale", text),
   ];
 }
 
-function inactive(autoscaler: JsonObject): Finding {
+function inactive(autoscaler: JsonObject): ConditionUpdate {
   const metric = listAt(autoscaler, "spec", "metrics")[0];
   const name = textAt(metric, "resource", "name") ?? "cpu";
   const cause = `failed to get ${name} utilization: unable to get metrics for resource ${name}: unable to fetch metrics from resource metrics API: the server could not find the requested resource (get pods.metrics.k8s.io)`;
@@ -119,34 +124,34 @@ function inactive(autoscaler: JsonObject): Finding {
   };
 }
 
-function missing(autoscaler: JsonObject, view: ClusterView): readonly Write[] {
+function reportMissingTarget(autoscaler: JsonObject, view: ClusterView): readonly Write[] {
   const reference = objectAt(autoscaler, "spec", "scaleTargetRef");
   const resource = view.resourceOf(kindOf(autoscaler));
   const group = resource === undefined || resource.group === "" ? "" : `.${resource.group}`;
   const plural = resource?.plural ?? (textAt(reference, "kind") ?? "").toLowerCase();
-  const finding: Finding = {
+  const update: ConditionUpdate = {
     type: "AbleToScale",
     status: "False",
     reason: "FailedGetScale",
     message: `the HPA controller was unable to get the target's current scale: ${plural}${group} "${textAt(reference, "name") ?? ""}" not found`,
   };
-  return report(autoscaler, [finding], { have: 0, wanted: undefined, view });
+  return report(autoscaler, [update], { have: 0, wanted: undefined, view });
 }
 
 function report(
   autoscaler: JsonObject,
-  findings: readonly Finding[],
+  updates: readonly ConditionUpdate[],
   {
     have,
     wanted,
     view,
   }: { readonly have: number; readonly wanted: number | undefined; readonly view: ClusterView },
 ): readonly Write[] {
-  const conditions = conditionsWith(autoscaler, findings, view.now);
+  const conditions = conditionsWith(autoscaler, updates, view.now);
   return writeStatus(autoscaler, {
     conditions,
     currentMetrics: valueAt(autoscaler, "status", "currentMetrics") ?? null,
-    currentReplicas: orNone(have),
+    currentReplicas: omitZero(have),
     desiredReplicas: wanted ?? numberAt(autoscaler, "status", "desiredReplicas") ?? 0,
     lastScaleTime:
       wanted === undefined ? textAt(autoscaler, "status", "lastScaleTime") : timeText(view.now),

@@ -15,8 +15,8 @@ import {
 } from "../../../../src/core/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { TEMPLATE_GENERATION } from "../../kinds/defaults/object-defaults.ts";
-import { DAEMON_SETS, isOf, NODES, placeIn } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import { DAEMON_SETS, isOf, locationIn, NODES } from "../../kinds/model/collections.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, deletePod, podFromTemplate } from "../pods/pod-control.ts";
 import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-facts.ts";
 import { hashOf, readHistory, trimHistory } from "../pods/revision-history.ts";
@@ -26,10 +26,18 @@ import {
   type Controller,
   type Decision,
   generatedName,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
-import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
+import {
+  create,
+  normalEvent,
+  omitZero,
+  remove,
+  type Write,
+  warningEvent,
+  writeStatus,
+} from "../runtime/writes.ts";
 import { portionOf } from "./deployment-replica-sets.ts";
 
 const HASH = "controller-revision-hash";
@@ -47,15 +55,15 @@ export function daemonSetController(): Controller {
   };
 }
 
-function concerns(change: Change, view: ClusterView): readonly Place[] {
+function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
   if (!isOf(change.place, NODES)) {
     return selfOrController(change, { collection: DAEMON_SETS, kind: "DaemonSet" });
   }
-  return view.list(DAEMON_SETS).map((each) => placeIn(DAEMON_SETS, each));
+  return view.list(DAEMON_SETS).map((each) => locationIn(DAEMON_SETS, each));
 }
 
 /** The inputs for reconciling one DaemonSet. */
-interface DaemonSetFacts {
+interface DaemonSetState {
   readonly set: JsonObject;
   /** Names of the nodes that should have a pod. */
   readonly nodes: readonly string[];
@@ -66,31 +74,31 @@ interface DaemonSetFacts {
   readonly view: ClusterView;
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const set = view.get(place);
-  if (set === undefined || isTerminating(set)) return SETTLED;
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const set = view.get(location);
+  if (set === undefined || isTerminating(set)) return NO_WRITES;
   const claims = claimObjects(set, "Pod", view);
   if (claims.length > 0) return { writes: claims };
   const generation = annotationOf(set, TEMPLATE_GENERATION) ?? "1";
   const style = { hashLabel: HASH, annotations: { [TEMPLATE_GENERATION]: generation } };
   const history = readHistory(set, view, style);
   if (history.present === undefined) return { writes: history.writes };
-  const facts = factsOf(set, hashOf(history.present, style), view);
-  const placed = placePods(facts);
-  const steps = placed.length > 0 ? placed : replaceOld(facts);
+  const state = stateOf(set, hashOf(history.present, style), view);
+  const placed = manageNodePods(state);
+  const steps = placed.length > 0 ? placed : replaceOld(state);
   if (steps.length > 0) return { writes: steps };
-  const hashes = new Set([facts.hash, ...facts.pods.map((pod) => labelOf(pod, HASH))]);
+  const hashes = new Set([state.hash, ...state.pods.map((pod) => labelOf(pod, HASH))]);
   const inUse = history.all.filter((each) => hashes.has(hashOf(each, style)));
   return {
     writes: [
-      ...writeStatus(set, statusOf(facts)),
+      ...writeStatus(set, statusOf(state)),
       ...trimHistory(set, history, new Set(inUse.map((each) => idOf(each).name))),
     ],
-    ...untilAvailable(facts.pods, facts.minReadySeconds, view.now),
+    ...untilAvailable(state.pods, state.minReadySeconds, view.now),
   };
 }
 
-function factsOf(set: JsonObject, hash: string, view: ClusterView): DaemonSetFacts {
+function stateOf(set: JsonObject, hash: string, view: ClusterView): DaemonSetState {
   const template = podTemplateOf(set) ?? {};
   return {
     set,
@@ -109,72 +117,76 @@ function factsOf(set: JsonObject, hash: string, view: ClusterView): DaemonSetFac
  * Creates a pod for each node without one. Deletes failed and duplicate pods, and those on other
  * nodes.
  */
-function placePods(facts: DaemonSetFacts): readonly Write[] {
-  const { set, nodes, pods, hash, view } = facts;
-  const staying = pods.filter((pod) => !isTerminating(pod));
-  const failed = staying.filter(isFinished);
+function manageNodePods(state: DaemonSetState): readonly Write[] {
+  const { set, nodes, pods, hash, view } = state;
+  const notTerminating = pods.filter((pod) => !isTerminating(pod));
+  const failed = notTerminating.filter(isFinished);
   const seen = new Set<string>();
-  const superfluous = staying.filter((pod) => {
+  const superfluous = notTerminating.filter((pod) => {
     const node = nodeOfDaemonPod(pod);
     const isExtra = !nodes.includes(node) || seen.has(node);
     seen.add(node);
     return isExtra && !failed.includes(pod);
   });
   const served = new Set(pods.map(nodeOfDaemonPod));
-  const made = nodes
+  const created = nodes
     .filter((node) => !served.has(node))
     .flatMap((node) => {
       const name = generatedName(`${idOf(set).name}-`, view);
       const pod = daemonPod(set, { name, node, hash });
-      return [create(pod), tell(set, "SuccessfulCreate", `Created pod: ${name}`)];
+      return [create(pod), normalEvent(set, "SuccessfulCreate", `Created pod: ${name}`)];
     });
   return [
     ...failed.flatMap((pod) => {
       const where = `${idOf(set).namespace}/${idOf(pod).name} on node ${nodeOfDaemonPod(pod)}`;
       return [
-        warn(set, "FailedDaemonPod", `Found failed daemon pod ${where}, will try to kill it`),
+        warningEvent(
+          set,
+          "FailedDaemonPod",
+          `Found failed daemon pod ${where}, will try to kill it`,
+        ),
         remove(pod),
       ];
     }),
     ...superfluous.flatMap((pod) => deletePod(set, pod)),
-    ...made,
+    ...created,
   ];
 }
 
 /**
  * Deletes outdated pods within `maxUnavailable`, starting with those that are already unavailable.
  */
-function replaceOld(facts: DaemonSetFacts): readonly Write[] {
-  const { set, nodes, pods, hash } = facts;
+function replaceOld(state: DaemonSetState): readonly Write[] {
+  const { set, nodes, pods, hash } = state;
   if (textAt(set, "spec", "updateStrategy", "type") === "OnDelete") return [];
   const rolling = valueAt(set, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable");
-  const mayMiss = Math.max(1, portionOf(rolling ?? 1, nodes.length, "up"));
-  const room = mayMiss - (nodes.length - pods.filter((pod) => isUsable(facts, pod)).length);
+  const maxUnavailable = Math.max(1, portionOf(rolling ?? 1, nodes.length, "up"));
+  const room = maxUnavailable - (nodes.length - pods.filter((pod) => isUsable(state, pod)).length);
   const old = pods.filter((pod) => !isTerminating(pod) && labelOf(pod, HASH) !== hash);
-  const down = old.filter((pod) => !isUsable(facts, pod));
-  const up = old.filter((pod) => isUsable(facts, pod)).slice(0, Math.max(0, room));
+  const down = old.filter((pod) => !isUsable(state, pod));
+  const up = old.filter((pod) => isUsable(state, pod)).slice(0, Math.max(0, room));
   return [...down, ...up].flatMap((pod) => deletePod(set, pod));
 }
 
-function isUsable({ minReadySeconds, view }: DaemonSetFacts, pod: JsonObject): boolean {
+function isUsable({ minReadySeconds, view }: DaemonSetState, pod: JsonObject): boolean {
   return !isTerminating(pod) && isAvailable(pod, minReadySeconds, view.now);
 }
 
 /** @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/daemon-set-v1/#DaemonSetStatus */
-function statusOf(facts: DaemonSetFacts): JsonObject {
-  const { set, nodes, hash } = facts;
-  const pods = facts.pods.filter((pod) => !isTerminating(pod));
+function statusOf(state: DaemonSetState): JsonObject {
+  const { set, nodes, hash } = state;
+  const pods = state.pods.filter((pod) => !isTerminating(pod));
   const placed = pods.filter((pod) => nodes.includes(nodeOfDaemonPod(pod)));
-  const available = placed.filter((pod) => isUsable(facts, pod)).length;
+  const available = placed.filter((pod) => isUsable(state, pod)).length;
   return definedOnly({
     currentNumberScheduled: placed.length,
     numberMisscheduled: pods.length - placed.length,
     desiredNumberScheduled: nodes.length,
     numberReady: placed.filter(isReady).length,
     observedGeneration: numberAt(set, "metadata", "generation"),
-    updatedNumberScheduled: orNone(placed.filter((pod) => labelOf(pod, HASH) === hash).length),
-    numberAvailable: orNone(available),
-    numberUnavailable: orNone(nodes.length - available),
+    updatedNumberScheduled: omitZero(placed.filter((pod) => labelOf(pod, HASH) === hash).length),
+    numberAvailable: omitZero(available),
+    numberUnavailable: omitZero(nodes.length - available),
     collisionCount: numberAt(set, "status", "collisionCount"),
   });
 }

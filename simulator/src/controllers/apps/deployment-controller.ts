@@ -13,17 +13,24 @@ import {
 import { definedOnly, withAnnotations } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { DEPLOYMENTS, isOf, PODS, REPLICA_SETS } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects } from "../pods/pod-control.ts";
 import { isFinished } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
-import { create, remove, replace, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import {
+  create,
+  normalEvent,
+  remove,
+  replace,
+  type Write,
+  writeStatus,
+} from "../runtime/writes.ts";
 import {
   countIn,
   currentAnnotations,
@@ -43,7 +50,7 @@ import {
 import {
   allSets,
   createdCondition,
-  type DeploymentFacts,
+  type DeploymentState,
   deploymentStatus,
   isComplete,
   untilDeadline,
@@ -54,15 +61,15 @@ import {
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/
  * @param clusterStartMs When the cluster started, in epoch milliseconds.
  */
-export function deploymentController(runsSince: number): Controller {
+export function deploymentController(clusterStartMs: number): Controller {
   return {
     name: "deployment-controller",
     userAgent: "kube-controller-manager",
     concerns,
-    decide: (place, view) => decide(place, view, runsSince),
-    reportRefusal: (place, view, refusal) => {
-      const facts = factsOf(place, view, runsSince);
-      return facts === undefined ? [] : reportRefusal(facts, refusal);
+    decide: (location, view) => decide(location, view, clusterStartMs),
+    reportError: (location, view, error) => {
+      const state = stateOf(location, view, clusterStartMs);
+      return state === undefined ? [] : reportError(state, error);
     },
   };
 }
@@ -73,33 +80,33 @@ const OWNER = { collection: DEPLOYMENTS, kind: "Deployment" };
  * A Deployment is reconciled when its ReplicaSets change, and when a pod is deleted, because
  * `Recreate` waits for the last one.
  */
-function concerns(change: Change, view: ClusterView): readonly Place[] {
+function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
   if (!isOf(change.place, PODS)) return selfOrController(change, OWNER);
   if (change.kind !== "deleted") return [];
   const sets = selfOrController(change, { collection: REPLICA_SETS, kind: "ReplicaSet" });
-  return sets.flatMap((place) => {
-    const object = view.get(place);
+  return sets.flatMap((location) => {
+    const object = view.get(location);
     if (object === undefined) return [];
-    return selfOrController({ ...change, place, object, before: undefined }, OWNER);
+    return selfOrController({ ...change, place: location, object, before: undefined }, OWNER);
   });
 }
 
-function decide(place: Place, view: ClusterView, runsSince: number): Decision {
-  const facts = factsOf(place, view, runsSince);
-  if (facts === undefined) return SETTLED;
-  const { deployment, spec, sets } = facts;
+function decide(location: ObjectLocation, view: ClusterView, clusterStartMs: number): Decision {
+  const state = stateOf(location, view, clusterStartMs);
+  if (state === undefined) return NO_WRITES;
+  const { deployment, spec, sets } = state;
   const claims = claimObjects(deployment, "ReplicaSet", view);
   if (claims.length > 0) return { writes: claims };
-  const steps = isTerminating(deployment) ? [] : nextSteps(facts, view);
+  const steps = isTerminating(deployment) ? [] : nextSteps(state, view);
   if (steps.length > 0) return { writes: steps };
   const revision = sets.current === undefined ? undefined : annotationOf(sets.current, REVISION);
-  const againMs = untilDeadline(facts);
+  const requeueAfterMs = untilDeadline(state);
   return {
     writes: [
-      ...writeDeployment(facts, spec.isPaused ? undefined : revision, deploymentStatus(facts)),
-      ...(isComplete(facts) && !isTerminating(deployment) ? removeHistory(facts) : []),
+      ...writeDeployment(state, spec.isPaused ? undefined : revision, deploymentStatus(state)),
+      ...(isComplete(state) && !isTerminating(deployment) ? removeHistory(state) : []),
     ],
-    ...(againMs === undefined ? {} : { againMs }),
+    ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
   };
 }
 
@@ -107,28 +114,32 @@ function decide(place: Place, view: ClusterView, runsSince: number): Decision {
  * The next writes to the ReplicaSets. Each change triggers the next step. It is empty when only the
  * status needs updating.
  */
-function nextSteps(facts: DeploymentFacts, view: ClusterView): readonly Write[] {
-  const { deployment, spec, sets } = facts;
-  const resized = resize(facts);
+function nextSteps(state: DeploymentState, view: ClusterView): readonly Write[] {
+  const { deployment, spec, sets } = state;
+  const resized = resize(state);
   if (resized.length > 0 || spec.isPaused) return resized;
   const down = oldScalings(spec, sets).flatMap((each) =>
     scaleTo(deployment, sizeAnnotations(spec), each),
   );
-  if (spec.isRecreate && (down.length > 0 || hasOldPods(facts, view))) return down;
-  if (sets.current === undefined) return createCurrent(facts);
-  const synced = syncCurrent(facts);
+  if (spec.isRecreate && (down.length > 0 || hasOldPods(state, view))) return down;
+  if (sets.current === undefined) return createCurrent(state);
+  const synced = syncCurrent(state);
   if (synced.length > 0) return synced;
   const replicas = currentReplicas(spec, sets);
   if (replicas === replicasOf(sets.current)) return down;
   return scaleTo(deployment, sizeAnnotations(spec), { replicaSet: sets.current, replicas });
 }
 
-function hasOldPods({ sets }: DeploymentFacts, view: ClusterView): boolean {
+function hasOldPods({ sets }: DeploymentState, view: ClusterView): boolean {
   return sets.old.some((each) => view.ownedBy(uidOf(each)).some((pod) => !isFinished(pod)));
 }
 
-function factsOf(place: Place, view: ClusterView, runsSince: number): DeploymentFacts | undefined {
-  const deployment = view.get(place);
+function stateOf(
+  location: ObjectLocation,
+  view: ClusterView,
+  clusterStartMs: number,
+): DeploymentState | undefined {
+  const deployment = view.get(location);
   if (deployment === undefined) return undefined;
   const owned = controlledObjects(deployment, "ReplicaSet", view);
   return {
@@ -136,7 +147,7 @@ function factsOf(place: Place, view: ClusterView, runsSince: number): Deployment
     spec: deploymentSpecOf(deployment),
     sets: sortReplicaSets(deployment, owned),
     now: view.now,
-    runsSince,
+    clusterStartMs,
   };
 }
 
@@ -144,32 +155,32 @@ function factsOf(place: Place, view: ClusterView, runsSince: number): Deployment
  * If the new ReplicaSet's name is taken, raises `collisionCount` so that the next attempt has
  * another hash.
  */
-function reportRefusal(facts: DeploymentFacts, refusal: StatusError): readonly Write[] {
-  if (refusal.reason !== "AlreadyExists") return [];
-  const collisionCount = (numberAt(facts.deployment, "status", "collisionCount") ?? 0) + 1;
-  return writeStatus(facts.deployment, { ...deploymentStatus(facts), collisionCount });
+function reportError(state: DeploymentState, error: StatusError): readonly Write[] {
+  if (error.reason !== "AlreadyExists") return [];
+  const collisionCount = (numberAt(state.deployment, "status", "collisionCount") ?? 0) + 1;
+  return writeStatus(state.deployment, { ...deploymentStatus(state), collisionCount });
 }
 
 /** Creates the ReplicaSet for the current template. */
-function createCurrent(facts: DeploymentFacts): readonly Write[] {
-  const { deployment, spec, sets } = facts;
+function createCurrent(state: DeploymentState): readonly Write[] {
+  const { deployment, spec, sets } = state;
   const revision = nextRevision(sets);
   const replicas = currentReplicas(spec, sets);
   const replicaSet = newReplicaSet(deployment, spec, { revision, replicas });
   const { name } = idOf(replicaSet);
-  const { conditions: _, ...counts } = deploymentStatus(facts);
+  const { conditions: _, ...counts } = deploymentStatus(state);
   return [
     create(replicaSet),
     ...(replicas === 0 ? [] : [scaledEvent(deployment, name, { from: 0, to: replicas })]),
-    ...writeDeployment(facts, `${revision}`, {
+    ...writeDeployment(state, `${revision}`, {
       ...counts,
-      conditions: createdCondition(facts, name),
+      conditions: createdCondition(state, name),
     }),
   ];
 }
 
 /** Copies the Deployment's annotations and `minReadySeconds` to the current ReplicaSet. */
-function syncCurrent({ deployment, spec, sets }: DeploymentFacts): readonly Write[] {
+function syncCurrent({ deployment, spec, sets }: DeploymentState): readonly Write[] {
   const { current } = sets;
   if (current === undefined) return [];
   const annotations = currentAnnotations(deployment, current, nextRevision(sets));
@@ -191,7 +202,7 @@ function syncCurrent({ deployment, spec, sets }: DeploymentFacts): readonly Writ
  * Handles a change of `replicas`. A single active ReplicaSet is scaled at once. During a rollout,
  * only the size annotations are updated, and the rollout continues with the new count.
  */
-function resize({ deployment, spec, sets }: DeploymentFacts): readonly Write[] {
+function resize({ deployment, spec, sets }: DeploymentState): readonly Write[] {
   const active = allSets(sets).filter((each) => replicasOf(each) > 0);
   if (active.every((each) => isSizedFor(each, spec.replicas))) return [];
   const [only] = active;
@@ -223,7 +234,7 @@ function scaleTo(
 }
 
 /** Removes the oldest ReplicaSets without pods beyond the history limit. */
-function removeHistory({ spec, sets }: DeploymentFacts): readonly Write[] {
+function removeHistory({ spec, sets }: DeploymentState): readonly Write[] {
   if (spec.historyLimit === undefined) return [];
   const alive = sets.old.filter((each) => !isTerminating(each));
   const excess = alive.length - spec.historyLimit;
@@ -237,7 +248,7 @@ function removeHistory({ spec, sets }: DeploymentFacts): readonly Write[] {
 
 /** Writes the Deployment's status and revision annotation, if either has changed. */
 function writeDeployment(
-  { deployment }: DeploymentFacts,
+  { deployment }: DeploymentState,
   revision: string | undefined,
   status: Parameters<typeof writeStatus>[1],
 ): readonly Write[] {
@@ -255,7 +266,7 @@ function scaledEvent(
   { from, to }: { readonly from: number; readonly to: number },
 ): Write {
   const direction = to > from ? "up" : "down";
-  return tell(
+  return normalEvent(
     deployment,
     "ScalingReplicaSet",
     `Scaled ${direction} replica set ${name} from ${from} to ${to}`,

@@ -9,7 +9,7 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { annotationOf, idOf, podTemplateOf } from "../../../../src/core/object/live-object.ts";
 import { definedOnly, withMetadata } from "../../base/fields.ts";
-import { someOf } from "../pods/pod-control.ts";
+import { omitEmpty } from "../pods/pod-control.ts";
 import { templateHash } from "../pods/revision-history.ts";
 import { controlledBy } from "../runtime/ownership.ts";
 
@@ -136,7 +136,7 @@ function copiedAnnotations(deployment: JsonObject): JsonObject {
 function withoutHash(template: JsonObject | undefined): JsonObject {
   const labels = Object.entries(objectAt(template, "metadata", "labels") ?? {});
   const kept = Object.fromEntries(labels.filter(([key]) => key !== HASH));
-  const metadata = definedOnly({ ...objectAt(template, "metadata"), labels: someOf(kept) });
+  const metadata = definedOnly({ ...objectAt(template, "metadata"), labels: omitEmpty(kept) });
   return { ...template, metadata };
 }
 

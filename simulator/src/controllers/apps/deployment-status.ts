@@ -3,7 +3,7 @@ import { idOf } from "../../../../src/core/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, keepTransition } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
-import { orNone } from "../runtime/writes.ts";
+import { omitZero } from "../runtime/writes.ts";
 import {
   countIn,
   type DeploymentSpec,
@@ -13,7 +13,7 @@ import {
 } from "./deployment-replica-sets.ts";
 
 /** The inputs for reconciling one Deployment. */
-export interface DeploymentFacts {
+export interface DeploymentState {
   readonly deployment: JsonObject;
   readonly spec: DeploymentSpec;
   readonly sets: ReplicaSets;
@@ -22,7 +22,7 @@ export interface DeploymentFacts {
    * When the cluster started. Time while it was stopped does not count towards the progress
    * deadline.
    */
-  readonly runsSince: number;
+  readonly clusterStartMs: number;
 }
 
 type Conditions = readonly JsonObject[];
@@ -31,17 +31,17 @@ type Conditions = readonly JsonObject[];
  * Computes a Deployment's replica counts and conditions.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status
  */
-export function deploymentStatus(facts: DeploymentFacts): JsonObject {
-  const counts = countsOf(facts);
+export function deploymentStatus(state: DeploymentState): JsonObject {
+  const counts = countsOf(state);
   const conditions = [pauseStep, availableStep, progressStep, failureStep].reduce<Conditions>(
-    (sofar, step) => step(sofar, facts, counts),
-    conditionsOf(facts.deployment),
+    (conditionsSoFar, step) => step(conditionsSoFar, state, counts),
+    conditionsOf(state.deployment),
   );
   return { ...counts, ...(conditions.length === 0 ? {} : { conditions }) };
 }
 
 /** Whether all replicas run the current template and are available. */
-export function isComplete({ deployment, spec, sets }: DeploymentFacts): boolean {
+export function isComplete({ deployment, spec, sets }: DeploymentState): boolean {
   const all = allSets(sets);
   return (
     numberAt(deployment, "status", "observedGeneration") ===
@@ -53,12 +53,12 @@ export function isComplete({ deployment, spec, sets }: DeploymentFacts): boolean
 }
 
 /** Sets the `NewReplicaSetCreated` condition, which starts the progress deadline. */
-export function createdCondition(facts: DeploymentFacts, name: string): Conditions {
-  const conditions = conditionsOf(facts.deployment);
-  if (facts.spec.deadlineSeconds === undefined) return conditions;
+export function createdCondition(state: DeploymentState, name: string): Conditions {
+  const conditions = conditionsOf(state.deployment);
+  if (state.spec.deadlineSeconds === undefined) return conditions;
   return putCondition(
     conditions,
-    progressing(facts.now, "True", {
+    progressing(state.now, "True", {
       reason: "NewReplicaSetCreated",
       message: `Created new replica set "${name}"`,
     }),
@@ -69,11 +69,11 @@ export function createdCondition(facts: DeploymentFacts, name: string): Conditio
  * The milliseconds until the progress deadline. Returns `undefined` if the rollout is complete,
  * paused, already late, or has no deadline.
  */
-export function untilDeadline(facts: DeploymentFacts): number | undefined {
-  const { deployment, spec, now } = facts;
+export function untilDeadline(state: DeploymentState): number | undefined {
+  const { deployment, spec, now } = state;
   const condition = conditionOf(deployment, "Progressing");
   const reason = textAt(condition, "reason");
-  const since = countsFrom(condition, facts);
+  const since = deadlineStart(condition, state);
   if (spec.deadlineSeconds === undefined || since === undefined || spec.isPaused) return undefined;
   if (reason === "NewReplicaSetAvailable" || reason === "ProgressDeadlineExceeded") {
     return undefined;
@@ -81,22 +81,22 @@ export function untilDeadline(facts: DeploymentFacts): number | undefined {
   return Math.max(0, since + spec.deadlineSeconds * 1000 - now) + 1_000;
 }
 
-function countsOf({ deployment, sets }: DeploymentFacts): JsonObject {
+function countsOf({ deployment, sets }: DeploymentState): JsonObject {
   const all = allSets(sets);
   const available = sum(all.map((each) => countIn(each, "availableReplicas")));
   const wanted = sum(all.map(replicasOf));
   return definedOnly({
     observedGeneration: numberAt(deployment, "metadata", "generation"),
-    replicas: orNone(sum(all.map((each) => countIn(each, "replicas")))),
-    updatedReplicas: orNone(countIn(sets.current, "replicas")),
-    readyReplicas: orNone(sum(all.map((each) => countIn(each, "readyReplicas")))),
-    availableReplicas: orNone(available),
-    unavailableReplicas: orNone(Math.max(0, wanted - available)),
+    replicas: omitZero(sum(all.map((each) => countIn(each, "replicas")))),
+    updatedReplicas: omitZero(countIn(sets.current, "replicas")),
+    readyReplicas: omitZero(sum(all.map((each) => countIn(each, "readyReplicas")))),
+    availableReplicas: omitZero(available),
+    unavailableReplicas: omitZero(Math.max(0, wanted - available)),
     collisionCount: numberAt(deployment, "status", "collisionCount"),
   });
 }
 
-function pauseStep(conditions: Conditions, { spec, now }: DeploymentFacts): Conditions {
+function pauseStep(conditions: Conditions, { spec, now }: DeploymentState): Conditions {
   const reason = textAt(findCondition(conditions, "Progressing"), "reason");
   if (spec.deadlineSeconds === undefined || reason === "ProgressDeadlineExceeded") {
     return conditions;
@@ -114,7 +114,7 @@ function pauseStep(conditions: Conditions, { spec, now }: DeploymentFacts): Cond
 
 function availableStep(
   conditions: Conditions,
-  { spec, now }: DeploymentFacts,
+  { spec, now }: DeploymentState,
   counts: JsonObject,
 ): Conditions {
   const isEnough =
@@ -133,10 +133,10 @@ function availableStep(
 
 function progressStep(
   conditions: Conditions,
-  facts: DeploymentFacts,
+  state: DeploymentState,
   counts: JsonObject,
 ): Conditions {
-  const { spec, now, deployment } = facts;
+  const { spec, now, deployment } = state;
   if (spec.deadlineSeconds === undefined) {
     return conditions.filter((each) => textAt(each, "type") !== "Progressing");
   }
@@ -150,27 +150,27 @@ function progressStep(
       conditions,
       progressing(now, "True", {
         reason: "NewReplicaSetAvailable",
-        message: `${subject(facts)} has successfully progressed.`,
+        message: `${subject(state)} has successfully progressed.`,
       }),
     );
   }
-  if (hasMoved(counts, deployment)) {
-    const text = { reason: "ReplicaSetUpdated", message: `${subject(facts)} is progressing.` };
+  if (hasProgressed(counts, deployment)) {
+    const text = { reason: "ReplicaSetUpdated", message: `${subject(state)} is progressing.` };
     const next = keepTransition(current, progressing(now, "True", text));
     return [...conditions.filter((each) => each !== current), next];
   }
-  if (!isLate(current, spec.deadlineSeconds, facts)) return conditions;
+  if (!isPastDeadline(current, spec.deadlineSeconds, state)) return conditions;
   return putCondition(
     conditions,
     progressing(now, "False", {
       reason: "ProgressDeadlineExceeded",
-      message: `${subject(facts)} has timed out progressing.`,
+      message: `${subject(state)} has timed out progressing.`,
     }),
   );
 }
 
 /** Copies the `ReplicaFailure` condition from the current ReplicaSet, or else from an older one. */
-function failureStep(conditions: Conditions, { sets, now }: DeploymentFacts): Conditions {
+function failureStep(conditions: Conditions, { sets, now }: DeploymentState): Conditions {
   const failure = [...(sets.current === undefined ? [] : [sets.current]), ...sets.old]
     .map((each) => conditionOf(each, "ReplicaFailure"))
     .find((each) => each !== undefined);
@@ -198,7 +198,7 @@ function progressing(
   return { type: "Progressing", status, lastUpdateTime: time, lastTransitionTime: time, ...text };
 }
 
-function subject({ deployment, sets }: DeploymentFacts): string {
+function subject({ deployment, sets }: DeploymentState): string {
   return sets.current === undefined
     ? `Deployment "${idOf(deployment).name}"`
     : `ReplicaSet "${idOf(sets.current).name}"`;
@@ -210,7 +210,7 @@ function isDone(spec: DeploymentSpec, counts: JsonObject): boolean {
   );
 }
 
-function hasMoved(counts: JsonObject, deployment: JsonObject): boolean {
+function hasProgressed(counts: JsonObject, deployment: JsonObject): boolean {
   const before = objectAt(deployment, "status") ?? {};
   return (
     oldReplicas(counts) < oldReplicas(before) ||
@@ -224,24 +224,24 @@ function oldReplicas(counts: JsonObject): number {
   return (numberAt(counts, "replicas") ?? 0) - (numberAt(counts, "updatedReplicas") ?? 0);
 }
 
-function isLate(
+function isPastDeadline(
   condition: JsonObject | undefined,
   deadlineSeconds: number,
-  facts: DeploymentFacts,
+  state: DeploymentState,
 ): boolean {
   const reason = textAt(condition, "reason");
   if (reason === "NewReplicaSetAvailable") return false;
-  const since = countsFrom(condition, facts);
-  return since !== undefined && since + deadlineSeconds * 1000 < facts.now;
+  const since = deadlineStart(condition, state);
+  return since !== undefined && since + deadlineSeconds * 1000 < state.now;
 }
 
 /** The time from which the progress deadline counts. */
-function countsFrom(
+function deadlineStart(
   condition: JsonObject | undefined,
-  { runsSince }: DeploymentFacts,
+  { clusterStartMs }: DeploymentState,
 ): number | undefined {
   const movedAt = timeOf(textAt(condition, "lastUpdateTime"));
-  return movedAt === undefined ? undefined : Math.max(movedAt, runsSince);
+  return movedAt === undefined ? undefined : Math.max(movedAt, clusterStartMs);
 }
 
 export function allSets({ current, old }: ReplicaSets): readonly JsonObject[] {

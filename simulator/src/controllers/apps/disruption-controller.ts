@@ -13,19 +13,19 @@ import {
   DEPLOYMENTS,
   DISRUPTION_BUDGETS,
   isOf,
+  locationIn,
   PODS,
-  placeIn,
   REPLICA_SETS,
   STATEFUL_SETS,
 } from "../../kinds/model/collections.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { isFinished, isReady } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import { writeStatus } from "../runtime/writes.ts";
@@ -44,24 +44,27 @@ export function disruptionController(): Controller {
   };
 }
 
-function concerns({ place, object, before }: Change, view: ClusterView): readonly Place[] {
-  if (isOf(place, DISRUPTION_BUDGETS)) return [place];
-  if (!isOf(place, PODS)) return [];
+function concerns(
+  { place: location, object, before }: Change,
+  view: ClusterView,
+): readonly ObjectLocation[] {
+  if (isOf(location, DISRUPTION_BUDGETS)) return [location];
+  if (!isOf(location, PODS)) return [];
   return view
-    .list(DISRUPTION_BUDGETS, place.namespace)
+    .list(DISRUPTION_BUDGETS, location.namespace)
     .filter((budget) => {
       const selector = objectAt(budget, "spec", "selector");
       return isSelected(object, selector) || (before !== undefined && isSelected(before, selector));
     })
-    .map((budget) => placeIn(DISRUPTION_BUDGETS, budget));
+    .map((budget) => locationIn(DISRUPTION_BUDGETS, budget));
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const budget = view.get(place);
-  if (budget === undefined || isTerminating(budget)) return SETTLED;
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const budget = view.get(location);
+  if (budget === undefined || isTerminating(budget)) return NO_WRITES;
   const selector = objectAt(budget, "spec", "selector");
   const pods = view
-    .list(PODS, place.namespace)
+    .list(PODS, location.namespace)
     .filter((pod) => isSelected(pod, selector) && !isFinished(pod));
   const { expected, desired } = neededOf(budget, pods, view);
   const healthy = pods.filter((pod) => isReady(pod) && !isTerminating(pod)).length;

@@ -5,7 +5,7 @@ import { conditionOf, conditionsOf, findCondition, setCondition } from "../../ba
 import type { StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { REPLICA_SETS, REPLICATION_CONTROLLERS } from "../../kinds/model/collections.ts";
-import type { Place } from "../../store/object-store.ts";
+import type { ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, createPod, deletePod } from "../pods/pod-control.ts";
 import {
   hasLabels,
@@ -20,10 +20,10 @@ import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
-import { orNone, type Write, warn, writeStatus } from "../runtime/writes.ts";
+import { omitZero, type Write, warningEvent, writeStatus } from "../runtime/writes.ts";
 
 /** The most pods created or deleted in one reconcile. */
 const BURST = 50;
@@ -39,7 +39,7 @@ export function replicaSetController(): Controller {
     concerns: (change) =>
       selfOrController(change, { collection: REPLICA_SETS, kind: "ReplicaSet" }),
     decide: decideReplicas,
-    reportRefusal,
+    reportError,
   };
 }
 
@@ -56,9 +56,9 @@ export function replicationController(): Controller {
   };
 }
 
-function decideReplicas(place: Place, view: ClusterView): Decision {
-  const set = view.get(place);
-  if (set === undefined) return SETTLED;
+function decideReplicas(location: ObjectLocation, view: ClusterView): Decision {
+  const set = view.get(location);
+  if (set === undefined) return NO_WRITES;
   const claims = claimObjects(set, "Pod", view);
   if (claims.length > 0) return { writes: claims };
   const pods = podsOf(set, view);
@@ -99,30 +99,36 @@ function statusOf(
   );
   return {
     replicas: pods.length,
-    fullyLabeledReplicas: orNone(pods.filter((pod) => hasLabels(pod, labels)).length),
-    readyReplicas: orNone(pods.filter(isReady).length),
-    availableReplicas: orNone(pods.filter((pod) => isAvailable(pod, minReadySeconds, now)).length),
+    fullyLabeledReplicas: omitZero(pods.filter((pod) => hasLabels(pod, labels)).length),
+    readyReplicas: omitZero(pods.filter(isReady).length),
+    availableReplicas: omitZero(
+      pods.filter((pod) => isAvailable(pod, minReadySeconds, now)).length,
+    ),
     observedGeneration: numberAt(set, "metadata", "generation"),
     conditions: conditions.length === 0 ? undefined : conditions,
   };
 }
 
 /** Reports a rejected pod creation, such as by a quota, in an Event and in the status. */
-function reportRefusal(place: Place, view: ClusterView, refusal: StatusError): readonly Write[] {
-  const set = view.get(place);
-  if (set === undefined || refusal.code === 409) return [];
+function reportError(
+  location: ObjectLocation,
+  view: ClusterView,
+  error: StatusError,
+): readonly Write[] {
+  const set = view.get(location);
+  if (set === undefined || error.code === 409) return [];
   const old = conditionsOf(set);
   const condition = {
     type: "ReplicaFailure",
     status: "True",
     lastTransitionTime: timeText(view.now),
     reason: "FailedCreate",
-    message: refusal.message,
+    message: error.message,
   };
   const conditions =
     findCondition(old, "ReplicaFailure") === undefined ? setCondition(old, condition) : old;
   return [
-    warn(set, "FailedCreate", `Error creating: ${refusal.message}`),
+    warningEvent(set, "FailedCreate", `Error creating: ${error.message}`),
     ...writeStatus(set, { ...statusOf(set, podsOf(set, view), view.now), conditions }),
   ];
 }

@@ -15,9 +15,9 @@ import {
 import { conditionsOf } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
-import { placeIn, STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
-import type { Place } from "../../store/object-store.ts";
-import { claimObjects, podFromTemplate, someOf } from "../pods/pod-control.ts";
+import { locationIn, STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
+import type { ObjectLocation } from "../../store/object-store.ts";
+import { claimObjects, omitEmpty, podFromTemplate } from "../pods/pod-control.ts";
 import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-facts.ts";
 import {
   type RevisionHistory,
@@ -29,10 +29,18 @@ import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
-import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
+import {
+  create,
+  normalEvent,
+  omitZero,
+  remove,
+  type Write,
+  warningEvent,
+  writeStatus,
+} from "../runtime/writes.ts";
 
 const STYLE = { hashLabel: "controller.kubernetes.io/hash" };
 
@@ -47,74 +55,78 @@ export function statefulSetController(): Controller {
     concerns: (change) =>
       selfOrController(change, { collection: STATEFUL_SETS, kind: "StatefulSet" }),
     decide,
-    reportRefusal,
+    reportError,
   };
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const set = view.get(place);
-  if (set === undefined || isTerminating(set)) return SETTLED;
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const set = view.get(location);
+  if (set === undefined || isTerminating(set)) return NO_WRITES;
   const claims = claimObjects(set, "Pod", view);
   if (claims.length > 0) return { writes: claims };
   const history = readHistory(set, view, STYLE);
   if (history.present === undefined) return { writes: history.writes };
-  const facts = statefulSetFacts(set, history, view);
-  const steps = statefulSetSteps(facts, view);
+  const state = statefulSetState(set, history, view);
+  const steps = statefulSetSteps(state, view);
   if (steps.length > 0) return { writes: steps };
-  const pods = [...facts.pods.values()];
-  const status = statusOf(facts);
+  const pods = [...state.pods.values()];
+  const status = statusOf(state);
   const inUse = new Set([
-    facts.updateRevision,
+    state.updateRevision,
     textAt(status, "currentRevision") ?? "",
     ...pods.map(podRevision),
   ]);
   return {
     writes: [...writeStatus(set, status), ...trimHistory(set, history, inUse)],
-    ...untilAvailable(pods, facts.minReadySeconds, view.now),
+    ...untilAvailable(pods, state.minReadySeconds, view.now),
   };
 }
 
 /** @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/stateful-set-v1/#StatefulSetStatus */
-function statusOf(facts: StatefulSetFacts): JsonObject {
-  const { set, replicas, isOnDelete, currentRevision, updateRevision, minReadySeconds } = facts;
-  const pods = [...facts.pods.values()];
-  const staying = pods.filter((pod) => !isTerminating(pod));
-  const updated = staying.filter((pod) => podRevision(pod) === updateRevision).length;
-  const current = staying.filter((pod) => podRevision(pod) === currentRevision).length;
+function statusOf(state: StatefulSetState): JsonObject {
+  const { set, replicas, isOnDelete, currentRevision, updateRevision, minReadySeconds } = state;
+  const pods = [...state.pods.values()];
+  const notTerminating = pods.filter((pod) => !isTerminating(pod));
+  const updated = notTerminating.filter((pod) => podRevision(pod) === updateRevision).length;
+  const current = notTerminating.filter((pod) => podRevision(pod) === currentRevision).length;
   const ready = pods.filter(isReady).length;
   const isComplete = [pods.length, updated, ready].every((count) => count === replicas);
-  const isMoved = isComplete && !isOnDelete;
+  const advancesRevision = isComplete && !isOnDelete;
   const conditions = conditionsOf(set);
   const counts = definedOnly({
     observedGeneration: numberAt(set, "metadata", "generation") ?? 1,
     replicas: pods.length,
-    readyReplicas: orNone(ready),
-    currentReplicas: orNone(isMoved ? updated : current),
-    updatedReplicas: orNone(updated),
-    availableReplicas: pods.filter((pod) => isAvailable(pod, minReadySeconds, facts.now)).length,
-    currentRevision: isMoved ? updateRevision : currentRevision,
+    readyReplicas: omitZero(ready),
+    currentReplicas: omitZero(advancesRevision ? updated : current),
+    updatedReplicas: omitZero(updated),
+    availableReplicas: pods.filter((pod) => isAvailable(pod, minReadySeconds, state.now)).length,
+    currentRevision: advancesRevision ? updateRevision : currentRevision,
     updateRevision,
     collisionCount: numberAt(set, "status", "collisionCount") ?? 0,
   });
   return conditions.length === 0 ? counts : { ...counts, conditions };
 }
 
-function reportRefusal(place: Place, view: ClusterView, refusal: StatusError): readonly Write[] {
-  const set = view.get(place);
+function reportError(
+  location: ObjectLocation,
+  view: ClusterView,
+  error: StatusError,
+): readonly Write[] {
+  const set = view.get(location);
   if (set === undefined) return [];
   const history = readHistory(set, view, STYLE);
-  if (refusal.reason === "AlreadyExists" && history.present === undefined) {
+  if (error.reason === "AlreadyExists" && history.present === undefined) {
     const collisionCount = (numberAt(set, "status", "collisionCount") ?? 0) + 1;
-    return writeStatus(set, { ...statusOf(statefulSetFacts(set, history, view)), collisionCount });
+    return writeStatus(set, { ...statusOf(statefulSetState(set, history, view)), collisionCount });
   }
-  if (refusal.code === 409) return [];
-  const text = `create Pod in StatefulSet ${idOf(set).name} failed error: ${refusal.message}`;
-  const status = statusOf(statefulSetFacts(set, history, view));
-  return [warn(set, "FailedCreate", text), ...writeStatus(set, status)];
+  if (error.code === 409) return [];
+  const text = `create Pod in StatefulSet ${idOf(set).name} failed error: ${error.message}`;
+  const status = statusOf(statefulSetState(set, history, view));
+  return [warningEvent(set, "FailedCreate", text), ...writeStatus(set, status)];
 }
 
 /** The inputs for reconciling one StatefulSet. */
-interface StatefulSetFacts {
+interface StatefulSetState {
   readonly set: JsonObject;
   readonly replicas: number;
   /** The lowest ordinal. */
@@ -134,11 +146,11 @@ interface StatefulSetFacts {
   readonly now: number;
 }
 
-function statefulSetFacts(
+function statefulSetState(
   set: JsonObject,
   history: RevisionHistory,
   view: ClusterView,
-): StatefulSetFacts {
+): StatefulSetState {
   const updateRevision = history.present === undefined ? "" : idOf(history.present).name;
   const current = textAt(set, "status", "currentRevision");
   const isKept = history.all.some((each) => idOf(each).name === current);
@@ -178,120 +190,122 @@ const BURST = 50;
  * @see
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
  */
-function statefulSetSteps(facts: StatefulSetFacts, view: ClusterView): readonly Write[] {
-  const filled = fill(facts, view);
-  if (!filled.goesOn) return filled.writes;
-  const shrunk = shrink(facts);
+function statefulSetSteps(state: StatefulSetState, view: ClusterView): readonly Write[] {
+  const filled = scaleUp(state, view);
+  if (!filled.mayContinue) return filled.writes;
+  const shrunk = scaleDown(state);
   const writes = [...filled.writes, ...shrunk.writes].slice(0, BURST * 4);
-  if (!shrunk.goesOn || writes.length > 0 || facts.isOnDelete) return writes;
-  return update(facts);
+  if (!shrunk.mayContinue || writes.length > 0 || state.isOnDelete) return writes;
+  return update(state);
 }
 
 interface Steps {
   readonly writes: readonly Write[];
   /** Whether the next phase may run in this reconcile. */
-  readonly goesOn: boolean;
+  readonly mayContinue: boolean;
 }
 
-function fill(facts: StatefulSetFacts, view: ClusterView): Steps {
-  const { replicas, start, pods, isParallel } = facts;
+function scaleUp(state: StatefulSetState, view: ClusterView): Steps {
+  const { replicas, start, pods, isParallel } = state;
   const writes: Write[] = [];
   for (let ordinal = start; ordinal < start + replicas; ordinal += 1) {
     const pod = pods.get(ordinal);
     writes.push(
-      ...(pod === undefined ? createMember(facts, ordinal, view) : replaceEnded(facts, pod)),
+      ...(pod === undefined ? createMember(state, ordinal, view) : replaceEnded(state, pod)),
     );
-    if (!isParallel && !isSettled(facts, pod)) return { writes, goesOn: false };
+    if (!isParallel && !isRunningAndAvailable(state, pod)) return { writes, mayContinue: false };
     if (writes.length > BURST * 4) break;
   }
-  return { writes, goesOn: true };
+  return { writes, mayContinue: true };
 }
 
-function replaceEnded({ set }: StatefulSetFacts, pod: JsonObject): readonly Write[] {
+function replaceEnded({ set }: StatefulSetState, pod: JsonObject): readonly Write[] {
   if (!isFinished(pod) || isTerminating(pod)) return [];
   const { namespace, name } = idOf(pod);
   const text = `StatefulSet ${namespace}/${idOf(set).name} is recreating failed Pod ${name}`;
-  return [remove(pod), warn(set, "RecreatingFailedPod", text)];
+  return [remove(pod), warningEvent(set, "RecreatingFailedPod", text)];
 }
 
 /** Whether the controller may move on from this pod to the next ordinal. */
-function isSettled(facts: StatefulSetFacts, pod: JsonObject | undefined): boolean {
+function isRunningAndAvailable(state: StatefulSetState, pod: JsonObject | undefined): boolean {
   return (
     pod !== undefined &&
     textAt(pod, "status", "phase") === "Running" &&
     !isTerminating(pod) &&
-    isAvailable(pod, facts.minReadySeconds, facts.now)
+    isAvailable(pod, state.minReadySeconds, state.now)
   );
 }
 
-function shrink(facts: StatefulSetFacts): Steps {
-  const { set, replicas, start, pods, isParallel } = facts;
+function scaleDown(state: StatefulSetState): Steps {
+  const { set, replicas, start, pods, isParallel } = state;
   const condemned = [...pods]
     .filter(([ordinal]) => ordinal < start || ordinal >= start + replicas)
     .toSorted(([a], [b]) => b - a)
     .map(([, pod]) => pod);
-  const firstUnhealthy = condemned.findLast((pod) => !isSettled(facts, pod));
+  const firstUnhealthy = condemned.findLast((pod) => !isRunningAndAvailable(state, pod));
   const writes: Write[] = [];
   for (const pod of condemned) {
     if (isTerminating(pod)) {
       if (isParallel) continue;
-      return { writes, goesOn: false };
+      return { writes, mayContinue: false };
     }
-    if (!isParallel && !isSettled(facts, pod) && pod !== firstUnhealthy) {
-      return { writes, goesOn: false };
+    if (!isParallel && !isRunningAndAvailable(state, pod) && pod !== firstUnhealthy) {
+      return { writes, mayContinue: false };
     }
     writes.push(...deleteMember(set, pod));
-    if (!isParallel) return { writes, goesOn: false };
+    if (!isParallel) return { writes, mayContinue: false };
   }
-  return { writes, goesOn: condemned.length === 0 };
+  return { writes, mayContinue: condemned.length === 0 };
 }
 
 /** Replaces outdated pods one at a time, from the highest ordinal down to the partition. */
-function update(facts: StatefulSetFacts): readonly Write[] {
-  const { set, replicas, start, partition, pods, updateRevision } = facts;
+function update(state: StatefulSetState): readonly Write[] {
+  const { set, replicas, start, partition, pods, updateRevision } = state;
   for (let ordinal = start + replicas - 1; ordinal >= start + partition; ordinal -= 1) {
     const pod = pods.get(ordinal);
     if (pod === undefined) return [];
     if (podRevision(pod) !== updateRevision && !isTerminating(pod)) return deleteMember(set, pod);
-    if (!isSettled(facts, pod)) return [];
+    if (!isRunningAndAvailable(state, pod)) return [];
   }
   return [];
 }
 
 function deleteMember(set: JsonObject, pod: JsonObject): readonly Write[] {
   const text = `delete Pod ${idOf(pod).name} in StatefulSet ${idOf(set).name} successful`;
-  return [remove(pod), tell(set, "SuccessfulDelete", text)];
+  return [remove(pod), normalEvent(set, "SuccessfulDelete", text)];
 }
 
 /** Creates one pod of a StatefulSet, after any of its claims that are missing. */
 function createMember(
-  facts: StatefulSetFacts,
+  state: StatefulSetState,
   ordinal: number,
   view: ClusterView,
 ): readonly Write[] {
-  const { set } = facts;
+  const { set } = state;
   const { name } = idOf(set);
   const podName = `${name}-${ordinal}`;
   const claims = listAt(set, "spec", "volumeClaimTemplates").map((each) =>
     claimOf(set, each, ordinal),
   );
-  const missing = claims.filter((claim) => view.get(placeIn(VOLUME_CLAIMS, claim)) === undefined);
+  const missing = claims.filter(
+    (claim) => view.get(locationIn(VOLUME_CLAIMS, claim)) === undefined,
+  );
   return [
     ...missing.flatMap((claim) => [
       create(claim),
-      tell(
+      normalEvent(
         set,
         "SuccessfulCreate",
         `create Claim ${idOf(claim).name} Pod ${podName} in StatefulSet ${name} success`,
       ),
     ]),
-    create(memberOf(facts, ordinal)),
-    tell(set, "SuccessfulCreate", `create Pod ${podName} in StatefulSet ${name} successful`),
+    create(memberOf(state, ordinal)),
+    normalEvent(set, "SuccessfulCreate", `create Pod ${podName} in StatefulSet ${name} successful`),
   ];
 }
 
-function memberOf(facts: StatefulSetFacts, ordinal: number): JsonObject {
-  const { set, start, partition, isOnDelete, currentRevision, updateRevision, history } = facts;
+function memberOf(state: StatefulSetState, ordinal: number): JsonObject {
+  const { set, start, partition, isOnDelete, currentRevision, updateRevision, history } = state;
   const { name } = idOf(set);
   const isKept = !isOnDelete && ordinal < start + partition;
   const revision = isKept ? currentRevision : updateRevision;
@@ -340,7 +354,7 @@ function claimOf(set: JsonObject, template: Json, ordinal: number): JsonObject {
     metadata: definedOnly({
       name: `${textAt(template, "metadata", "name") ?? ""}-${name}-${ordinal}`,
       namespace,
-      labels: someOf(labels),
+      labels: omitEmpty(labels),
       annotations: objectAt(template, "metadata", "annotations"),
     }),
     spec: objectAt(template, "spec") ?? {},

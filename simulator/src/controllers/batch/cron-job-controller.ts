@@ -19,10 +19,10 @@ import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledBy, controlledObjects, selfOrController } from "../runtime/ownership.ts";
-import { create, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import { create, normalEvent, remove, type Write, writeStatus } from "../runtime/writes.ts";
 import { isJobFinished } from "./job-facts.ts";
 
 const MINUTE_MS = 60_000;
@@ -38,12 +38,12 @@ export function cronJobController(): Controller {
     name: "cronjob-controller",
     userAgent: "kube-controller-manager",
     concerns: (change) => selfOrController(change, { collection: CRON_JOBS, kind: "CronJob" }),
-    decide: (place, view) => {
-      const cronJob = view.get(place);
-      if (cronJob === undefined || isTerminating(cronJob)) return SETTLED;
+    decide: (location, view) => {
+      const cronJob = view.get(location);
+      if (cronJob === undefined || isTerminating(cronJob)) return NO_WRITES;
       const timeZone = textAt(cronJob, "spec", "timeZone") ?? "UTC";
       const schedule = parseCronSchedule(textAt(cronJob, "spec", "schedule") ?? "", timeZone);
-      return schedule === undefined ? SETTLED : decide(cronJob, schedule, view);
+      return schedule === undefined ? NO_WRITES : decide(cronJob, schedule, view);
     },
   };
 }
@@ -62,7 +62,7 @@ function decide(cronJob: JsonObject, schedule: CronSchedule, view: ClusterView):
       ...writeStatus(cronJob, statusOf(cronJob, jobs, isStarted ? due : undefined)),
       ...removeOldJobs(cronJob, jobs),
     ],
-    againMs: MINUTE_MS - (view.now % MINUTE_MS),
+    requeueAfterMs: MINUTE_MS - (view.now % MINUTE_MS),
   };
 }
 
@@ -91,7 +91,7 @@ function startJob(
   if (policy === "Forbid" && active.length > 0) {
     const text =
       "Not starting job because prior execution is running and concurrency policy is Forbid";
-    return [tell(cronJob, "JobAlreadyActive", text)];
+    return [normalEvent(cronJob, "JobAlreadyActive", text)];
   }
   const job = newJob(cronJob, due);
   const { namespace, name } = idOf(job);
@@ -100,7 +100,7 @@ function startJob(
   return [
     ...replaced.flatMap((each) => deleteJob(cronJob, each)),
     create(job),
-    tell(cronJob, "SuccessfulCreate", `Created job ${name}`),
+    normalEvent(cronJob, "SuccessfulCreate", `Created job ${name}`),
   ];
 }
 
@@ -164,7 +164,7 @@ function removeOldJobs(cronJob: JsonObject, jobs: readonly JsonObject[]): readon
 function deleteJob(cronJob: JsonObject, job: JsonObject): readonly Write[] {
   return [
     remove(job, { propagationPolicy: "Background" }),
-    tell(cronJob, "SuccessfulDelete", `Deleted job ${idOf(job).name}`),
+    normalEvent(cronJob, "SuccessfulDelete", `Deleted job ${idOf(job).name}`),
   ];
 }
 

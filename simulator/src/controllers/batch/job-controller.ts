@@ -9,23 +9,23 @@ import {
 } from "../../base/conditions.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { JOBS, PODS } from "../../kinds/model/collections.ts";
-import type { Place } from "../../store/object-store.ts";
+import type { ObjectLocation } from "../../store/object-store.ts";
 import { createPod, deletePod } from "../pods/pod-control.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controllerOf, selfOrController } from "../runtime/ownership.ts";
 import { backOffAfter, type Pace } from "../runtime/pace.ts";
 import {
   finalizersWithout,
   mergePatch,
+  normalEvent,
   remove,
-  tell,
   type Write,
-  warn,
+  warningEvent,
   writeStatus,
 } from "../runtime/writes.ts";
 import {
@@ -37,9 +37,9 @@ import {
   isTracked,
   type JobCounts,
   type JobEnding,
-  type JobFacts,
+  type JobState,
   jobEnding,
-  jobFacts,
+  jobState,
   phaseOf,
   successesOf,
   TRACKING,
@@ -57,22 +57,23 @@ export function jobController(pace: Pace): Controller {
     name: "job-controller",
     userAgent: "kube-controller-manager",
     concerns: (change) => selfOrController(change, { collection: JOBS, kind: "Job" }),
-    decide: (place, view) => {
-      const job = view.get(place);
-      if (job === undefined || isTerminating(job)) return { writes: releaseOrphans(place, view) };
+    decide: (location, view) => {
+      const job = view.get(location);
+      if (job === undefined || isTerminating(job))
+        return { writes: releaseOrphans(location, view) };
       if (isJobFinished(job)) return expire(job, view.now);
-      return advance(jobFacts(job, view), view, pace);
+      return advance(jobState(job, view), view, pace);
     },
   };
 }
 
 /** Removes the tracking finalizer from the pods of a deleted Job. */
-function releaseOrphans(place: Place, view: ClusterView): readonly Write[] {
+function releaseOrphans(location: ObjectLocation, view: ClusterView): readonly Write[] {
   return view
-    .list(PODS, place.namespace)
+    .list(PODS, location.namespace)
     .filter((pod) => isTracked(pod) && textAt(controllerOf(pod), "kind") === "Job")
-    .filter((pod) => textAt(controllerOf(pod), "name") === place.name)
-    .map(release);
+    .filter((pod) => textAt(controllerOf(pod), "name") === location.name)
+    .map(removeTrackingFinalizer);
 }
 
 /**
@@ -81,45 +82,45 @@ function releaseOrphans(place: Place, view: ClusterView): readonly Write[] {
  */
 function expire(job: JsonObject, now: number): Decision {
   const seconds = numberAt(job, "spec", "ttlSecondsAfterFinished");
-  if (seconds === undefined) return SETTLED;
+  if (seconds === undefined) return NO_WRITES;
   const type = isConditionTrue(job, "Complete") ? "Complete" : "Failed";
   const ended = timeOf(textAt(conditionOf(job, type), "lastTransitionTime"));
   const wait = (ended ?? now) + seconds * 1000 - now;
-  if (wait > 0) return { writes: [], againMs: wait };
+  if (wait > 0) return { writes: [], requeueAfterMs: wait };
   return { writes: [remove(job, { propagationPolicy: "Foreground" })] };
 }
 
-function advance(facts: JobFacts, view: ClusterView, pace: Pace): Decision {
-  const counts = countPods(facts);
-  const ending = decidedEnding(facts);
-  if (ending !== undefined) return { writes: endJob(facts, counts, ending) };
-  const { writes, againMs } = facts.isSuspended
-    ? { writes: suspend(facts), againMs: undefined }
-    : fill(facts, view, pace);
-  const conditions = suspension(facts);
-  const deadline = deadlineOf(facts);
-  const waits = [againMs, deadline === undefined ? undefined : deadline - facts.now].filter(
+function advance(state: JobState, view: ClusterView, pace: Pace): Decision {
+  const counts = countPods(state);
+  const ending = decidedEnding(state);
+  if (ending !== undefined) return { writes: endJob(state, counts, ending) };
+  const { writes, requeueAfterMs } = state.isSuspended
+    ? { writes: suspend(state), requeueAfterMs: undefined }
+    : managePods(state, view, pace);
+  const conditions = suspension(state);
+  const deadline = deadlineOf(state);
+  const waits = [requeueAfterMs, deadline === undefined ? undefined : deadline - state.now].filter(
     (each) => each !== undefined,
   );
   return {
     writes: [
       ...writes,
-      ...writeStatus(facts.job, {
+      ...writeStatus(state.job, {
         ...counts.status,
         ...(conditions.length === 0 ? {} : { conditions }),
       }),
-      ...counts.noted.map(release),
+      ...counts.noted.map(removeTrackingFinalizer),
     ],
-    ...(waits.length === 0 ? {} : { againMs: Math.max(0, Math.min(...waits)) }),
+    ...(waits.length === 0 ? {} : { requeueAfterMs: Math.max(0, Math.min(...waits)) }),
   };
 }
 
 /** An outcome that is already recorded in the conditions is final. */
-function decidedEnding(facts: JobFacts): JobEnding | undefined {
-  const decided = conditionsOf(facts.job).find((each) =>
+function decidedEnding(state: JobState): JobEnding | undefined {
+  const decided = conditionsOf(state.job).find((each) =>
     ["SuccessCriteriaMet", "FailureTarget"].includes(textAt(each, "type") ?? ""),
   );
-  if (decided === undefined) return jobEnding(facts);
+  if (decided === undefined) return jobEnding(state);
   return {
     isComplete: textAt(decided, "type") === "SuccessCriteriaMet",
     reason: textAt(decided, "reason") ?? "",
@@ -127,8 +128,8 @@ function decidedEnding(facts: JobFacts): JobEnding | undefined {
   };
 }
 
-function endJob(facts: JobFacts, counts: JobCounts, ending: JobEnding): readonly Write[] {
-  const { job, active, now } = facts;
+function endJob(state: JobState, counts: JobCounts, ending: JobEnding): readonly Write[] {
+  const { job, active, now } = state;
   const isOver =
     active.length === 0 && counts.uncounted === 0 && counts.status["terminating"] === 0;
   const conditions = endingConditions(ending, { now, isOver }).reduce(
@@ -136,8 +137,8 @@ function endJob(facts: JobFacts, counts: JobCounts, ending: JobEnding): readonly
     conditionsOf(job),
   );
   const over = ending.isComplete
-    ? tell(job, "Completed", "Job completed")
-    : warn(job, ending.reason, ending.message);
+    ? normalEvent(job, "Completed", "Job completed")
+    : warningEvent(job, ending.reason, ending.message);
   return [
     ...active.slice(0, BURST).flatMap((pod) => deletePod(job, pod)),
     ...writeStatus(job, {
@@ -145,20 +146,20 @@ function endJob(facts: JobFacts, counts: JobCounts, ending: JobEnding): readonly
       ...(isOver && ending.isComplete ? { completionTime: timeText(now) } : {}),
       conditions,
     }),
-    ...counts.noted.map(release),
+    ...counts.noted.map(removeTrackingFinalizer),
     ...(isOver ? [over] : []),
   ];
 }
 
-function suspend({ job, active }: JobFacts): readonly Write[] {
-  const isNews = !isConditionTrue(job, "Suspended");
+function suspend({ job, active }: JobState): readonly Write[] {
+  const isNewlySuspended = !isConditionTrue(job, "Suspended");
   return [
     ...active.slice(0, BURST).flatMap((pod) => deletePod(job, pod)),
-    ...(isNews ? [tell(job, "Suspended", "Job suspended")] : []),
+    ...(isNewlySuspended ? [normalEvent(job, "Suspended", "Job suspended")] : []),
   ];
 }
 
-function suspension({ job, isSuspended, now }: JobFacts): readonly JsonObject[] {
+function suspension({ job, isSuspended, now }: JobState): readonly JsonObject[] {
   const conditions = conditionsOf(job);
   const isKnown = findCondition(conditions, "Suspended") !== undefined;
   if (isConditionTrue(job, "Suspended") === isSuspended && (isKnown || !isSuspended)) {
@@ -175,33 +176,33 @@ function suspension({ job, isSuspended, now }: JobFacts): readonly JsonObject[] 
 }
 
 /** Deletes excess pods, or creates missing ones after any failure backoff. */
-function fill(
-  facts: JobFacts,
+function managePods(
+  state: JobState,
   view: ClusterView,
   pace: Pace,
-): { readonly writes: readonly Write[]; readonly againMs: number | undefined } {
-  const { job, active, now } = facts;
-  const missing = wantedPods(facts) - active.length;
+): { readonly writes: readonly Write[]; readonly requeueAfterMs: number | undefined } {
+  const { job, active, now } = state;
+  const missing = wantedPods(state) - active.length;
   if (missing <= 0) {
     const excess = active.slice(0, Math.min(BURST, -missing));
-    return { writes: excess.flatMap((pod) => deletePod(job, pod)), againMs: undefined };
+    return { writes: excess.flatMap((pod) => deletePod(job, pod)), requeueAfterMs: undefined };
   }
-  const wait = retryAt(facts, pace) - now;
-  if (wait > 0) return { writes: [], againMs: wait };
+  const wait = retryAt(state, pace) - now;
+  if (wait > 0) return { writes: [], requeueAfterMs: wait };
   const writes = Array.from({ length: Math.min(missing, BURST) }).flatMap(() =>
     createPod(job, view, [TRACKING]),
   );
-  return { writes, againMs: undefined };
+  return { writes, requeueAfterMs: undefined };
 }
 
-function wantedPods(facts: JobFacts): number {
-  const { completions, parallelism, active } = facts;
-  const successes = successesOf(facts) + facts.pods.filter(isUnnotedSuccess(facts)).length;
+function wantedPods(state: JobState): number {
+  const { completions, parallelism, active } = state;
+  const successes = successesOf(state) + state.pods.filter(isUnrecordedSuccess(state)).length;
   if (completions === undefined) return successes > 0 ? active.length : parallelism;
   return Math.max(0, Math.min(parallelism, completions - successes));
 }
 
-function isUnnotedSuccess({ uncounted }: JobFacts): (pod: JsonObject) => boolean {
+function isUnrecordedSuccess({ uncounted }: JobState): (pod: JsonObject) => boolean {
   return (pod) =>
     isTracked(pod) &&
     phaseOf(pod) === "Succeeded" &&
@@ -209,11 +210,11 @@ function isUnnotedSuccess({ uncounted }: JobFacts): (pod: JsonObject) => boolean
 }
 
 /** When the backoff after the last failed pod ends. */
-function retryAt(facts: JobFacts, pace: Pace): number {
-  const failures = facts.pods.filter((pod) => phaseOf(pod) === "Failed");
+function retryAt(state: JobState, pace: Pace): number {
+  const failures = state.pods.filter((pod) => phaseOf(pod) === "Failed");
   if (failures.length === 0) return 0;
   const last = Math.max(...failures.map(finishedAt));
-  return last + backOffAfter(Math.max(1, failuresOf(facts)), pace.backOffMs);
+  return last + backOffAfter(Math.max(1, failuresOf(state)), pace.backOffMs);
 }
 
 function finishedAt(pod: JsonObject): number {
@@ -223,7 +224,7 @@ function finishedAt(pod: JsonObject): number {
   return Math.max(0, ...times);
 }
 
-function release(pod: JsonObject): Write {
+function removeTrackingFinalizer(pod: JsonObject): Write {
   const finalizers = finalizersWithout(pod, TRACKING);
   return mergePatch(pod, {
     metadata: { resourceVersion: resourceVersionOf(pod), finalizers },

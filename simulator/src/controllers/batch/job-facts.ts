@@ -13,13 +13,13 @@ import { timeOf, timeText } from "../../base/time-text.ts";
 import { isActive, isFinished, isReady, restartsOf } from "../pods/pod-facts.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controlledObjects } from "../runtime/ownership.ts";
-import { orNone } from "../runtime/writes.ts";
+import { omitZero } from "../runtime/writes.ts";
 
 /** The finalizer that keeps a finished pod until its Job has counted it. */
 export const TRACKING = "batch.kubernetes.io/job-tracking";
 
 /** The inputs for reconciling one Job. */
-export interface JobFacts {
+export interface JobState {
   readonly job: JsonObject;
   readonly pods: readonly JsonObject[];
   readonly active: readonly JsonObject[];
@@ -36,7 +36,7 @@ export interface JobFacts {
   readonly now: number;
 }
 
-export function jobFacts(job: JsonObject, view: ClusterView): JobFacts {
+export function jobState(job: JsonObject, view: ClusterView): JobState {
   const pods = controlledObjects(job, "Pod", view);
   return {
     job,
@@ -67,12 +67,12 @@ export function isTracked(pod: JsonObject): boolean {
 }
 
 /** The number of pods that are being deleted and have not finished. */
-function countTerminating({ pods }: JobFacts): number {
+function countTerminating({ pods }: JobState): number {
   return pods.filter((pod) => isTerminating(pod) && !["Succeeded", "Failed"].includes(phaseOf(pod)))
     .length;
 }
 
-function countReady({ active }: JobFacts): number {
+function countReady({ active }: JobState): number {
   return active.filter(isReady).length;
 }
 
@@ -80,12 +80,12 @@ function countReady({ active }: JobFacts): number {
  * The failures that count against `backoffLimit`: failed pods, and container restarts in active
  * ones.
  */
-export function failuresOf({ failed, uncounted, active }: JobFacts): number {
+export function failuresOf({ failed, uncounted, active }: JobState): number {
   const restarts = active.map(restartsOf).reduce((sum, each) => sum + each, 0);
   return failed + uncounted.failed.length + restarts;
 }
 
-export function successesOf({ succeeded, uncounted }: JobFacts): number {
+export function successesOf({ succeeded, uncounted }: JobState): number {
   return succeeded + uncounted.succeeded.length;
 }
 
@@ -106,21 +106,21 @@ export interface JobCounts {
  * add it to the totals.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-tracking-with-finalizers
  */
-export function countPods(facts: JobFacts): JobCounts {
-  const { job, pods, uncounted, now } = facts;
+export function countPods(state: JobState): JobCounts {
+  const { job, pods, uncounted, now } = state;
   const kept = new Set(pods.filter(isTracked).map(uidOf));
-  const succeeded = sortOut(uncounted.succeeded, kept, finishedUids(facts, "Succeeded"));
-  const failed = sortOut(uncounted.failed, kept, finishedUids(facts, "Failed"));
+  const succeeded = advanceUncounted(uncounted.succeeded, kept, finishedUids(state, "Succeeded"));
+  const failed = advanceUncounted(uncounted.failed, kept, finishedUids(state, "Failed"));
   const noted = new Set([...succeeded.waiting, ...failed.waiting]);
   return {
     status: definedOnly({
       startTime:
-        textAt(job, "status", "startTime") ?? (facts.isSuspended ? undefined : timeText(now)),
-      active: orNone(facts.active.length),
-      ready: countReady(facts),
-      terminating: countTerminating(facts),
-      succeeded: orNone(facts.succeeded + succeeded.moved),
-      failed: orNone(facts.failed + failed.moved),
+        textAt(job, "status", "startTime") ?? (state.isSuspended ? undefined : timeText(now)),
+      active: omitZero(state.active.length),
+      ready: countReady(state),
+      terminating: countTerminating(state),
+      succeeded: omitZero(state.succeeded + succeeded.moved),
+      failed: omitZero(state.failed + failed.moved),
       uncountedTerminatedPods: definedOnly({
         succeeded: someOrNone(succeeded.waiting),
         failed: someOrNone(failed.waiting),
@@ -132,13 +132,13 @@ export function countPods(facts: JobFacts): JobCounts {
   };
 }
 
-function finishedUids({ pods }: JobFacts, phase: string): readonly string[] {
+function finishedUids({ pods }: JobState, phase: string): readonly string[] {
   return pods
     .filter((pod) => isTracked(pod) && isFinished(pod) && phaseOf(pod) === phase)
     .map(uidOf);
 }
 
-function sortOut(
+function advanceUncounted(
   noted: readonly string[],
   kept: ReadonlySet<string>,
   finished: readonly string[],
@@ -163,23 +163,23 @@ export interface JobEnding {
  * The outcome of a Job, or `undefined` while it is still running.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-termination-and-cleanup
  */
-export function jobEnding(facts: JobFacts): JobEnding | undefined {
-  if (failuresOf(facts) > facts.backoffLimit) {
+export function jobEnding(state: JobState): JobEnding | undefined {
+  if (failuresOf(state) > state.backoffLimit) {
     return {
       isComplete: false,
       reason: "BackoffLimitExceeded",
       message: "Job has reached the specified backoff limit",
     };
   }
-  const deadline = deadlineOf(facts);
-  if (deadline !== undefined && !facts.isSuspended && deadline <= facts.now) {
+  const deadline = deadlineOf(state);
+  if (deadline !== undefined && !state.isSuspended && deadline <= state.now) {
     return {
       isComplete: false,
       reason: "DeadlineExceeded",
       message: "Job was active longer than specified deadline",
     };
   }
-  return isThrough(facts)
+  return hasEnoughSuccesses(state)
     ? {
         isComplete: true,
         reason: "CompletionsReached",
@@ -189,7 +189,7 @@ export function jobEnding(facts: JobFacts): JobEnding | undefined {
 }
 
 /** The end of `activeDeadlineSeconds`, in epoch milliseconds. */
-export function deadlineOf({ job, startedAt }: JobFacts): number | undefined {
+export function deadlineOf({ job, startedAt }: JobState): number | undefined {
   const seconds = numberAt(job, "spec", "activeDeadlineSeconds");
   return seconds === undefined || startedAt === undefined ? undefined : startedAt + seconds * 1000;
 }
@@ -211,9 +211,9 @@ export function endingConditions(
   }));
 }
 
-function isThrough(facts: JobFacts): boolean {
-  const { completions, active } = facts;
-  const successes = successesOf(facts);
+function hasEnoughSuccesses(state: JobState): boolean {
+  const { completions, active } = state;
+  const successes = successesOf(state);
   if (completions === undefined) return successes > 0 && active.length === 0;
   return successes >= completions;
 }

@@ -11,12 +11,12 @@ import { definedOnly, withMetadata } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { CRDS, isOf } from "../../kinds/model/collections.ts";
 import { CRD_CLEANUP } from "../../requests/delete/deletion-rules.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { remove, type Write, writeStatus } from "../runtime/writes.ts";
 
@@ -34,25 +34,25 @@ export function crdController(): Controller {
 }
 
 /** Deleting a CRD requeues the others in its group, because it may free a name. */
-function concerns(change: Change, view: ClusterView): readonly Place[] {
-  const { place, kind, object } = change;
-  if (isOf(place, CRDS)) {
+function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  const { place: location, kind, object } = change;
+  if (isOf(location, CRDS)) {
     const group = textAt(object, "spec", "group");
     const others = view
       .list(CRDS)
       .filter((each) => kind === "deleted" && textAt(each, "spec", "group") === group)
       .map((each) => ({ ...CRDS, namespace: "", name: textAt(each, "metadata", "name") ?? "" }));
-    return [place, ...others];
+    return [location, ...others];
   }
   if (kind === "added") return [];
-  const crd = { ...CRDS, namespace: "", name: `${place.plural}.${place.group}` };
-  const live = place.group.includes(".") ? view.get(crd) : undefined;
+  const crd = { ...CRDS, namespace: "", name: `${location.plural}.${location.group}` };
+  const live = location.group.includes(".") ? view.get(crd) : undefined;
   return live !== undefined && isTerminating(live) ? [crd] : [];
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const crd = view.get(place);
-  if (crd === undefined) return SETTLED;
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const crd = view.get(location);
+  if (crd === undefined) return NO_WRITES;
   return { writes: isTerminating(crd) ? cleanUp(crd, view) : establish(crd, view) };
 }
 
@@ -162,14 +162,16 @@ function acceptNames(crd: JsonObject, all: readonly JsonObject[]): AcceptedNames
   );
   const wanted = objectAt(crd, "spec", "names") ?? {};
   const before = objectAt(crd, "status", "acceptedNames") ?? {};
-  const faults = [
-    ...fault("PluralConflict", wanted["plural"], plain),
-    ...fault("SingularConflict", wanted["singular"], plain),
-    ...listAt(wanted, "shortNames").flatMap((each) => fault("ShortNamesConflict", each, plain)),
-    ...fault("KindConflict", wanted["kind"], kinds),
-    ...fault("ListKindConflict", wanted["listKind"], kinds),
+  const conflicts = [
+    ...findNameConflict("PluralConflict", wanted["plural"], plain),
+    ...findNameConflict("SingularConflict", wanted["singular"], plain),
+    ...listAt(wanted, "shortNames").flatMap((each) =>
+      findNameConflict("ShortNamesConflict", each, plain),
+    ),
+    ...findNameConflict("KindConflict", wanted["kind"], kinds),
+    ...findNameConflict("ListKindConflict", wanted["listKind"], kinds),
   ];
-  const taken = new Set(faults.map((each) => each.of));
+  const taken = new Set(conflicts.map((each) => each.of));
   const names = { wanted, before, taken };
   return {
     acceptedNames: definedOnly({
@@ -180,7 +182,7 @@ function acceptNames(crd: JsonObject, all: readonly JsonObject[]): AcceptedNames
       shortNames: pick(names, "shortNames", "ShortNamesConflict"),
       singular: pick(names, "singular", "SingularConflict"),
     }),
-    conflict: conflictOf(faults),
+    conflict: conflictOf(conflicts),
   };
 }
 
@@ -197,23 +199,23 @@ function pick(
   return names.taken.has(reason) ? names.before[field] : names.wanted[field];
 }
 
-interface NameFault {
+interface NameConflict {
   readonly of: string;
   readonly message: string;
 }
 
-function fault(
+function findNameConflict(
   of: string,
   name: Json | undefined,
   taken: ReadonlySet<string>,
-): readonly NameFault[] {
+): readonly NameConflict[] {
   if (typeof name !== "string" || name === "" || !taken.has(name)) return [];
   return [{ of, message: `"${name}" is already in use` }];
 }
 
 /** Reports only the last conflict, because each one overwrites the condition. */
-function conflictOf(faults: readonly NameFault[]): AcceptedNames["conflict"] {
-  const last = faults.at(-1);
+function conflictOf(conflicts: readonly NameConflict[]): AcceptedNames["conflict"] {
+  const last = conflicts.at(-1);
   if (last === undefined) return undefined;
   return { reason: last.of, message: last.message };
 }

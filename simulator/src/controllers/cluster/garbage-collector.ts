@@ -13,15 +13,21 @@ import {
   uidOf,
 } from "../../../../src/core/object/live-object.ts";
 import { typeMetaOf } from "../../kinds/model/resource.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { ownersOf } from "../runtime/ownership.ts";
-import { finalizersWithout, mergePatch, remove, type Write, warn } from "../runtime/writes.ts";
+import {
+  finalizersWithout,
+  mergePatch,
+  remove,
+  type Write,
+  warningEvent,
+} from "../runtime/writes.ts";
 
 const FOREGROUND = "foregroundDeletion";
 const ORPHAN = "orphan";
@@ -43,35 +49,35 @@ export function garbageCollector(): Controller {
  * Requeues an object that has owners or is terminating, the dependents of one whose deletion began
  * or ended, and any owners that lost a dependent.
  */
-function concerns(change: Change, view: ClusterView): readonly Place[] {
-  const { place, kind, object, before } = change;
+function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  const { place: location, kind, object, before } = change;
   const isGone = kind === "deleted";
-  const self = !isGone && (ownersOf(object).length > 0 || isTerminating(object)) ? [place] : [];
+  const self = !isGone && (ownersOf(object).length > 0 || isTerminating(object)) ? [location] : [];
   const isEnding = isGone || (isTerminating(object) && !(before && isTerminating(before)));
   const dependents = isEnding ? view.ownedBy(uidOf(object)) : [];
-  const owners = isGone ? ownersOf(before ?? object) : ownersLeft(change);
+  const owners = isGone ? ownersOf(before ?? object) : removedOwners(change);
   return [
     ...self,
-    ...dependents.flatMap((each) => placeOf(each, view)),
-    ...owners.flatMap((each) => ownerPlace(each, place.namespace, view) ?? []),
+    ...dependents.flatMap((each) => locationOf(each, view)),
+    ...owners.flatMap((each) => ownerLocation(each, location.namespace, view) ?? []),
   ];
 }
 
 /** The owner references that this change removed. */
-function ownersLeft({ object, before }: Change): readonly Json[] {
+function removedOwners({ object, before }: Change): readonly Json[] {
   const now = new Set(ownersOf(object).map((each) => textAt(each, "uid")));
   return ownersOf(before).filter((each) => !now.has(textAt(each, "uid")));
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const object = view.get(place);
-  if (object === undefined) return SETTLED;
-  if (isTerminating(object)) return { writes: letGo(object, view) };
-  return { writes: judge(object, view) };
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const object = view.get(location);
+  if (object === undefined) return NO_WRITES;
+  if (isTerminating(object)) return { writes: finalizeOwner(object, view) };
+  return { writes: collectDependent(object, view) };
 }
 
 /** Removes a terminating object's finalizer once its dependents are orphaned or deleted. */
-function letGo(object: JsonObject, view: ClusterView): readonly Write[] {
+function finalizeOwner(object: JsonObject, view: ClusterView): readonly Write[] {
   const finalizers = listAt(object, "metadata", "finalizers");
   const dependents = view.ownedBy(uidOf(object));
   if (finalizers.includes(ORPHAN)) {
@@ -92,13 +98,13 @@ function blocks(dependent: JsonObject, owner: JsonObject): boolean {
 }
 
 /** Deletes an object once none of its owners remains. */
-function judge(object: JsonObject, view: ClusterView): readonly Write[] {
+function collectDependent(object: JsonObject, view: ClusterView): readonly Write[] {
   const owners = ownersOf(object).map((reference) => ({
     reference,
     state: stateOfOwner(reference, object, view),
   }));
   const foreign = owners.find(({ state }) => state === "other-namespace");
-  if (foreign !== undefined) return [tellForeign(object, foreign.reference)];
+  if (foreign !== undefined) return [warnOfInvalidNamespace(object, foreign.reference)];
   const ending = owners.filter(({ state }) => state !== "there");
   if (ending.length === 0 || ending.some(({ state }) => state === "unknown")) return [];
   if (ending.length < owners.length) {
@@ -106,8 +112,8 @@ function judge(object: JsonObject, view: ClusterView): readonly Write[] {
     return [withoutOwners(object, new Set(uids))];
   }
   const propagationPolicy = policyFor(object, owners, view);
-  const circle = propagationPolicy === "Foreground" ? unblocked(object, view) : [];
-  return [...circle, remove(object, { propagationPolicy })];
+  const cycleBreak = propagationPolicy === "Foreground" ? unblockOwners(object, view) : [];
+  return [...cycleBreak, remove(object, { propagationPolicy })];
 }
 
 /**
@@ -117,7 +123,7 @@ function judge(object: JsonObject, view: ClusterView): readonly Write[] {
  * @see
  * https://github.com/kubernetes/kubernetes/blob/v1.34.0/pkg/controller/garbagecollector/garbagecollector.go
  */
-function unblocked(object: JsonObject, view: ClusterView): readonly Write[] {
+function unblockOwners(object: JsonObject, view: ClusterView): readonly Write[] {
   if (!view.ownedBy(uidOf(object)).some(waitsForDependents)) return [];
   const ownerReferences = ownersOf(object).map((each) =>
     isJsonObject(each) ? { ...each, blockOwnerDeletion: false } : each,
@@ -126,11 +132,11 @@ function unblocked(object: JsonObject, view: ClusterView): readonly Write[] {
 }
 
 /** A cluster-scoped object cannot have a namespaced owner, and is never collected. */
-function tellForeign(object: JsonObject, reference: Json): Write {
+function warnOfInvalidNamespace(object: JsonObject, reference: Json): Write {
   const kind = `${textAt(reference, "apiVersion") ?? ""}/${textAt(reference, "kind") ?? ""}`;
   const owner = `${kind}, namespace: , name: ${textAt(reference, "name") ?? ""}, uid: ${textAt(reference, "uid") ?? ""}`;
   const text = `ownerRef [${owner}] does not exist in namespace "${idOf(object).namespace}"`;
-  return warn(object, "OwnerRefInvalidNamespace", text);
+  return warningEvent(object, "OwnerRefInvalidNamespace", text);
 }
 
 function policyFor(
@@ -150,12 +156,12 @@ type OwnerState = "there" | "gone" | "waiting" | "unknown" | "other-namespace";
 
 function stateOfOwner(reference: Json, object: JsonObject, view: ClusterView): OwnerState {
   const { namespace } = idOf(object);
-  const place = ownerPlace(reference, namespace, view);
-  if (place === undefined) return "unknown";
-  if (place.namespace === "" && namespace === "" && isNamespacedOwner(reference, view)) {
+  const location = ownerLocation(reference, namespace, view);
+  if (location === undefined) return "unknown";
+  if (location.namespace === "" && namespace === "" && isNamespacedOwner(reference, view)) {
     return "other-namespace";
   }
-  const owner = view.get(place);
+  const owner = view.get(location);
   if (owner === undefined || uidOf(owner) !== textAt(reference, "uid")) return "gone";
   return waitsForDependents(owner) ? "waiting" : "there";
 }
@@ -168,7 +174,11 @@ function isNamespacedOwner(reference: Json, view: ClusterView): boolean {
   return view.resourceOf(typeMetaOf(reference))?.isNamespaced === true;
 }
 
-function ownerPlace(reference: Json, namespace: string, view: ClusterView): Place | undefined {
+function ownerLocation(
+  reference: Json,
+  namespace: string,
+  view: ClusterView,
+): ObjectLocation | undefined {
   const resource = view.resourceOf(typeMetaOf(reference));
   if (resource === undefined) return undefined;
   return {
@@ -179,7 +189,7 @@ function ownerPlace(reference: Json, namespace: string, view: ClusterView): Plac
   };
 }
 
-function placeOf(object: JsonObject, view: ClusterView): readonly Place[] {
+function locationOf(object: JsonObject, view: ClusterView): readonly ObjectLocation[] {
   const resource = view.resourceOf(typeMetaOf(object));
   const { namespace, name } = idOf(object);
   if (resource === undefined) return [];

@@ -1,14 +1,14 @@
 import { uniqueBy } from "../../../../src/core/base/collections.ts";
 import { type JsonObject, listAt, objectAt } from "../../../../src/core/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
-import { conditionsWith, type Finding } from "../../base/conditions.ts";
+import { type ConditionUpdate, conditionsWith } from "../../base/conditions.ts";
 import { CONFIG_MAPS, isOf, NAMESPACES, SERVICE_ACCOUNTS } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { create, remove, type Write, writeStatus } from "../runtime/writes.ts";
 
@@ -25,32 +25,36 @@ export function namespaceController(rootCa: string): Controller {
     name: "namespace-controller",
     userAgent: "kube-controller-manager",
     concerns,
-    decide: (place, view) => {
-      const namespace = view.get(place);
-      if (namespace === undefined) return SETTLED;
-      if (isTerminating(namespace)) return empty(namespace, view);
-      return { writes: furnish(place.name, rootCa, view) };
+    decide: (location, view) => {
+      const namespace = view.get(location);
+      if (namespace === undefined) return NO_WRITES;
+      if (isTerminating(namespace)) return deleteContent(namespace, view);
+      return { writes: createDefaultObjects(location.name, rootCa, view) };
     },
   };
 }
 
-function concerns({ place, kind }: Change, view: ClusterView): readonly Place[] {
-  if (isOf(place, NAMESPACES)) return [place];
-  if (place.namespace === "" || kind === "added") return [];
-  const owner: Place = { ...NAMESPACES, namespace: "", name: place.namespace };
-  if (kind === "deleted" && isFurniture(place)) return [owner];
+function concerns({ place: location, kind }: Change, view: ClusterView): readonly ObjectLocation[] {
+  if (isOf(location, NAMESPACES)) return [location];
+  if (location.namespace === "" || kind === "added") return [];
+  const owner: ObjectLocation = { ...NAMESPACES, namespace: "", name: location.namespace };
+  if (kind === "deleted" && isDefaultObject(location)) return [owner];
   const namespace = view.get(owner);
   return namespace !== undefined && isTerminating(namespace) ? [owner] : [];
 }
 
-function isFurniture(place: Place): boolean {
+function isDefaultObject(location: ObjectLocation): boolean {
   return (
-    (isOf(place, CONFIG_MAPS) && place.name === ROOT_CA) ||
-    (isOf(place, SERVICE_ACCOUNTS) && place.name === "default")
+    (isOf(location, CONFIG_MAPS) && location.name === ROOT_CA) ||
+    (isOf(location, SERVICE_ACCOUNTS) && location.name === "default")
   );
 }
 
-function furnish(namespace: string, rootCa: string, view: ClusterView): readonly Write[] {
+function createDefaultObjects(
+  namespace: string,
+  rootCa: string,
+  view: ClusterView,
+): readonly Write[] {
   const account = {
     apiVersion: "v1",
     kind: "ServiceAccount",
@@ -74,7 +78,7 @@ function furnish(namespace: string, rootCa: string, view: ClusterView): readonly
   ];
 }
 
-function empty(namespace: JsonObject, view: ClusterView): Decision {
+function deleteContent(namespace: JsonObject, view: ClusterView): Decision {
   const remaining = contentOf(idOf(namespace).name, view);
   const objects = remaining.flatMap((each) => each.objects);
   const untouched = objects.filter((each) => !isTerminating(each)).slice(0, BURST);
@@ -88,7 +92,7 @@ function empty(namespace: JsonObject, view: ClusterView): Decision {
   const finalizers = listAt(namespace, "spec", "finalizers").filter(
     (each) => each !== "kubernetes",
   );
-  if (finalizers.length === listAt(namespace, "spec", "finalizers").length) return SETTLED;
+  if (finalizers.length === listAt(namespace, "spec", "finalizers").length) return NO_WRITES;
   const object = { ...namespace, spec: { finalizers } };
   return { writes: [{ kind: "update", object, subresource: "finalize" }] };
 }
@@ -117,40 +121,43 @@ function contentConditions(
   remaining: readonly Remaining[],
   now: number,
 ): readonly JsonObject[] {
-  const findings = [
-    FINE.discovery,
-    FINE.versions,
-    FINE.deletion,
+  const updates = [
+    HEALTHY_CONDITIONS.discovery,
+    HEALTHY_CONDITIONS.versions,
+    HEALTHY_CONDITIONS.deletion,
     someRemain(remaining),
     finalizerCondition(remaining),
   ];
-  return conditionsWith(namespace, findings, now);
+  return conditionsWith(namespace, updates, now);
 }
 
-const FINE = {
-  discovery: fine("NamespaceDeletionDiscoveryFailure", {
+const HEALTHY_CONDITIONS = {
+  discovery: healthyCondition("NamespaceDeletionDiscoveryFailure", {
     reason: "ResourcesDiscovered",
     message: "All resources successfully discovered",
   }),
-  versions: fine("NamespaceDeletionGroupVersionParsingFailure", {
+  versions: healthyCondition("NamespaceDeletionGroupVersionParsingFailure", {
     reason: "ParsedGroupVersions",
     message: "All legacy kube types successfully parsed",
   }),
-  deletion: fine("NamespaceDeletionContentFailure", {
+  deletion: healthyCondition("NamespaceDeletionContentFailure", {
     reason: "ContentDeleted",
     message: "All content successfully deleted, may be waiting on finalization",
   }),
-  finalizers: fine("NamespaceFinalizersRemaining", {
+  finalizers: healthyCondition("NamespaceFinalizersRemaining", {
     reason: "ContentHasNoFinalizers",
     message: "All content-preserving finalizers finished",
   }),
 };
 
-function fine(type: string, text: { readonly reason: string; readonly message: string }): Finding {
+function healthyCondition(
+  type: string,
+  text: { readonly reason: string; readonly message: string },
+): ConditionUpdate {
   return { type, status: "False", ...text };
 }
 
-function someRemain(remaining: readonly Remaining[]): Finding {
+function someRemain(remaining: readonly Remaining[]): ConditionUpdate {
   const counts = remaining
     .map((each) => `${each.plural}.${each.group} has ${each.objects.length} resource instances`)
     .toSorted();
@@ -162,14 +169,14 @@ function someRemain(remaining: readonly Remaining[]): Finding {
   };
 }
 
-function finalizerCondition(remaining: readonly Remaining[]): Finding {
+function finalizerCondition(remaining: readonly Remaining[]): ConditionUpdate {
   const counts = new Map<string, number>();
   for (const object of remaining.flatMap((each) => each.objects)) {
     for (const finalizer of listAt(object, "metadata", "finalizers")) {
       if (typeof finalizer === "string") counts.set(finalizer, (counts.get(finalizer) ?? 0) + 1);
     }
   }
-  if (counts.size === 0) return FINE.finalizers;
+  if (counts.size === 0) return HEALTHY_CONDITIONS.finalizers;
   const texts = [...counts].map(([name, count]) => `${name} in ${count} resource instances`);
   return {
     type: "NamespaceFinalizersRemaining",

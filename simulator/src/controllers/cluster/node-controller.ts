@@ -9,7 +9,7 @@ import {
 import { conditionsOf, isConditionTrue } from "../../base/conditions.ts";
 import { timeText } from "../../base/time-text.ts";
 import { isOf, NODES } from "../../kinds/model/collections.ts";
-import { type Controller, SETTLED } from "../runtime/controller.ts";
+import { type Controller, NO_WRITES } from "../runtime/controller.ts";
 import { mergePatch, writeStatus } from "../runtime/writes.ts";
 
 const NOT_READY = "node.kubernetes.io/not-ready";
@@ -20,11 +20,12 @@ export function nodeStatusController(): Controller {
   return {
     name: "kubelet",
     userAgent: "kubelet",
-    concerns: ({ place, kind }) => (isOf(place, NODES) && kind === "added" ? [place] : []),
-    decide: (place, view) => {
-      const node = view.get(place);
-      if (node === undefined || conditionsOf(node).length > 0) return SETTLED;
-      return { writes: writeStatus(node, nodeStatus(place.name, timeText(view.now))) };
+    concerns: ({ place: location, kind }) =>
+      isOf(location, NODES) && kind === "added" ? [location] : [],
+    decide: (location, view) => {
+      const node = view.get(location);
+      if (node === undefined || conditionsOf(node).length > 0) return NO_WRITES;
+      return { writes: writeStatus(node, nodeStatus(location.name, timeText(view.now))) };
     },
   };
 }
@@ -37,13 +38,13 @@ export function nodeController(): Controller {
   return {
     name: "node-controller",
     userAgent: "kube-controller-manager",
-    concerns: ({ place }) => (isOf(place, NODES) ? [place] : []),
-    decide: (place, view) => {
-      const node = view.get(place);
-      if (node === undefined) return SETTLED;
+    concerns: ({ place: location }) => (isOf(location, NODES) ? [location] : []),
+    decide: (location, view) => {
+      const node = view.get(location);
+      if (node === undefined) return NO_WRITES;
       const taints = listAt(node, "spec", "taints");
       const next = taintsFor(node, timeText(view.now));
-      if (isJsonEqual(taints, next)) return SETTLED;
+      if (isJsonEqual(taints, next)) return NO_WRITES;
       return { writes: [mergePatch(node, { spec: { taints: next.length === 0 ? null : next } })] };
     },
   };

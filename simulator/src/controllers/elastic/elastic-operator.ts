@@ -11,21 +11,28 @@ import { definedOnly } from "../../base/fields.ts";
 import {
   DEPLOYMENTS,
   isOf,
+  locationIn,
   PODS,
-  placeIn,
   SERVICES,
   STATEFUL_SETS,
 } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { hasLabels, isReady } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledBy, selfOrController } from "../runtime/ownership.ts";
-import { create, mergePatch, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import {
+  create,
+  mergePatch,
+  normalEvent,
+  remove,
+  type Write,
+  writeStatus,
+} from "../runtime/writes.ts";
 import {
   ELASTIC_PRODUCTS,
   type ElasticProduct,
@@ -41,10 +48,10 @@ export function elasticOperator(): readonly Controller[] {
     name: `${product.type}-controller`,
     userAgent: "elastic-operator",
     concerns: (change, view) => concerns(change, view, product),
-    decide: (place, view) => {
-      const object = view.get(place);
+    decide: (location, view) => {
+      const object = view.get(location);
       return object === undefined || isTerminating(object)
-        ? SETTLED
+        ? NO_WRITES
         : decide(object, product, view);
     },
   }));
@@ -54,16 +61,20 @@ export function elasticOperator(): readonly Controller[] {
  * A resource is reconciled when it, its children, its pods or an Elasticsearch in its namespace
  * change.
  */
-function concerns(change: Change, view: ClusterView, product: ElasticProduct): readonly Place[] {
-  const { place, object } = change;
+function concerns(
+  change: Change,
+  view: ClusterView,
+  product: ElasticProduct,
+): readonly ObjectLocation[] {
+  const { place: location, object } = change;
   const { group, plural, kind, nameLabel } = product;
-  if (isOf(place, PODS)) {
+  if (isOf(location, PODS)) {
     const name = labelOf(object, nameLabel);
-    return name === undefined ? [] : [{ group, plural, namespace: place.namespace, name }];
+    return name === undefined ? [] : [{ group, plural, namespace: location.namespace, name }];
   }
-  if (place.plural === "elasticsearches" && product.type !== "elasticsearch") {
-    return view.list(product, place.namespace).map((each) => {
-      return { group, plural, namespace: place.namespace, name: idOf(each).name };
+  if (location.plural === "elasticsearches" && product.type !== "elasticsearch") {
+    return view.list(product, location.namespace).map((each) => {
+      return { group, plural, namespace: location.namespace, name: idOf(each).name };
     });
   }
   return selfOrController(change, { collection: { group, plural }, kind });
@@ -80,17 +91,21 @@ function decide(object: JsonObject, product: ElasticProduct, view: ClusterView):
   const pods = view.list(PODS, namespace).filter((pod) => hasLabels(pod, labels));
   const status = elasticStatus({ object, product, sets, workloads, pods, association });
   if (isNew && association === "Pending") return { writes: writeStatus(object, status) };
-  const shaped = [
+  const workloadWrites = [
     ...services(object, product, view),
-    ...sets.flatMap((set, index) => shape(workloads[index], elasticWorkload(object, product, set))),
+    ...sets.flatMap((set, index) =>
+      ensureWorkload(workloads[index], elasticWorkload(object, product, set)),
+    ),
     ...superfluous(object, new Set(sets.map((set) => set.name)), view),
   ];
-  const told = isNew ? [tell(object, "Created", `Created the pods of ${idOf(object).name}`)] : [];
-  return { writes: [...shaped, ...told, ...writeStatus(object, status)] };
+  const events = isNew
+    ? [normalEvent(object, "Created", `Created the pods of ${idOf(object).name}`)]
+    : [];
+  return { writes: [...workloadWrites, ...events, ...writeStatus(object, status)] };
 }
 
 /** Creates a workload, or patches its replicas, image and labels if they differ. */
-function shape(live: JsonObject | undefined, wanted: JsonObject): readonly Write[] {
+function ensureWorkload(live: JsonObject | undefined, wanted: JsonObject): readonly Write[] {
   if (live === undefined) return [create(wanted)];
   const isSame =
     numberAt(live, "spec", "replicas") === numberAt(wanted, "spec", "replicas") &&
@@ -113,7 +128,7 @@ function services(
   view: ClusterView,
 ): readonly Write[] {
   return elasticServices(object, product, elasticSetsOf(object, product))
-    .filter((each) => view.get(placeIn(SERVICES, each)) === undefined)
+    .filter((each) => view.get(locationIn(SERVICES, each)) === undefined)
     .map(create);
 }
 
@@ -206,7 +221,7 @@ function elasticServices(
 type Association = "Pending" | "Established" | undefined;
 
 /** The inputs for computing the status of an Elastic resource. */
-interface ElasticFacts {
+interface ElasticState {
   readonly object: JsonObject;
   readonly product: ElasticProduct;
   readonly sets: readonly ElasticSet[];
@@ -235,11 +250,11 @@ function associationOf(object: JsonObject, view: ClusterView): Association {
  * when a rollout completes.
  * @see https://www.elastic.co/docs/reference/cloud-on-k8s/api-docs
  */
-function elasticStatus(facts: ElasticFacts): JsonObject {
-  const { object, product, sets, pods, association } = facts;
+function elasticStatus(state: ElasticState): JsonObject {
+  const { object, product, sets, pods, association } = state;
   const wanted = sets.reduce((sum, set) => sum + set.count, 0);
   const ready = pods.filter(isReady).length;
-  const isDone = isRolledOut(facts, wanted);
+  const isDone = isRolledOut(state, wanted);
   const isCluster = product.workload === "StatefulSet";
   const version = isDone ? lowestVersion(pods, product) : undefined;
   return definedOnly({
@@ -274,7 +289,7 @@ function healthOf({
 }
 
 /** Whether exactly the desired pods exist, and all are ready and at the declared version. */
-function isRolledOut({ object, product, workloads, pods }: ElasticFacts, wanted: number): boolean {
+function isRolledOut({ object, product, workloads, pods }: ElasticState, wanted: number): boolean {
   const version = textAt(object, "spec", "version");
   return (
     pods.length === wanted &&

@@ -9,7 +9,7 @@ import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
 import { CONFIG_MAPS, SECRETS } from "../../kinds/model/collections.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { backOffAfter } from "../runtime/pace.ts";
-import { tell, type Write, warn } from "../runtime/writes.ts";
+import { normalEvent, type Write, warningEvent } from "../runtime/writes.ts";
 import {
   type Container,
   crashed,
@@ -27,7 +27,7 @@ export interface StartedContainer {
   readonly isStuck: boolean;
 }
 
-export interface StartTry {
+export interface StartAttempt {
   readonly pod: JsonObject;
   readonly now: number;
   /** The number of earlier failed attempts for this pod. */
@@ -38,9 +38,9 @@ export interface StartTry {
 }
 
 /** Starts a container. The tag of its image decides the result; see `imageBehaviour`. */
-export function startContainer(container: Container, attempt: StartTry): StartedContainer {
+export function startContainer(container: Container, attempt: StartAttempt): StartedContainer {
   const { pod, now } = attempt;
-  switch (imageVerdict(container.image)) {
+  switch (imageBehaviour(container.image)) {
     case "broken":
       return pullFails(container, attempt);
     case "fails":
@@ -50,8 +50,8 @@ export function startContainer(container: Container, attempt: StartTry): Started
       return {
         status: waiting(container, "InvalidImageName", message),
         events: [
-          warn(pod, "InspectFailed", message),
-          warn(pod, "Failed", "Error: InvalidImageName"),
+          warningEvent(pod, "InspectFailed", message),
+          warningEvent(pod, "Failed", "Error: InvalidImageName"),
         ],
         isStuck: false,
       };
@@ -66,16 +66,16 @@ export function startContainer(container: Container, attempt: StartTry): Started
 }
 
 /** Alternates between `ErrImagePull` and `ImagePullBackOff`. */
-function pullFails(container: Container, { pod, failures }: StartTry): StartedContainer {
+function pullFails(container: Container, { pod, failures }: StartAttempt): StartedContainer {
   const { image } = container;
   const cause = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`;
   if (failures % 2 === 0) {
     return {
       status: waiting(container, "ErrImagePull", `rpc error: code = NotFound desc = ${cause}`),
       events: [
-        tell(pod, "Pulling", `Pulling image "${image}"`),
-        warn(pod, "Failed", `Failed to pull image "${image}": ${cause}`),
-        warn(pod, "Failed", "Error: ErrImagePull"),
+        normalEvent(pod, "Pulling", `Pulling image "${image}"`),
+        warningEvent(pod, "Failed", `Failed to pull image "${image}": ${cause}`),
+        warningEvent(pod, "Failed", "Error: ErrImagePull"),
       ],
       isStuck: true,
     };
@@ -84,14 +84,14 @@ function pullFails(container: Container, { pod, failures }: StartTry): StartedCo
   return {
     status: waiting(container, "ImagePullBackOff", message),
     events: [
-      tell(pod, "BackOff", `Back-off pulling image "${image}"`),
-      warn(pod, "Failed", "Error: ImagePullBackOff"),
+      normalEvent(pod, "BackOff", `Back-off pulling image "${image}"`),
+      warningEvent(pod, "Failed", "Error: ImagePullBackOff"),
     ],
     isStuck: true,
   };
 }
 
-function endsWithError(container: Container, attempt: StartTry): StartedContainer {
+function endsWithError(container: Container, attempt: StartAttempt): StartedContainer {
   const { pod, now, failures, backOffMs } = attempt;
   const events = startedEvents(container, attempt);
   if (textAt(pod, "spec", "restartPolicy") === "Never") {
@@ -101,23 +101,23 @@ function endsWithError(container: Container, attempt: StartTry): StartedContaine
   const whole = `${name}_${namespace}(${uidOf(pod)})`;
   const seconds = Math.max(1, Math.round(backOffAfter(failures + 1, backOffMs) / 1000));
   const message = `back-off ${seconds}s restarting failed container=${container.name} pod=${whole}`;
-  const told = `Back-off restarting failed container ${container.name} in pod ${whole}`;
+  const eventText = `Back-off restarting failed container ${container.name} in pod ${whole}`;
   return {
     status: crashed(container, { message, restarts: restartCount(container) + 1, now }),
-    events: [...events, warn(pod, "BackOff", told)],
+    events: [...events, warningEvent(pod, "BackOff", eventText)],
     isStuck: true,
   };
 }
 
-function startedEvents({ name, image }: Container, attempt: StartTry): readonly Write[] {
+function startedEvents({ name, image }: Container, attempt: StartAttempt): readonly Write[] {
   const { pod, pulled } = attempt;
   const text = pulled.has(image)
     ? `Container image "${image}" already present on machine`
     : `Successfully pulled image "${image}" in 1.2s (1.2s including waiting). Image size: 33554432 bytes.`;
   return [
-    tell(pod, "Pulled", text),
-    tell(pod, "Created", `Created container: ${name}`),
-    tell(pod, "Started", `Started container ${name}`),
+    normalEvent(pod, "Pulled", text),
+    normalEvent(pod, "Created", `Created container: ${name}`),
+    normalEvent(pod, "Started", `Started container ${name}`),
   ];
 }
 
@@ -125,7 +125,7 @@ function startedEvents({ name, image }: Container, attempt: StartTry): readonly 
  * `broken` cannot be pulled, `fails` always exits with an error, and `invalid` is a malformed
  * reference.
  */
-type ImageVerdict = "runs" | "broken" | "fails" | "invalid";
+type ImageBehaviour = "runs" | "broken" | "fails" | "invalid";
 
 const IMAGE =
   /^[a-z0-9]([a-z0-9._-]*[a-z0-9])?(:[0-9]+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[\w:+.-]+)?$/;
@@ -133,7 +133,7 @@ const IMAGE =
 /**
  * No image is really pulled. Tags that start with `broken-`, `crash-` or `fail-` simulate failures.
  */
-export function imageVerdict(image: string): ImageVerdict {
+export function imageBehaviour(image: string): ImageBehaviour {
   if (!IMAGE.test(image)) return "invalid";
   const tag = tagOf(image);
   if (tag.startsWith("broken-")) return "broken";

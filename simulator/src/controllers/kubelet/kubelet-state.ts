@@ -5,7 +5,7 @@ import { controllerOf } from "../runtime/ownership.ts";
 import type { Pace } from "../runtime/pace.ts";
 
 /** The inputs for one kubelet sync of a pod. */
-export interface KubeletDesk {
+export interface PodSync {
   readonly pod: JsonObject;
   readonly view: ClusterView;
   readonly pace: Pace;
@@ -19,7 +19,7 @@ export interface KubeletDesk {
 interface PodClock {
   readonly uid: string;
   /** The time of the next attempt to start its containers. */
-  tryAt: number;
+  nextAttemptMs: number;
   /** The number of consecutive failed attempts. */
   failures: number;
   /** When a terminating pod has stopped. */
@@ -34,19 +34,19 @@ interface PodClock {
 interface PodClocks {
   /** Returns the clock of a pod, and creates it on first use. */
   of(pod: JsonObject, now: number): PodClock;
-  forget(place: { readonly namespace: string; readonly name: string }): void;
+  forget(location: { readonly namespace: string; readonly name: string }): void;
 }
 
 /** Pods of one owner start one after another, `podStartMs` apart. */
 export function openPodClocks(podStartMs: number): PodClocks {
   const clocks = new Map<string, PodClock>();
-  const lastOfLane = new Map<string, number>();
+  const lastStartByOwner = new Map<string, number>();
 
   function nextSlot(pod: JsonObject, now: number): number {
-    const lane = textAt(controllerOf(pod), "uid") ?? uidOf(pod);
-    const slot = Math.max(now, lastOfLane.get(lane) ?? 0) + podStartMs;
-    for (const [other, last] of lastOfLane) if (last < now) lastOfLane.delete(other);
-    lastOfLane.set(lane, slot);
+    const ownerUid = textAt(controllerOf(pod), "uid") ?? uidOf(pod);
+    const slot = Math.max(now, lastStartByOwner.get(ownerUid) ?? 0) + podStartMs;
+    for (const [other, last] of lastStartByOwner) if (last < now) lastStartByOwner.delete(other);
+    lastStartByOwner.set(ownerUid, slot);
     return slot;
   }
 
@@ -55,14 +55,14 @@ export function openPodClocks(podStartMs: number): PodClocks {
       const key = keyOf(idOf(pod));
       const known = clocks.get(key);
       if (known?.uid === uidOf(pod)) return known;
-      const clock = { uid: uidOf(pod), tryAt: nextSlot(pod, now), failures: 0 };
+      const clock = { uid: uidOf(pod), nextAttemptMs: nextSlot(pod, now), failures: 0 };
       clocks.set(key, clock);
       return clock;
     },
-    forget: (place) => void clocks.delete(keyOf(place)),
+    forget: (location) => void clocks.delete(keyOf(location)),
   };
 }
 
-function keyOf(place: { readonly namespace: string; readonly name: string }): string {
-  return `${place.namespace}/${place.name}`;
+function keyOf(location: { readonly namespace: string; readonly name: string }): string {
+  return `${location.namespace}/${location.name}`;
 }

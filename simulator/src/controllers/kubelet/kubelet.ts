@@ -1,18 +1,18 @@
 import { type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
 import { CONFIG_MAPS, isOf, NODES, PODS, SECRETS } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { isFinished, nodeOf } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
-import { tell, writeStatus } from "../runtime/writes.ts";
-import { imageVerdict } from "./container-start.ts";
-import { type KubeletDesk, openPodClocks } from "./kubelet-state.ts";
+import { normalEvent, writeStatus } from "../runtime/writes.ts";
+import { imageBehaviour } from "./container-start.ts";
+import { openPodClocks, type PodSync } from "./kubelet-state.ts";
 import { isStarted, keepRunning, startPod, stopPod } from "./pod-lifecycle.ts";
 import { containersOf, podStatus, waiting } from "./pod-status.ts";
 
@@ -27,11 +27,11 @@ export function kubelet(pace: Pace): Controller {
     name: "kubelet",
     userAgent: "kubelet",
     concerns,
-    decide: (place, view) => {
-      const pod = view.get(place);
+    decide: (location, view) => {
+      const pod = view.get(location);
       if (pod === undefined) {
-        clocks.forget(place);
-        return SETTLED;
+        clocks.forget(location);
+        return NO_WRITES;
       }
       const clock = clocks.of(pod, view.now);
       return decidePod({ pod, view, pace, pulled, clock, hostIp: hostIpOf(pod, view) });
@@ -39,42 +39,45 @@ export function kubelet(pace: Pace): Controller {
   };
 }
 
-function concerns({ place, kind, object }: Change, view: ClusterView): readonly Place[] {
-  if (isOf(place, PODS)) {
-    return nodeOf(object) !== "" || isTerminating(object) || kind === "deleted" ? [place] : [];
+function concerns(
+  { place: location, kind, object }: Change,
+  view: ClusterView,
+): readonly ObjectLocation[] {
+  if (isOf(location, PODS)) {
+    return nodeOf(object) !== "" || isTerminating(object) || kind === "deleted" ? [location] : [];
   }
-  if (kind === "deleted" || !(isOf(place, CONFIG_MAPS) || isOf(place, SECRETS))) return [];
+  if (kind === "deleted" || !(isOf(location, CONFIG_MAPS) || isOf(location, SECRETS))) return [];
   return view
-    .list(PODS, place.namespace)
+    .list(PODS, location.namespace)
     .filter((pod) => nodeOf(pod) !== "" && textAt(pod, "status", "phase") === "Pending")
-    .map((pod) => ({ ...PODS, namespace: place.namespace, name: idOf(pod).name }));
+    .map((pod) => ({ ...PODS, namespace: location.namespace, name: idOf(pod).name }));
 }
 
-function decidePod(desk: KubeletDesk): Decision {
-  const { pod } = desk;
-  if (isTerminating(pod)) return stopPod(desk);
-  if (isFinished(pod) || nodeOf(pod) === "") return SETTLED;
-  if (textAt(pod, "status", "startTime") === undefined) return admit(desk);
-  return isStarted(pod) ? keepRunning(desk) : startPod(desk);
+function decidePod(sync: PodSync): Decision {
+  const { pod } = sync;
+  if (isTerminating(pod)) return stopPod(sync);
+  if (isFinished(pod) || nodeOf(pod) === "") return NO_WRITES;
+  if (textAt(pod, "status", "startTime") === undefined) return admit(sync);
+  return isStarted(pod) ? keepRunning(sync) : startPod(sync);
 }
 
 /** Writes the first status of a newly scheduled pod, with all containers waiting. */
-function admit({ pod, pulled, view, hostIp, clock }: KubeletDesk): Decision {
+function admit({ pod, pulled, view, hostIp, clock }: PodSync): Decision {
   const inits = containersOf(pod, "initContainers");
   const reason = inits.length === 0 ? "ContainerCreating" : "PodInitializing";
-  const findings = {
+  const observed = {
     containers: containersOf(pod, "containers").map((each) => waiting(each, reason)),
     initContainers: inits.map((each) => waiting(each, "PodInitializing")),
   };
   const images = [...inits, ...containersOf(pod, "containers")]
     .map((each) => each.image)
-    .filter((image) => imageVerdict(image) === "runs" && !pulled.has(image));
+    .filter((image) => imageBehaviour(image) === "runs" && !pulled.has(image));
   return {
     writes: [
-      ...writeStatus(pod, podStatus(pod, findings, { now: view.now, hostIp })),
-      ...images.map((image) => tell(pod, "Pulling", `Pulling image "${image}"`)),
+      ...writeStatus(pod, podStatus(pod, observed, { now: view.now, hostIp })),
+      ...images.map((image) => normalEvent(pod, "Pulling", `Pulling image "${image}"`)),
     ],
-    againMs: clock.tryAt - view.now,
+    requeueAfterMs: clock.nextAttemptMs - view.now,
   };
 }
 

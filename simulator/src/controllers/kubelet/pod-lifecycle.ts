@@ -8,24 +8,24 @@ import {
 import { timeOf } from "../../base/time-text.ts";
 import { PODS } from "../../kinds/model/collections.ts";
 import { isFinished, nodeOf } from "../pods/pod-facts.ts";
-import { type ClusterView, type Decision, SETTLED } from "../runtime/controller.ts";
+import { type ClusterView, type Decision, NO_WRITES } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import { backOffAfter } from "../runtime/pace.ts";
-import { remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
+import { normalEvent, remove, type Write, warningEvent, writeStatus } from "../runtime/writes.ts";
 import {
   findMissingReference,
   type MissingReference,
+  type StartAttempt,
   type StartedContainer,
-  type StartTry,
   startContainer,
 } from "./container-start.ts";
-import type { KubeletDesk } from "./kubelet-state.ts";
+import type { PodSync } from "./kubelet-state.ts";
 import {
   type Container,
+  type ContainerStatuses,
   containersOf,
   isInitialized,
   lastStatuses,
-  type PodFindings,
   podStatus,
   restartCount,
   terminated,
@@ -44,69 +44,70 @@ export function isStarted(pod: JsonObject): boolean {
 }
 
 /** Starts the init containers and then the others, once the pod is due and its references exist. */
-export function startPod(desk: KubeletDesk): Decision {
-  const { pod, view, clock } = desk;
+export function startPod(sync: PodSync): Decision {
+  const { pod, view, clock } = sync;
   if (containersOf(pod, "containers").some(hasOtherImage)) {
     clock.failures = 0;
-    clock.tryAt = Math.min(clock.tryAt, view.now);
+    clock.nextAttemptMs = Math.min(clock.nextAttemptMs, view.now);
   }
-  if (view.now < clock.tryAt) return { writes: [], againMs: clock.tryAt - view.now };
+  if (view.now < clock.nextAttemptMs)
+    return { writes: [], requeueAfterMs: clock.nextAttemptMs - view.now };
   const missing = findMissingReference(pod, view);
-  if (missing !== undefined) return reportMissing(desk, missing);
+  if (missing !== undefined) return reportMissing(sync, missing);
   const inits = containersOf(pod, "initContainers");
   const hasInits = inits.some(({ last }) => last === undefined || !isInitialized(last));
-  return hasInits ? startInits(desk, inits) : startMain(desk);
+  return hasInits ? startInits(sync, inits) : startMain(sync);
 }
 
-function startMain(desk: KubeletDesk): Decision {
-  const { pod } = desk;
+function startMain(sync: PodSync): Decision {
+  const { pod } = sync;
   const started = containersOf(pod, "containers").map((each) =>
-    isWaiting(each) ? startContainer(each, attemptOf(desk)) : unchanged(each),
+    isWaiting(each) ? startContainer(each, attemptOf(sync)) : unchanged(each),
   );
   const initContainers = lastStatuses(containersOf(pod, "initContainers"));
-  return conclude(desk, started, {
+  return recordAttempt(sync, started, {
     containers: started.map((each) => each.status),
     initContainers,
   });
 }
 
 /** Starts init containers in order. One that fails blocks the rest. */
-function startInits(desk: KubeletDesk, inits: readonly Container[]): Decision {
-  const { pod, view, clock, pace } = desk;
+function startInits(sync: PodSync, inits: readonly Container[]): Decision {
+  const { pod, view, clock, pace } = sync;
   const started: StartedContainer[] = [];
   for (const each of inits) {
     const isBlocked = started.some(({ status }) => !isInitialized(status));
-    started.push(isBlocked ? waitingStill(each) : startInit(each, desk));
+    started.push(isBlocked ? waitingStill(each) : startInit(each, sync));
   }
   const isDone = started.every(({ status }) => isInitialized(status));
   const containers = containersOf(pod, "containers").map((each) =>
     waiting(each, "PodInitializing"),
   );
   const initContainers = started.map((each) => each.status);
-  const decision = conclude(desk, started, { containers, initContainers });
+  const decision = recordAttempt(sync, started, { containers, initContainers });
   if (!isDone) return decision;
-  clock.tryAt = view.now + pace.podStartMs / 2;
-  return { ...decision, againMs: pace.podStartMs / 2 };
+  clock.nextAttemptMs = view.now + pace.podStartMs / 2;
+  return { ...decision, requeueAfterMs: pace.podStartMs / 2 };
 }
 
-function startInit(container: Container, desk: KubeletDesk): StartedContainer {
+function startInit(container: Container, sync: PodSync): StartedContainer {
   if (container.last !== undefined && isInitialized(container.last)) return unchanged(container);
-  const started = startContainer(container, attemptOf(desk));
+  const started = startContainer(container, attemptOf(sync));
   const isSidecar = textAt(container.spec, "restartPolicy") === "Always";
   if (valueAt(started.status, "state", "running") === undefined || isSidecar) return started;
-  const status = { ...terminated(container, 0, desk.view.now), ready: true };
+  const status = { ...terminated(container, 0, sync.view.now), ready: true };
   return { ...started, status };
 }
 
 /** Writes the result of a start attempt, and schedules a retry if it failed. */
-function conclude(
-  desk: KubeletDesk,
+function recordAttempt(
+  sync: PodSync,
   started: readonly StartedContainer[],
-  findings: PodFindings,
+  observed: ContainerStatuses,
 ): Decision {
-  const { pod, view, clock, pace, pulled, hostIp } = desk;
+  const { pod, view, clock, pace, pulled, hostIp } = sync;
   const podIp = textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp);
-  const status = podStatus(pod, { ...findings, podIp }, { now: view.now, hostIp });
+  const status = podStatus(pod, { ...observed, podIp }, { now: view.now, hostIp });
   for (const { status: each } of started) {
     if (valueAt(each, "state", "running") !== undefined) pulled.add(textAt(each, "image") ?? "");
   }
@@ -120,38 +121,42 @@ function conclude(
   const isPulling = textAt(stuck.status, "state", "waiting", "reason") === "ErrImagePull";
   const rounds = Math.max(1, Math.ceil(clock.failures / 2));
   const wait = isPulling ? pace.podStartMs : backOffAfter(rounds, pace.backOffMs);
-  clock.tryAt = view.now + wait;
-  return { writes, againMs: wait };
+  clock.nextAttemptMs = view.now + wait;
+  return { writes, requeueAfterMs: wait };
 }
 
 /** Reports a missing reference once. Creating the object requeues the pod. */
-function reportMissing(desk: KubeletDesk, { kind, of, message }: MissingReference): Decision {
-  const { pod, view, clock, hostIp } = desk;
-  const isNews = clock.told !== message;
+function reportMissing(sync: PodSync, { kind, of, message }: MissingReference): Decision {
+  const { pod, view, clock, hostIp } = sync;
+  const isNewMessage = clock.told !== message;
   clock.told = message;
   if (kind === "volume") {
     const text = `MountVolume.SetUp failed for volume "${of}" : ${message}`;
-    return isNews ? { writes: [warn(pod, "FailedMount", text)] } : SETTLED;
+    return isNewMessage ? { writes: [warningEvent(pod, "FailedMount", text)] } : NO_WRITES;
   }
-  const findings = {
-    containers: containersOf(pod, "containers").map((each) => mark(each, of, message)),
-    initContainers: containersOf(pod, "initContainers").map((each) => mark(each, of, message)),
+  const observed = {
+    containers: containersOf(pod, "containers").map((each) => withConfigError(each, of, message)),
+    initContainers: containersOf(pod, "initContainers").map((each) =>
+      withConfigError(each, of, message),
+    ),
     podIp: textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp),
   };
-  const told: readonly Write[] = isNews ? [warn(pod, "Failed", `Error: ${message}`)] : [];
+  const events: readonly Write[] = isNewMessage
+    ? [warningEvent(pod, "Failed", `Error: ${message}`)]
+    : [];
   return {
-    writes: [...writeStatus(pod, podStatus(pod, findings, { now: view.now, hostIp })), ...told],
+    writes: [...writeStatus(pod, podStatus(pod, observed, { now: view.now, hostIp })), ...events],
   };
 }
 
 /** Sets `CreateContainerConfigError` on the affected container, and on any without a status. */
-function mark(container: Container, of: string, message: string): JsonObject {
+function withConfigError(container: Container, of: string, message: string): JsonObject {
   return container.name === of || container.last === undefined
     ? waiting(container, "CreateContainerConfigError", message)
     : container.last;
 }
 
-function attemptOf({ pod, view, clock, pace, pulled }: KubeletDesk): StartTry {
+function attemptOf({ pod, view, clock, pace, pulled }: PodSync): StartAttempt {
   return { pod, now: view.now, failures: clock.failures, backOffMs: pace.backOffMs, pulled };
 }
 
@@ -191,10 +196,10 @@ function choosePodIp(pod: JsonObject, view: ClusterView, hostIp: string): string
  * Syncs a running pod. It restarts containers whose image changed, and completes the containers of
  * a Job.
  */
-export function keepRunning(desk: KubeletDesk): Decision {
-  const containers = containersOf(desk.pod, "containers");
-  if (containers.some(hasOtherImage)) return restart(desk, containers);
-  return textAt(controllerOf(desk.pod), "kind") === "Job" ? finish(desk, containers) : SETTLED;
+export function keepRunning(sync: PodSync): Decision {
+  const containers = containersOf(sync.pod, "containers");
+  if (containers.some(hasOtherImage)) return restart(sync, containers);
+  return textAt(controllerOf(sync.pod), "kind") === "Job" ? finish(sync, containers) : NO_WRITES;
 }
 
 function hasOtherImage({ image, last }: Container): boolean {
@@ -202,40 +207,40 @@ function hasOtherImage({ image, last }: Container): boolean {
 }
 
 /** Sets the changed containers back to waiting. The next sync starts them. */
-function restart(desk: KubeletDesk, containers: readonly Container[]): Decision {
-  const { pod, view, clock } = desk;
+function restart(sync: PodSync, containers: readonly Container[]): Decision {
+  const { pod, view, clock } = sync;
   clock.failures = 0;
-  clock.tryAt = view.now;
+  clock.nextAttemptMs = view.now;
   const changed = containers.filter(hasOtherImage);
   const statuses = containers.map((each) =>
     hasOtherImage(each)
       ? { ...waiting(each, "ContainerCreating"), restartCount: restartCount(each) + 1 }
       : (each.last ?? waiting(each, "ContainerCreating")),
   );
-  const told = changed.map(({ name }) =>
-    tell(pod, "Killing", `Container ${name} definition changed, will be restarted`),
+  const events = changed.map(({ name }) =>
+    normalEvent(pod, "Killing", `Container ${name} definition changed, will be restarted`),
   );
-  return { writes: [...writeContainers(desk, statuses), ...told], againMs: 0 };
+  return { writes: [...writeContainers(sync, statuses), ...events], requeueAfterMs: 0 };
 }
 
-function finish(desk: KubeletDesk, containers: readonly Container[]): Decision {
-  const { view, clock, pace } = desk;
+function finish(sync: PodSync, containers: readonly Container[]): Decision {
+  const { view, clock, pace } = sync;
   const started = Math.max(
     ...containers.map(({ last }) => timeOf(textAt(last, "state", "running", "startedAt")) ?? 0),
   );
   const finishAt = clock.finishAt ?? Math.max(started, view.now - 1_000) + pace.jobRunMs;
   clock.finishAt = finishAt;
-  if (view.now < finishAt) return { writes: [], againMs: finishAt - view.now };
+  if (view.now < finishAt) return { writes: [], requeueAfterMs: finishAt - view.now };
   const statuses = containers.map((each) =>
     valueAt(each.last, "state", "terminated") === undefined
       ? terminated(each, 0, view.now)
       : (each.last ?? {}),
   );
-  return { writes: writeContainers(desk, statuses) };
+  return { writes: writeContainers(sync, statuses) };
 }
 
 function writeContainers(
-  { pod, view, hostIp }: KubeletDesk,
+  { pod, view, hostIp }: PodSync,
   containers: readonly JsonObject[],
 ): readonly Write[] {
   const initContainers = lastStatuses(containersOf(pod, "initContainers"));
@@ -253,32 +258,32 @@ const KILLED = 137;
  * ends as `Failed`.
  * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
  */
-export function stopPod(desk: KubeletDesk): Decision {
-  const { pod, view, clock } = desk;
+export function stopPod(sync: PodSync): Decision {
+  const { pod, view, clock } = sync;
   const isOver = isFinished(pod) || nodeOf(pod) === "";
-  const told = clock.stopAt === undefined && !isOver ? killing(desk) : [];
-  clock.stopAt ??= view.now + (isOver ? 0 : stopTimeMs(desk));
-  if (view.now < clock.stopAt) return { writes: told, againMs: clock.stopAt - view.now };
+  const events = clock.stopAt === undefined && !isOver ? killing(sync) : [];
+  clock.stopAt ??= view.now + (isOver ? 0 : stopTimeMs(sync));
+  if (view.now < clock.stopAt) return { writes: events, requeueAfterMs: clock.stopAt - view.now };
   const isHeld = listAt(pod, "metadata", "finalizers").length > 0;
-  if (!isHeld) return { writes: [...told, remove(pod, { gracePeriodSeconds: 0 })] };
-  return isOver ? SETTLED : { writes: [...told, ...end(desk)] };
+  if (!isHeld) return { writes: [...events, remove(pod, { gracePeriodSeconds: 0 })] };
+  return isOver ? NO_WRITES : { writes: [...events, ...end(sync)] };
 }
 
-function stopTimeMs({ pod, pace }: KubeletDesk): number {
+function stopTimeMs({ pod, pace }: PodSync): number {
   const seconds = numberAt(pod, "metadata", "deletionGracePeriodSeconds") ?? 0;
   return Math.min(pace.podStopMs, seconds * 1000);
 }
 
-function killing({ pod }: KubeletDesk): readonly Write[] {
+function killing({ pod }: PodSync): readonly Write[] {
   return containersOf(pod, "containers")
     .filter(({ last }) => last?.["started"] === true)
-    .map(({ name }) => tell(pod, "Killing", `Stopping container ${name}`));
+    .map(({ name }) => normalEvent(pod, "Killing", `Stopping container ${name}`));
 }
 
-function end(desk: KubeletDesk): readonly Write[] {
-  const { pod, view } = desk;
+function end(sync: PodSync): readonly Write[] {
+  const { pod, view } = sync;
   const containers = containersOf(pod, "containers").map((each) =>
     terminated(each, KILLED, view.now),
   );
-  return writeContainers(desk, containers);
+  return writeContainers(sync, containers);
 }

@@ -32,7 +32,7 @@ export function lastStatuses(containers: readonly Container[]): readonly JsonObj
 }
 
 /** The container statuses of a pod, from which its phase and conditions follow. */
-export interface PodFindings {
+export interface ContainerStatuses {
   readonly containers: readonly JsonObject[];
   readonly initContainers: readonly JsonObject[];
   /** Set once the pod's sandbox exists. */
@@ -45,7 +45,7 @@ export interface PodFindings {
  */
 export function podStatus(
   pod: JsonObject,
-  { containers, initContainers, podIp }: PodFindings,
+  { containers, initContainers, podIp }: ContainerStatuses,
   { now, hostIp }: { readonly now: number; readonly hostIp: string },
 ): JsonObject {
   const phase = phaseOf(pod, containers, initContainers);
@@ -71,7 +71,7 @@ export function podStatus(
   };
 }
 
-interface Seen {
+interface PodObservation {
   readonly containers: readonly JsonObject[];
   readonly initContainers: readonly JsonObject[];
   readonly phase: string;
@@ -109,12 +109,16 @@ export function isInitialized(status: JsonObject): boolean {
   return exitCodeOf(status) === 0 || valueAt(status, "state", "running") !== undefined;
 }
 
-function conditionsFor(pod: JsonObject, seen: Seen, now: number): readonly JsonObject[] {
-  const unready = namesOf(seen.containers.filter((each) => each["ready"] !== true));
-  const incomplete = namesOf(seen.initContainers.filter((each) => !isInitialized(each)));
-  const ready = readiness(seen.phase, unready);
+function conditionsFor(
+  pod: JsonObject,
+  observed: PodObservation,
+  now: number,
+): readonly JsonObject[] {
+  const unready = namesOf(observed.containers.filter((each) => each["ready"] !== true));
+  const incomplete = namesOf(observed.initContainers.filter((each) => !isInitialized(each)));
+  const ready = readiness(observed.phase, unready);
   const wanted: readonly JsonObject[] = [
-    { type: "PodReadyToStartContainers", status: seen.hasIp ? "True" : "False" },
+    { type: "PodReadyToStartContainers", status: observed.hasIp ? "True" : "False" },
     incomplete === ""
       ? { type: "Initialized", status: "True" }
       : {

@@ -15,14 +15,14 @@ import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { ENDPOINT_SLICES, ENDPOINTS, isOf, PODS, SERVICES } from "../../kinds/model/collections.ts";
 import { isHeadless } from "../../kinds/network/service-fields.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { hasLabels, isFinished, isReady, nodeOf } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
   generatedName,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledBy, selfOrController } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
@@ -49,37 +49,42 @@ export function endpointSliceController(): Controller {
   };
 }
 
-function concerns(change: Change, view: ClusterView, kept: typeof ENDPOINTS): readonly Place[] {
-  const { place, object, before } = change;
-  if (isOf(place, SERVICES)) return [place];
-  if (isOf(place, kept) && isOf(kept, ENDPOINTS)) return [{ ...place, ...SERVICES }];
-  if (isOf(place, kept)) return selfOrController(change, { collection: SERVICES, kind: "Service" });
-  if (!isOf(place, PODS)) return [];
+function concerns(
+  change: Change,
+  view: ClusterView,
+  kept: typeof ENDPOINTS,
+): readonly ObjectLocation[] {
+  const { place: location, object, before } = change;
+  if (isOf(location, SERVICES)) return [location];
+  if (isOf(location, kept) && isOf(kept, ENDPOINTS)) return [{ ...location, ...SERVICES }];
+  if (isOf(location, kept))
+    return selfOrController(change, { collection: SERVICES, kind: "Service" });
+  if (!isOf(location, PODS)) return [];
   return view
-    .list(SERVICES, place.namespace)
+    .list(SERVICES, location.namespace)
     .filter((service) => {
       const selector = objectAt(service, "spec", "selector");
       if (selector === undefined) return false;
       return hasLabels(object, selector) || (before !== undefined && hasLabels(before, selector));
     })
-    .map((service) => ({ ...SERVICES, namespace: place.namespace, name: idOf(service).name }));
+    .map((service) => ({ ...SERVICES, namespace: location.namespace, name: idOf(service).name }));
 }
 
-function decideEndpoints(place: Place, view: ClusterView): Decision {
-  const service = view.get(place);
-  const live = view.get({ ...place, ...ENDPOINTS });
+function decideEndpoints(location: ObjectLocation, view: ClusterView): Decision {
+  const service = view.get(location);
+  const live = view.get({ ...location, ...ENDPOINTS });
   if (service === undefined) {
     const isOurs = live !== undefined && labelOf(live, MANAGED_BY) === "endpoint-controller";
-    return isOurs ? { writes: [remove(live)] } : SETTLED;
+    return isOurs ? { writes: [remove(live)] } : NO_WRITES;
   }
-  if (!hasSelector(service) || isTerminating(service)) return SETTLED;
+  if (!hasSelector(service) || isTerminating(service)) return NO_WRITES;
   const wanted = endpointsOf(service, podsOfService(service, view), view.now);
-  return { writes: keep(live, wanted, ["subsets"]) };
+  return { writes: createOrUpdate(live, wanted, ["subsets"]) };
 }
 
-function decideSlices(place: Place, view: ClusterView): Decision {
-  const service = view.get(place);
-  if (service === undefined || !hasSelector(service) || isTerminating(service)) return SETTLED;
+function decideSlices(location: ObjectLocation, view: ClusterView): Decision {
+  const service = view.get(location);
+  if (service === undefined || !hasSelector(service) || isTerminating(service)) return NO_WRITES;
   const [live, ...others] = view
     .ownedBy(uidOf(service))
     .filter(
@@ -88,15 +93,18 @@ function decideSlices(place: Place, view: ClusterView): Decision {
         labelOf(each, "endpointslice.kubernetes.io/managed-by") === SLICE_MANAGER,
     );
   const pods: readonly ServicePod[] = podsOfService(service, view);
-  const name = live === undefined ? generatedName(`${place.name}-`, view) : idOf(live).name;
+  const name = live === undefined ? generatedName(`${location.name}-`, view) : idOf(live).name;
   const wanted = endpointSlice(service, pods, { name, now: view.now });
   return {
-    writes: [...keep(live, wanted, ["endpoints", "ports"]), ...others.map((each) => remove(each))],
+    writes: [
+      ...createOrUpdate(live, wanted, ["endpoints", "ports"]),
+      ...others.map((each) => remove(each)),
+    ],
   };
 }
 
 /** Creates the object, or replaces the live one if its labels or one of `fields` differ. */
-function keep(
+function createOrUpdate(
   live: JsonObject | undefined,
   wanted: JsonObject,
   fields: readonly string[],

@@ -6,10 +6,10 @@ import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
-import { tell, writeStatus } from "../runtime/writes.ts";
+import { normalEvent, writeStatus } from "../runtime/writes.ts";
 
 /**
  * Gives LoadBalancer Services an address, and removes it when their type changes. The address is
@@ -20,11 +20,11 @@ export function serviceController(pace: Pace): Controller {
   return {
     name: "service-controller",
     userAgent: "kube-controller-manager",
-    concerns: ({ place }) => (isOf(place, SERVICES) ? [place] : []),
-    decide: (place, view) => {
-      const service = view.get(place);
+    concerns: ({ place: location }) => (isOf(location, SERVICES) ? [location] : []),
+    decide: (location, view) => {
+      const service = view.get(location);
       return service === undefined || isTerminating(service)
-        ? SETTLED
+        ? NO_WRITES
         : decide(service, view, pace);
     },
   };
@@ -34,22 +34,24 @@ function decide(service: JsonObject, view: ClusterView, pace: Pace): Decision {
   const hasAddress = addressesOf(service).length > 0;
   const status = objectAt(service, "status") ?? {};
   if (textAt(service, "spec", "type") !== "LoadBalancer") {
-    return hasAddress ? { writes: writeStatus(service, { ...status, loadBalancer: {} }) } : SETTLED;
+    return hasAddress
+      ? { writes: writeStatus(service, { ...status, loadBalancer: {} }) }
+      : NO_WRITES;
   }
-  if (hasAddress) return SETTLED;
+  if (hasAddress) return NO_WRITES;
   const created = timeOf(textAt(service, "metadata", "creationTimestamp")) ?? view.now;
   const wait = created + pace.provisionMs - view.now;
   if (wait > 0) {
     return {
-      writes: [tell(service, "EnsuringLoadBalancer", "Ensuring load balancer")],
-      againMs: wait,
+      writes: [normalEvent(service, "EnsuringLoadBalancer", "Ensuring load balancer")],
+      requeueAfterMs: wait,
     };
   }
   const ingress = [{ ip: freeAddress(view), ipMode: "VIP" }];
   return {
     writes: [
       ...writeStatus(service, { ...status, loadBalancer: { ingress } }),
-      tell(service, "EnsuredLoadBalancer", "Ensured load balancer"),
+      normalEvent(service, "EnsuredLoadBalancer", "Ensured load balancer"),
     ],
   };
 }

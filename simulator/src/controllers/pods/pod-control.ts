@@ -15,7 +15,7 @@ import {
   ownersOf,
   type UncontrolledKind,
 } from "../runtime/ownership.ts";
-import { create, mergePatch, remove, tell, type Write } from "../runtime/writes.ts";
+import { create, mergePatch, normalEvent, remove, type Write } from "../runtime/writes.ts";
 
 /** The metadata that a pod gets in addition to its template's. */
 interface PodExtras {
@@ -41,8 +41,8 @@ export function podFromTemplate(
       name: extras.name,
       generateName: extras.generateName,
       namespace: idOf(owner).namespace,
-      labels: someOf(labels),
-      annotations: someOf(annotations),
+      labels: omitEmpty(labels),
+      annotations: omitEmpty(annotations),
       finalizers: finalizers.length === 0 ? undefined : finalizers,
       ownerReferences: [controlledBy(owner)],
     }),
@@ -51,13 +51,13 @@ export function podFromTemplate(
 }
 
 /** The object, unless it is empty. */
-export function someOf(object: JsonObject): JsonObject | undefined {
+export function omitEmpty(object: JsonObject): JsonObject | undefined {
   return Object.keys(object).length === 0 ? undefined : object;
 }
 
 /** Deletes a pod, and records the Event on its owner. */
 export function deletePod(owner: JsonObject, pod: JsonObject): readonly Write[] {
-  return [remove(pod), tell(owner, "SuccessfulDelete", `Deleted pod: ${idOf(pod).name}`)];
+  return [remove(pod), normalEvent(owner, "SuccessfulDelete", `Deleted pod: ${idOf(pod).name}`)];
 }
 
 /** Creates a pod with a generated name from the owner's template, and records the Event. */
@@ -73,7 +73,7 @@ export function createPod(
     generateName,
     finalizers,
   });
-  return [create(pod), tell(owner, "SuccessfulCreate", `Created pod: ${name}`)];
+  return [create(pod), normalEvent(owner, "SuccessfulCreate", `Created pod: ${name}`)];
 }
 
 /**

@@ -41,11 +41,11 @@ export function untilAvailable(
   pods: readonly JsonObject[],
   minReadySeconds: number,
   now: number,
-): { readonly againMs?: number } {
+): { readonly requeueAfterMs?: number } {
   const waits = pods
     .map((pod) => (availableAt(pod, minReadySeconds) ?? 0) - now)
     .filter((wait) => wait > 0);
-  return waits.length === 0 ? {} : { againMs: Math.min(...waits) };
+  return waits.length === 0 ? {} : { requeueAfterMs: Math.min(...waits) };
 }
 
 export function restartsOf(pod: JsonObject): number {

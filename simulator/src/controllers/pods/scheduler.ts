@@ -10,16 +10,16 @@ import { generationOf, idOf, isTerminating } from "../../../../src/core/object/l
 import { conditionOf, conditionsOf, setCondition } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
-import { isOf, NODES, PODS, placeIn, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
+import { isOf, locationIn, NODES, PODS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
-import { tell, warn, writeStatus } from "../runtime/writes.ts";
+import { normalEvent, warningEvent, writeStatus } from "../runtime/writes.ts";
 import { claimNamesOf, hasLabels, isFinished, nodeOf } from "./pod-facts.ts";
 
 /**
@@ -31,26 +31,28 @@ export function scheduler(): Controller {
 }
 
 /** A changed node or claim, or a deleted pod, requeues the unscheduled pods. */
-function concerns(change: Change, view: ClusterView): readonly Place[] {
-  const { place, kind } = change;
-  if (isOf(place, PODS) && kind !== "deleted") return isWaiting(change.object) ? [place] : [];
-  if (![PODS, NODES, VOLUME_CLAIMS].some((each) => isOf(place, each))) return [];
+function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  const { place: location, kind } = change;
+  if (isOf(location, PODS) && kind !== "deleted") return isWaiting(change.object) ? [location] : [];
+  if (![PODS, NODES, VOLUME_CLAIMS].some((each) => isOf(location, each))) return [];
   return view
-    .list(PODS, isOf(place, VOLUME_CLAIMS) ? place.namespace : "")
+    .list(PODS, isOf(location, VOLUME_CLAIMS) ? location.namespace : "")
     .filter(isWaiting)
-    .map((pod) => placeIn(PODS, pod));
+    .map((pod) => locationIn(PODS, pod));
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const pod = view.get(place);
-  if (pod === undefined || !isWaiting(pod)) return SETTLED;
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const pod = view.get(location);
+  if (pod === undefined || !isWaiting(pod)) return NO_WRITES;
   const found = findNode(pod, view);
   if (found.kind === "node") {
-    const text = `Successfully assigned ${place.namespace}/${place.name} to ${found.name}`;
-    return { writes: [{ kind: "bind", pod, node: found.name }, tell(pod, "Scheduled", text)] };
+    const text = `Successfully assigned ${location.namespace}/${location.name} to ${found.name}`;
+    return {
+      writes: [{ kind: "bind", pod, node: found.name }, normalEvent(pod, "Scheduled", text)],
+    };
   }
   const condition = conditionOf(pod, "PodScheduled");
-  if (textAt(condition, "message") === found.message) return SETTLED;
+  if (textAt(condition, "message") === found.message) return NO_WRITES;
   const next = definedOnly({
     type: "PodScheduled",
     observedGeneration: generationOf(pod),
@@ -66,7 +68,7 @@ function decide(place: Place, view: ClusterView): Decision {
         ...objectAt(pod, "status"),
         conditions: setCondition(conditionsOf(pod), next),
       }),
-      warn(pod, "FailedScheduling", found.message),
+      warningEvent(pod, "FailedScheduling", found.message),
     ],
   };
 }
@@ -91,15 +93,15 @@ function findNode(pod: JsonObject, view: ClusterView): FoundNode {
   const nodes = view.list(NODES);
   if (nodes.length === 0) return none("no nodes available to schedule pods");
   const start = `0/${nodes.length} nodes are available:`;
-  const volumes = volumeTrouble(pod, view);
+  const volumes = volumeFailure(pod, view);
   if (volumes !== undefined) return none(`${start} ${volumes}.`);
-  const troubles = new Map<string, number>();
+  const failures = new Map<string, number>();
   for (const node of nodes) {
-    const trouble = nodeTrouble(pod, node, view);
-    if (trouble === undefined) return { kind: "node", name: idOf(node).name };
-    troubles.set(trouble, (troubles.get(trouble) ?? 0) + 1);
+    const failure = nodeFailure(pod, node, view);
+    if (failure === undefined) return { kind: "node", name: idOf(node).name };
+    failures.set(failure, (failures.get(failure) ?? 0) + 1);
   }
-  const counted = [...troubles].map(([trouble, count]) => `${count} ${trouble}`).toSorted();
+  const counted = [...failures].map(([failure, count]) => `${count} ${failure}`).toSorted();
   const preemption = `preemption: 0/${nodes.length} nodes are available: ${nodes.length} Preemption is not helpful for scheduling.`;
   return none(`${start} ${counted.join(", ")}. ${preemption}`);
 }
@@ -108,7 +110,7 @@ function none(message: string): FoundNode {
   return { kind: "none", message };
 }
 
-function volumeTrouble(pod: JsonObject, view: ClusterView): string | undefined {
+function volumeFailure(pod: JsonObject, view: ClusterView): string | undefined {
   const { namespace } = idOf(pod);
   for (const name of claimNamesOf(pod)) {
     const claim = view.get({ ...VOLUME_CLAIMS, namespace, name });
@@ -120,7 +122,7 @@ function volumeTrouble(pod: JsonObject, view: ClusterView): string | undefined {
   return undefined;
 }
 
-function nodeTrouble(pod: JsonObject, node: JsonObject, view: ClusterView): string | undefined {
+function nodeFailure(pod: JsonObject, node: JsonObject, view: ClusterView): string | undefined {
   if (!matchesNode(pod, node)) return "node(s) didn't match Pod's node affinity/selector";
   if (valueAt(node, "spec", "unschedulable") === true && !toleratesUnschedulable(pod)) {
     return "node(s) were unschedulable";
@@ -128,9 +130,11 @@ function nodeTrouble(pod: JsonObject, node: JsonObject, view: ClusterView): stri
   const taint = listAt(node, "spec", "taints").find((each) => !isTolerated(each, pod));
   if (taint !== undefined) return `node(s) had untolerated taint {${taintText(taint)}}`;
   const { name } = idOf(node);
-  const room = Number(textAt(node, "status", "allocatable", "pods")?.replace(/k$/, "000") ?? 110);
+  const capacity = Number(
+    textAt(node, "status", "allocatable", "pods")?.replace(/k$/, "000") ?? 110,
+  );
   const used = view.list(PODS).filter((each) => nodeOf(each) === name && !isFinished(each));
-  return used.length < room ? undefined : "Too many pods";
+  return used.length < capacity ? undefined : "Too many pods";
 }
 
 /** Whether a node satisfies the pod's node selector and required node affinity. */

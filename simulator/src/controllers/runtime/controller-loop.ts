@@ -1,6 +1,6 @@
 import { StatusError } from "../../base/status-error.ts";
-import { placeIn } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import { locationIn } from "../../kinds/model/collections.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import type { ClusterView, Controller } from "./controller.ts";
 import { type EventRecorder, openEventRecorder } from "./event-recorder.ts";
 import { type OwnerIndex, objectsOf, openOwnerIndex } from "./ownership.ts";
@@ -14,11 +14,11 @@ interface ControllerRun {
   readonly timers: Timers;
   readonly controllers: readonly Controller[];
   /** Called when a controller throws. The task is retried later. */
-  readonly onDefect: (error: unknown) => void;
+  readonly onInternalError: (error: unknown) => void;
 }
 
 /** The state that all tasks share. */
-interface Workplace extends ControllerRun {
+interface LoopContext extends ControllerRun {
   readonly index: OwnerIndex;
   readonly queue: WorkQueue;
   readonly events: EventRecorder;
@@ -29,11 +29,11 @@ const TASKS_PER_TURN = 50;
 
 /** Reconciles every object once, and then each object that a change affects, until stopped. */
 export function runControllers(run: ControllerRun): { stop(): void } {
-  const { store } = run.api.world;
+  const { store } = run.api.context;
   const index = openOwnerIndex(store);
   let cancelTurn: (() => void) | undefined;
   const queue = openWorkQueue(run.timers, wake);
-  const workplace: Workplace = { ...run, index, queue, events: openEventRecorder(run.api) };
+  const loop: LoopContext = { ...run, index, queue, events: openEventRecorder(run.api) };
 
   function wake(): void {
     cancelTurn ??= run.timers.after(0, takeTurn);
@@ -42,17 +42,17 @@ export function runControllers(run: ControllerRun): { stop(): void } {
     for (let done = 0; done < TASKS_PER_TURN; done += 1) {
       const task = queue.take();
       if (task === undefined) break;
-      runTask(task, workplace);
+      runTask(task, loop);
     }
     cancelTurn = undefined;
     if (queue.size > 0) wake();
   }
 
-  const unfollow = store.follow((change) => spread(change, workplace));
-  lookAtAll(workplace);
+  const unwatch = store.watch((change) => enqueueAffected(change, loop));
+  enqueueAll(loop);
   return {
     stop: () => {
-      unfollow();
+      unwatch();
       index.stop();
       cancelTurn?.();
       queue.stop();
@@ -60,52 +60,56 @@ export function runControllers(run: ControllerRun): { stop(): void } {
   };
 }
 
-function lookAtAll(workplace: Workplace): void {
-  const { store, catalogue } = workplace.api.world;
-  const there = objectsOf(store, catalogue.resources());
-  for (const { object } of there) workplace.index.add(object);
-  for (const { collection, object } of there) {
-    const place = placeIn(collection, object);
-    spread({ kind: "added", place, object, before: undefined, revision: 0 }, workplace);
+function enqueueAll(loop: LoopContext): void {
+  const { store, catalogue } = loop.api.context;
+  const existing = objectsOf(store, catalogue.resources());
+  for (const { object } of existing) loop.index.add(object);
+  for (const { collection, object } of existing) {
+    const location = locationIn(collection, object);
+    enqueueAffected(
+      { kind: "added", place: location, object, before: undefined, revision: 0 },
+      loop,
+    );
   }
 }
 
 /**
  * Queues the objects that a change affects. It runs inside the store's write, so it must not throw.
  */
-function spread(change: Change, workplace: Workplace): void {
-  const view = viewOf(workplace);
-  for (const [controller, { concerns }] of workplace.controllers.entries()) {
+function enqueueAffected(change: Change, loop: LoopContext): void {
+  const view = viewOf(loop);
+  for (const [controller, { concerns }] of loop.controllers.entries()) {
     try {
-      for (const place of concerns(change, view)) workplace.queue.add({ controller, place });
+      for (const location of concerns(change, view))
+        loop.queue.add({ controller, place: location });
     } catch (error) {
-      workplace.onDefect(error);
+      loop.onInternalError(error);
     }
   }
 }
 
-function runTask(task: Task, workplace: Workplace): void {
-  const controller = workplace.controllers[task.controller];
+function runTask(task: Task, loop: LoopContext): void {
+  const controller = loop.controllers[task.controller];
   if (controller === undefined) return;
   try {
-    const decision = controller.decide(task.place, viewOf(workplace));
-    const refusal = carryOut(decision.writes, controller, workplace);
-    if (refusal === undefined) {
-      workplace.queue.succeeded(task);
-      if (decision.againMs !== undefined) workplace.queue.addLater(task, decision.againMs);
+    const decision = controller.decide(task.place, viewOf(loop));
+    const error = executeWrites(decision.writes, controller, loop);
+    if (error === undefined) {
+      loop.queue.succeeded(task);
+      if (decision.requeueAfterMs !== undefined) loop.queue.addLater(task, decision.requeueAfterMs);
       return;
     }
-    if (isOwnFault(refusal)) workplace.onDefect(refusal);
-    const report = controller.reportRefusal?.(task.place, viewOf(workplace), refusal) ?? [];
-    carryOut(report, controller, workplace);
+    if (isInvalidRequest(error)) loop.onInternalError(error);
+    const report = controller.reportError?.(task.place, viewOf(loop), error) ?? [];
+    executeWrites(report, controller, loop);
   } catch (error) {
-    workplace.onDefect(error);
+    loop.onInternalError(error);
   }
-  workplace.queue.addAfterFailure(task);
+  loop.queue.addAfterFailure(task);
 }
 
 /** Whether the request itself was invalid, which means that the controller has a bug. */
-function isOwnFault({ code }: StatusError): boolean {
+function isInvalidRequest({ code }: StatusError): boolean {
   return [400, 405, 415, 422].includes(code);
 }
 
@@ -113,10 +117,10 @@ function isOwnFault({ code }: StatusError): boolean {
  * Executes writes in order, and stops at the first API error.
  * @returns That error, if any.
  */
-function carryOut(
+function executeWrites(
   writes: readonly Write[],
   controller: Controller,
-  { api, events }: Workplace,
+  { api, events }: LoopContext,
 ): StatusError | undefined {
   try {
     for (const write of writes) {
@@ -136,11 +140,11 @@ function carryOut(
   }
 }
 
-function viewOf({ api, index, timers }: Workplace): ClusterView {
-  const { store, catalogue, randomText } = api.world;
+function viewOf({ api, index, timers }: LoopContext): ClusterView {
+  const { store, catalogue, randomText } = api.context;
   return {
     now: timers.now(),
-    get: (place) => store.get(place),
+    get: (location) => store.get(location),
     list: (collection, namespace) => store.list(collection, namespace).items,
     ownedBy: (uid) => index.ownedBy(uid),
     uncontrolled: (kind, namespace) => index.uncontrolled(kind, namespace),
@@ -154,7 +158,7 @@ function viewOf({ api, index, timers }: Workplace): ClusterView {
 interface Task {
   /** Index of the controller. */
   readonly controller: number;
-  readonly place: Place;
+  readonly place: ObjectLocation;
 }
 
 /** A FIFO queue without duplicates. Its size is at most objects times controllers. */
@@ -240,6 +244,6 @@ function openRunCounter(timers: Timers): { count(key: string): number } {
   };
 }
 
-function keyOf({ controller, place }: Task): string {
-  return `${controller} ${place.group}/${place.plural}/${place.namespace}/${place.name}`;
+function keyOf({ controller, place: location }: Task): string {
+  return `${controller} ${location.group}/${location.plural}/${location.namespace}/${location.name}`;
 }

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
-import type { Change, Collection, Place } from "../../store/object-store.ts";
+import type { Change, Collection, ObjectLocation } from "../../store/object-store.ts";
 import type { UncontrolledKind } from "./ownership.ts";
 import type { Write } from "./writes.ts";
 
@@ -9,7 +9,7 @@ import type { Write } from "./writes.ts";
 export interface ClusterView {
   /** Epoch milliseconds. */
   readonly now: number;
-  get(place: Place): JsonObject | undefined;
+  get(location: ObjectLocation): JsonObject | undefined;
   /** Sorted by namespace and name. The default is all namespaces. */
   list(collection: Collection, namespace?: string): readonly JsonObject[];
   /** The objects of any kind with an owner reference to this uid. */
@@ -29,10 +29,10 @@ export interface Decision {
   /** Executed in order, until one fails. */
   readonly writes: readonly Write[];
   /** Requeues the object after this delay, even if nothing changes. */
-  readonly againMs?: number;
+  readonly requeueAfterMs?: number;
 }
 
-export const SETTLED: Decision = { writes: [] };
+export const NO_WRITES: Decision = { writes: [] };
 
 /**
  * Reconciles the objects of one kind. It is level-triggered: `concerns` maps a change to the
@@ -45,14 +45,14 @@ export interface Controller {
   /** The field manager of its writes, which matches the real controller's. */
   readonly userAgent: string;
   /** The objects to reconcile after a change to any object. */
-  readonly concerns: (change: Change, view: ClusterView) => readonly Place[];
+  readonly concerns: (change: Change, view: ClusterView) => readonly ObjectLocation[];
   /** It has no side effects, except on the controller's own timing state. */
-  readonly decide: (place: Place, view: ClusterView) => Decision;
+  readonly decide: (location: ObjectLocation, view: ClusterView) => Decision;
   /** The writes that report a failed write of the last decision. The task is retried regardless. */
-  readonly reportRefusal?: (
-    place: Place,
+  readonly reportError?: (
+    location: ObjectLocation,
     view: ClusterView,
-    refusal: StatusError,
+    error: StatusError,
   ) => readonly Write[];
 }
 

@@ -3,8 +3,8 @@ import { idOf, resourceVersionOf, uidOf } from "../../../../src/core/object/live
 import { definedOnly } from "../../base/fields.ts";
 import { StatusError } from "../../base/status-error.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
-import { EVENTS, placeIn } from "../../kinds/model/collections.ts";
-import type { Place } from "../../store/object-store.ts";
+import { EVENTS, locationIn } from "../../kinds/model/collections.ts";
+import type { ObjectLocation } from "../../store/object-store.ts";
 import { type Api, executeWrite, type ObjectWrite } from "./write-executor.ts";
 import type { EventText } from "./writes.ts";
 
@@ -31,39 +31,39 @@ const SWEEP_EVERY = 50;
 
 /** Records, deduplicates and expires Events. The deduplication state does not survive a restart. */
 export function openEventRecorder(api: Api): EventRecorder {
-  const known = new Map<string, Place>();
-  let told = 0;
+  const known = new Map<string, ObjectLocation>();
+  let recordedCount = 0;
   return {
     record: (about, event, source) => {
       const key = [uidOf(about), source.component, event.type, event.reason, event.message];
-      const place = known.get(key.join("\n"));
-      const live = place === undefined ? undefined : api.world.store.get(place);
-      const now = api.world.now();
+      const location = known.get(key.join("\n"));
+      const live = location === undefined ? undefined : api.context.store.get(location);
+      const now = api.context.now();
       const object =
         live === undefined
-          ? newEvent({ about, event, source }, { now, sequence: told })
+          ? newEvent({ about, event, source }, { now, sequence: recordedCount })
           : { ...live, count: (numberAt(live, "count") ?? 1) + 1, lastTimestamp: timeText(now) };
       const write: ObjectWrite =
         live === undefined
           ? { kind: "create", object }
           : { kind: "update", object, subresource: "" };
       if (attempt(write, source.userAgent, api)) {
-        known.set(key.join("\n"), placeIn(EVENTS, object));
+        known.set(key.join("\n"), locationIn(EVENTS, object));
       }
-      told += 1;
-      if (told % SWEEP_EVERY === 0) sweep(known, api);
+      recordedCount += 1;
+      if (recordedCount % SWEEP_EVERY === 0) sweep(known, api);
     },
   };
 }
 
-interface Telling {
+interface EventInput {
   readonly about: JsonObject;
   readonly event: EventText;
   readonly source: EventSource;
 }
 
 function newEvent(
-  { about, event, source }: Telling,
+  { about, event, source }: EventInput,
   { now, sequence }: { readonly now: number; readonly sequence: number },
 ): JsonObject {
   const id = idOf(about);
@@ -105,19 +105,19 @@ function attempt(write: ObjectWrite, userAgent: string, api: Api): boolean {
   }
 }
 
-function sweep(known: Map<string, Place>, api: Api): void {
-  const events = api.world.store
+function sweep(known: Map<string, ObjectLocation>, api: Api): void {
+  const events = api.context.store
     .list(EVENTS)
     .items.map((object) => ({ object, at: timeOf(lastTimeOf(object)) ?? 0 }))
     .toSorted((a, b) => a.at - b.at);
-  const expiry = api.world.now() - KEPT_MS;
+  const expiry = api.context.now() - KEPT_MS;
   const excess = events.length - KEPT_MAX;
   for (const [index, { object, at }] of events.entries()) {
     if (index >= excess && at >= expiry) break;
     attempt({ kind: "delete", of: object, options: {} }, "kube-apiserver", api);
   }
-  for (const [key, place] of known) {
-    if (api.world.store.get(place) === undefined) known.delete(key);
+  for (const [key, location] of known) {
+    if (api.context.store.get(location) === undefined) known.delete(key);
   }
 }
 

@@ -9,7 +9,7 @@ import {
 import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
 import { groupOf } from "../../../../src/core/object/object-id.ts";
 import { isOf } from "../../kinds/model/collections.ts";
-import type { Change, Collection, ObjectStore, Place } from "../../store/object-store.ts";
+import type { Change, Collection, ObjectLocation, ObjectStore } from "../../store/object-store.ts";
 import type { ClusterView } from "./controller.ts";
 
 /** The controller owner reference to `owner`. */
@@ -46,19 +46,19 @@ interface OwnerKind {
  * Maps a change to objects of one kind: the changed object itself, or its current and previous
  * controller.
  */
-export function selfOrController(change: Change, owner: OwnerKind): readonly Place[] {
+export function selfOrController(change: Change, owner: OwnerKind): readonly ObjectLocation[] {
   if (isOf(change.place, owner.collection)) return [change.place];
-  const now = controllerPlace(change.object, change, owner);
-  const before = controllerPlace(change.before, change, owner);
+  const now = controllerLocation(change.object, change, owner);
+  const before = controllerLocation(change.before, change, owner);
   if (now === undefined || before === undefined) return [now ?? before ?? []].flat();
   return now.name === before.name ? [now] : [before, now];
 }
 
-function controllerPlace(
+function controllerLocation(
   object: JsonObject | undefined,
   change: Change,
   { collection, kind }: OwnerKind,
-): Place | undefined {
+): ObjectLocation | undefined {
   const reference = controllerOf(object);
   if (textAt(reference, "kind") !== kind) return undefined;
   if (groupOf(textAt(reference, "apiVersion") ?? "") !== collection.group) return undefined;
@@ -101,7 +101,7 @@ export function openOwnerIndex(store: ObjectStore): OwnerIndex {
       objects.set(key, found.set(uidOf(object), object));
     }
   }
-  const stop = store.follow((change) => {
+  const stop = store.watch((change) => {
     if (change.before !== undefined) remove(objects, change.before);
     if (change.kind !== "deleted") add(change.object);
   });

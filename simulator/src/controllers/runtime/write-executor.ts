@@ -4,19 +4,19 @@ import { groupOf } from "../../../../src/core/object/object-id.ts";
 import { noSuchResource } from "../../base/status-error.ts";
 import {
   type Catalogue,
+  type ClusterContext,
   type Resource,
   typeMetaOf,
-  type World,
 } from "../../kinds/model/resource.ts";
-import type { ObjectAnswer, ObjectCall } from "../../requests/call/object-call.ts";
+import type { CallResult, ObjectCall } from "../../requests/call/object-call.ts";
 import { MERGE_PATCH } from "../../requests/call/patch-types.ts";
 import type { Write } from "./writes.ts";
 
-type AnswerCall = (call: ObjectCall, world: World) => ObjectAnswer;
+type AnswerCall = (call: ObjectCall, context: ClusterContext) => CallResult;
 
 /** The in-process API that handles the controllers' writes. */
 export interface Api {
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly answer: AnswerCall;
 }
 
@@ -33,7 +33,7 @@ type Request = Pick<ObjectCall, "verb" | "name" | "subresource" | "contentType" 
 export function executeWrite(write: ObjectWrite, userAgent: string, api: Api): JsonObject {
   const target = targetOf(write);
   const { namespace } = idOf(target);
-  const resource = resourceOf(api.world.catalogue, typeMetaOf(target));
+  const resource = resourceOf(api.context.catalogue, typeMetaOf(target));
   if (resource === undefined) {
     throw noSuchResource();
   }
@@ -44,7 +44,7 @@ export function executeWrite(write: ObjectWrite, userAgent: string, api: Api): J
     query: new URLSearchParams(),
     userAgent,
   };
-  return api.answer(call, api.world).body;
+  return api.answer(call, api.context).body;
 }
 
 function targetOf(write: ObjectWrite): JsonObject {

@@ -64,16 +64,16 @@ export function remove(of: JsonObject, options: JsonObject = {}): Write {
   return { kind: "delete", of, options };
 }
 
-export function tell(about: JsonObject, reason: string, message: string): Write {
+export function normalEvent(about: JsonObject, reason: string, message: string): Write {
   return eventWrite(about, { type: "Normal", reason, message });
 }
 
-export function warn(about: JsonObject, reason: string, message: string): Write {
+export function warningEvent(about: JsonObject, reason: string, message: string): Write {
   return eventWrite(about, { type: "Warning", reason, message });
 }
 
 /** Omits a zero count, like Go's `omitempty`. */
-export function orNone(count: number): number | undefined {
+export function omitZero(count: number): number | undefined {
   return count === 0 ? undefined : count;
 }
 

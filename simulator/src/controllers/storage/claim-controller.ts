@@ -9,29 +9,29 @@ import { definedOnly } from "../../base/fields.ts";
 import { timeOf } from "../../base/time-text.ts";
 import {
   isOf,
+  locationIn,
   PODS,
-  placeIn,
   STORAGE_CLASSES,
   VOLUME_CLAIMS,
   VOLUMES,
 } from "../../kinds/model/collections.ts";
 import { quantityNanos } from "../../kinds/model/quantity.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { claimNamesOf, isFinished } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
 import {
   create,
   finalizersWithout,
   mergePatch,
-  tell,
+  normalEvent,
   type Write,
-  warn,
+  warningEvent,
   writeStatus,
 } from "../runtime/writes.ts";
 
@@ -47,35 +47,35 @@ export function claimController(pace: Pace): Controller {
     name: "persistentvolume-controller",
     userAgent: "kube-controller-manager",
     concerns,
-    decide: (place, view) => {
-      const claim = view.get(place);
-      if (claim === undefined) return SETTLED;
-      if (isTerminating(claim)) return { writes: letGo(claim, view) };
-      if (textAt(claim, "status", "phase") === "Bound") return SETTLED;
+    decide: (location, view) => {
+      const claim = view.get(location);
+      if (claim === undefined) return NO_WRITES;
+      if (isTerminating(claim)) return { writes: removeProtection(claim, view) };
+      if (textAt(claim, "status", "phase") === "Bound") return NO_WRITES;
       return bind(claim, view, pace);
     },
   };
 }
 
-function concerns(change: Change, view: ClusterView): readonly Place[] {
-  const { place, object } = change;
-  if (isOf(place, VOLUME_CLAIMS)) return [place];
-  if (isOf(place, PODS)) {
+function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  const { place: location, object } = change;
+  if (isOf(location, VOLUME_CLAIMS)) return [location];
+  if (isOf(location, PODS)) {
     return claimNamesOf(object).map((name) => ({
       ...VOLUME_CLAIMS,
-      namespace: place.namespace,
+      namespace: location.namespace,
       name,
     }));
   }
-  if (!isOf(place, VOLUMES) && !isOf(place, STORAGE_CLASSES)) return [];
+  if (!isOf(location, VOLUMES) && !isOf(location, STORAGE_CLASSES)) return [];
   return view
     .list(VOLUME_CLAIMS)
     .filter((each) => textAt(each, "status", "phase") !== "Bound")
-    .map((each) => placeIn(VOLUME_CLAIMS, each));
+    .map((each) => locationIn(VOLUME_CLAIMS, each));
 }
 
 /** Removes the finalizer of a terminating claim once no pod uses it. */
-function letGo(claim: JsonObject, view: ClusterView): readonly Write[] {
+function removeProtection(claim: JsonObject, view: ClusterView): readonly Write[] {
   const finalizers = listAt(claim, "metadata", "finalizers");
   if (!finalizers.includes(PROTECTION) || isUsed(claim, view)) return [];
   return [mergePatch(claim, { metadata: { finalizers: finalizersWithout(claim, PROTECTION) } })];
@@ -98,7 +98,7 @@ function bind(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
   }
   const volume = findVolume(claim, className ?? "", view.list(VOLUMES));
   if (volume !== undefined) return { writes: bindTo(claim, volume) };
-  if (textAt(claim, "spec", "volumeName") !== undefined) return SETTLED;
+  if (textAt(claim, "spec", "volumeName") !== undefined) return NO_WRITES;
   return provision(claim, view, pace);
 }
 
@@ -106,24 +106,24 @@ function provision(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
   const name = classOf(claim) ?? "";
   if (name === "") {
     const text = "no persistent volumes available for this claim and no storage class is set";
-    return { writes: [tell(claim, "FailedBinding", text)] };
+    return { writes: [normalEvent(claim, "FailedBinding", text)] };
   }
   const storageClass = view.get({ ...STORAGE_CLASSES, namespace: "", name });
   if (storageClass === undefined) {
     const text = `storageclass.storage.k8s.io "${name}" not found`;
-    return { writes: [warn(claim, "ProvisioningFailed", text)] };
+    return { writes: [warningEvent(claim, "ProvisioningFailed", text)] };
   }
   const waits = textAt(storageClass, "volumeBindingMode") === "WaitForFirstConsumer";
   if (waits && !isUsed(claim, view)) {
     const text = "waiting for first consumer to be created before binding";
-    return { writes: [tell(claim, "WaitForFirstConsumer", text)] };
+    return { writes: [normalEvent(claim, "WaitForFirstConsumer", text)] };
   }
   const created = timeOf(textAt(claim, "metadata", "creationTimestamp")) ?? view.now;
   const wait = created + pace.provisionMs - view.now;
-  if (wait > 0) return { writes: [], againMs: wait };
+  if (wait > 0) return { writes: [], requeueAfterMs: wait };
   const volume = newVolume(claim, storageClass);
   const text = `Successfully provisioned volume ${idOf(volume).name}`;
-  return { writes: [create(volume), tell(claim, "ProvisioningSucceeded", text)] };
+  return { writes: [create(volume), normalEvent(claim, "ProvisioningSucceeded", text)] };
 }
 
 /**

@@ -2,12 +2,12 @@ import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/
 import { isTerminating, uidOf } from "../../../../src/core/object/live-object.ts";
 import { timeText } from "../../base/time-text.ts";
 import { isOf, VOLUME_CLAIMS, VOLUMES } from "../../kinds/model/collections.ts";
-import type { Change, Place } from "../../store/object-store.ts";
+import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  SETTLED,
+  NO_WRITES,
 } from "../runtime/controller.ts";
 import { finalizersWithout, mergePatch, remove, writeStatus } from "../runtime/writes.ts";
 
@@ -26,19 +26,19 @@ export function volumeController(): Controller {
   };
 }
 
-function concerns({ place, object }: Change): readonly Place[] {
-  if (isOf(place, VOLUMES)) return [place];
-  const name = isOf(place, VOLUME_CLAIMS) ? textAt(object, "spec", "volumeName") : undefined;
+function concerns({ place: location, object }: Change): readonly ObjectLocation[] {
+  if (isOf(location, VOLUMES)) return [location];
+  const name = isOf(location, VOLUME_CLAIMS) ? textAt(object, "spec", "volumeName") : undefined;
   return name === undefined ? [] : [{ ...VOLUMES, namespace: "", name }];
 }
 
-function decide(place: Place, view: ClusterView): Decision {
-  const volume = view.get(place);
-  if (volume === undefined) return SETTLED;
+function decide(location: ObjectLocation, view: ClusterView): Decision {
+  const volume = view.get(location);
+  if (volume === undefined) return NO_WRITES;
   const phase = phaseOf(volume, view);
   if (isTerminating(volume)) {
     const finalizers = listAt(volume, "metadata", "finalizers");
-    if (phase === "Bound" || !finalizers.includes(PROTECTION)) return SETTLED;
+    if (phase === "Bound" || !finalizers.includes(PROTECTION)) return NO_WRITES;
     const next = finalizersWithout(volume, PROTECTION);
     return { writes: [mergePatch(volume, { metadata: { finalizers: next } })] };
   }
@@ -52,7 +52,7 @@ function decide(place: Place, view: ClusterView): Decision {
     };
   }
   const policy = textAt(volume, "spec", "persistentVolumeReclaimPolicy");
-  return phase === "Released" && policy === "Delete" ? { writes: [remove(volume)] } : SETTLED;
+  return phase === "Released" && policy === "Delete" ? { writes: [remove(volume)] } : NO_WRITES;
 }
 
 function phaseOf(volume: JsonObject, view: ClusterView): string {

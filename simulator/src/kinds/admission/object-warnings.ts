@@ -48,10 +48,13 @@ export function warningsOf(kind: string): Warn {
 function templateWarnings(
   next: JsonObject,
   live: JsonObject | undefined,
-  place: readonly string[],
+  templatePath: readonly string[],
 ): readonly string[] {
   if (live !== undefined && isJsonEqual(next["spec"], live["spec"])) return [];
-  return podWarnings(objectAt(next, ...place, "spec") ?? {}, `${place.join(".")}.spec`);
+  return podWarnings(
+    objectAt(next, ...templatePath, "spec") ?? {},
+    `${templatePath.join(".")}.spec`,
+  );
 }
 
 function namedWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
@@ -108,11 +111,11 @@ function jobWarnings(next: JsonObject, live: JsonObject | undefined): readonly s
 
 /** The name of a workload becomes part of the names of its pods. */
 function nameWarnings(object: JsonObject, use = "Pod names and hostnames"): readonly string[] {
-  const faults = labelName(textAt(object, "metadata", "name") ?? "");
-  return faults.length === 0
+  const errors = labelName(textAt(object, "metadata", "name") ?? "");
+  return errors.length === 0
     ? []
     : [
-        `metadata.name: this is used in ${use}, which can result in surprising behavior; a DNS label is recommended: [${faults.join(" ")}]`,
+        `metadata.name: this is used in ${use}, which can result in surprising behavior; a DNS label is recommended: [${errors.join(" ")}]`,
       ];
 }
 
@@ -161,17 +164,17 @@ function volumeWarnings(next: JsonObject): readonly string[] {
 }
 
 function claimWarnings(next: JsonObject): readonly string[] {
-  const asked = textAt(next, "spec", "resources", "requests", "storage");
+  const requested = textAt(next, "spec", "resources", "requests", "storage");
   return [
     ...(textAt(next, "metadata", "annotations", OLD_CLASS) === undefined
       ? []
       : [
           `metadata.annotations[${OLD_CLASS}]: deprecated since v1.8; use "storageClassName" attribute instead`,
         ]),
-    ...(asked === undefined || quantityNanos(asked) % UNIT === 0n
+    ...(requested === undefined || quantityNanos(requested) % UNIT === 0n
       ? []
       : [
-          `spec.resources.requests[storage]: fractional byte value ${JSON.stringify(asked)} is invalid, must be an integer`,
+          `spec.resources.requests[storage]: fractional byte value ${JSON.stringify(requested)} is invalid, must be an integer`,
         ]),
   ];
 }

@@ -12,7 +12,7 @@ import { forbidden } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { PODS } from "../model/collections.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import type { World } from "../model/resource.ts";
+import type { ClusterContext } from "../model/resource.ts";
 
 const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
 
@@ -22,21 +22,25 @@ const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
  * @throws {StatusError} 403 if its service account, priority class or runtime class is missing.
  * @see https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
  */
-export function admitPod(pod: JsonObject, world: World): JsonObject {
+export function admitPod(pod: JsonObject, context: ClusterContext): JsonObject {
   const rest = withoutStatus(pod);
-  const spec = { ...objectAt(rest, "spec"), ...graceOf(rest), ...podPriority(rest, world) };
-  const served = addServiceAccount({ ...rest, spec }, world);
-  const tolerant = addTolerations(objectAt(served, "spec") ?? {});
-  checkRuntimeClass(served, world);
-  return { ...served, spec: tolerant, status: initialStatus(tolerant, world.now()) };
+  const spec = { ...objectAt(rest, "spec"), ...graceOf(rest), ...podPriority(rest, context) };
+  const withAccount = addServiceAccount({ ...rest, spec }, context);
+  const specWithTolerations = addTolerations(objectAt(withAccount, "spec") ?? {});
+  checkRuntimeClass(withAccount, context);
+  return {
+    ...withAccount,
+    spec: specWithTolerations,
+    status: initialStatus(specWithTolerations, context.now()),
+  };
 }
 
 /** Restores fields that admission set, if an update omits them. */
 export function admitPodUpdate(next: JsonObject, live: JsonObject): JsonObject {
   const spec = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
+  const previous = objectAt(live, "spec") ?? {};
   const kept = ["priority", "preemptionPolicy"].flatMap((field): [string, Json][] => {
-    const value = was[field];
+    const value = previous[field];
     return value === undefined || spec[field] !== undefined ? [] : [[field, value]];
   });
   return { ...next, spec: addTolerations({ ...spec, ...Object.fromEntries(kept) }) };
@@ -48,12 +52,12 @@ function graceOf(pod: JsonObject): JsonObject {
   return seconds < 0 ? { terminationGracePeriodSeconds: 1 } : {};
 }
 
-function checkRuntimeClass(pod: JsonObject, world: World): void {
+function checkRuntimeClass(pod: JsonObject, context: ClusterContext): void {
   const name = textAt(pod, "spec", "runtimeClassName");
   if (name === undefined) return;
-  const place = { group: "node.k8s.io", plural: "runtimeclasses", namespace: "", name };
-  if (world.store.get(place) !== undefined) return;
-  throw refused(pod, `pod rejected: RuntimeClass "${name}" not found`);
+  const location = { group: "node.k8s.io", plural: "runtimeclasses", namespace: "", name };
+  if (context.store.get(location) !== undefined) return;
+  throw admissionError(pod, `pod rejected: RuntimeClass "${name}" not found`);
 }
 
 function initialStatus(spec: JsonObject, now: number): JsonObject {
@@ -77,7 +81,7 @@ function gatedCondition(now: number): JsonObject {
 }
 
 /** How long a pod tolerates a node that is not ready or unreachable. */
-const SECONDS = 300;
+const TOLERATION_SECONDS = 300;
 
 const TAINTS = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
@@ -90,7 +94,7 @@ function addTolerations(spec: JsonObject): JsonObject {
     key,
     operator: "Exists",
     effect: "NoExecute",
-    tolerationSeconds: SECONDS,
+    tolerationSeconds: TOLERATION_SECONDS,
   }));
   return { ...spec, tolerations: [...tolerations, ...added] };
 }
@@ -120,18 +124,18 @@ interface Priority {
  * @throws {StatusError} 403 if the class is missing, or the pod's values conflict with it.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
-function podPriority(pod: JsonObject, world: World): JsonObject {
-  const { className, value, preemption } = priorityOf(pod, world);
-  const said = numberAt(pod, "spec", "priority");
-  if (said !== undefined && said !== value) {
-    throw refused(
+function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
+  const { className, value, preemption } = priorityOf(pod, context);
+  const declared = numberAt(pod, "spec", "priority");
+  if (declared !== undefined && declared !== value) {
+    throw admissionError(
       pod,
-      `the integer value of priority (${said}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`,
+      `the integer value of priority (${declared}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`,
     );
   }
   const policy = textAt(pod, "spec", "preemptionPolicy");
   if (policy !== undefined && policy !== preemption) {
-    throw refused(
+    throw admissionError(
       pod,
       `the string value of PreemptionPolicy (${policy}) must not be provided in pod spec; priority admission controller computed ${preemption} from the given PriorityClass name`,
     );
@@ -143,19 +147,20 @@ function podPriority(pod: JsonObject, world: World): JsonObject {
   };
 }
 
-function priorityOf(pod: JsonObject, world: World): Priority {
+function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
   const name = textAt(pod, "spec", "priorityClassName") ?? "";
-  if (name === "") return globalDefault(world);
-  const stored = world.store.get({ ...CLASSES, namespace: "", name });
+  if (name === "") return globalDefault(context);
+  const stored = context.store.get({ ...CLASSES, namespace: "", name });
   if (stored !== undefined) return priorityOfClass(stored);
   const value = SYSTEM_CLASSES.get(name);
-  if (value === undefined) throw refused(pod, `no PriorityClass with name ${name} was found`);
+  if (value === undefined)
+    throw admissionError(pod, `no PriorityClass with name ${name} was found`);
   return { className: name, value, preemption: "PreemptLowerPriority" };
 }
 
 /** The default priority class. If there are several, the lowest wins. */
-function globalDefault(world: World): Priority {
-  const classes = world.store
+function globalDefault(context: ClusterContext): Priority {
+  const classes = context.store
     .list(CLASSES)
     .items.filter((each) => each["globalDefault"] === true)
     .map(priorityOfClass)
@@ -171,12 +176,12 @@ function priorityOfClass(object: JsonObject): Priority {
   };
 }
 
-function refused(pod: JsonObject, why: string): Error {
+function admissionError(pod: JsonObject, why: string): Error {
   const name = textAt(pod, "metadata", "name") ?? "";
   return forbidden(PODS, { name, why });
 }
 
-const COUNTED = ["cpu", "memory"];
+const QOS_RESOURCES = ["cpu", "memory"];
 
 /** @see https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
 function qosClass(spec: JsonObject): "Guaranteed" | "Burstable" | "BestEffort" {
@@ -187,14 +192,14 @@ function qosClass(spec: JsonObject): "Guaranteed" | "Burstable" | "BestEffort" {
           (each) => objectAt(each, "resources") ?? {},
         )
       : [ofPod];
-  if (!all.some((each) => asks(each))) return "BestEffort";
-  return all.every((each) => COUNTED.every((name) => isExact(each, name)))
+  if (!all.some((each) => hasRequestsOrLimits(each))) return "BestEffort";
+  return all.every((each) => QOS_RESOURCES.every((name) => isExact(each, name)))
     ? "Guaranteed"
     : "Burstable";
 }
 
-function asks(resources: JsonObject): boolean {
-  return COUNTED.some(
+function hasRequestsOrLimits(resources: JsonObject): boolean {
+  return QOS_RESOURCES.some(
     (name) => amountOf(resources, "requests", name) + amountOf(resources, "limits", name) > 0n,
   );
 }
@@ -222,25 +227,25 @@ const SUFFIX_LENGTH = 5;
  * shortly after its namespace.
  * @see https://kubernetes.io/docs/tasks/configure-pod-container/configure-service-account/
  */
-function addServiceAccount(pod: JsonObject, world: World): JsonObject {
+function addServiceAccount(pod: JsonObject, context: ClusterContext): JsonObject {
   const written = objectAt(pod, "spec") ?? {};
   const name = textAt(written, "serviceAccountName") ?? "default";
-  const account = accountOf(pod, { name, world });
+  const account = accountOf(pod, { name, context });
   const spec = {
     ...written,
     serviceAccountName: name,
     serviceAccount: name,
     ...pullSecrets(written, account),
   };
-  return { ...pod, spec: isMounted(spec, account) ? withToken(spec, world) : spec };
+  return { ...pod, spec: isMounted(spec, account) ? withToken(spec, context) : spec };
 }
 
 function accountOf(
   pod: JsonObject,
-  { name, world }: { readonly name: string; readonly world: World },
+  { name, context }: { readonly name: string; readonly context: ClusterContext },
 ): JsonObject {
   const namespace = textAt(pod, "metadata", "namespace") ?? "";
-  const account = world.store.get({ group: "", plural: "serviceaccounts", namespace, name });
+  const account = context.store.get({ group: "", plural: "serviceaccounts", namespace, name });
   if (account !== undefined) return account;
   if (name === "default") return {};
   throw forbidden(PODS, {
@@ -261,10 +266,10 @@ function isMounted(spec: JsonObject, account: JsonObject): boolean {
   );
 }
 
-function withToken(spec: JsonObject, world: World): JsonObject {
+function withToken(spec: JsonObject, context: ClusterContext): JsonObject {
   const containers = [...listAt(spec, "containers"), ...listAt(spec, "initContainers")];
   if (containers.every(hasMount)) return spec;
-  const name = `kube-api-access-${world.randomText(SUFFIX_LENGTH)}`;
+  const name = `kube-api-access-${context.randomText(SUFFIX_LENGTH)}`;
   return {
     ...spec,
     volumes: [...listAt(spec, "volumes"), tokenVolume(name)],

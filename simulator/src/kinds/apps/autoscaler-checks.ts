@@ -1,9 +1,9 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
 import { pathSegment } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { choiceFaults, itemFaults, objectFaults, requiredFaults } from "../syntax/field-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
+import { enumErrors, itemErrors, objectErrors, requiredErrors } from "../syntax/field-checks.ts";
+import { selectorErrors } from "../syntax/selector.ts";
 
 /** Each metric type, with the field that it requires. */
 const SOURCES: readonly (readonly [string, string])[] = [
@@ -19,21 +19,21 @@ const WINDOW_MAX = 3600;
 const PERIOD_MAX = 1800;
 
 /** @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/ */
-export function autoscalerFaults(object: JsonObject): readonly Fault[] {
+export function autoscalerErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const behavior = objectAt(spec, "behavior") ?? {};
   return [
-    ...countFaults(spec),
-    ...referenceFaults(objectAt(spec, "scaleTargetRef") ?? {}, "spec.scaleTargetRef"),
-    ...apiVersionFaults(spec),
-    ...itemFaults(spec, "spec.metrics", metricFaults),
-    ...zeroFaults(spec),
-    ...objectFaults(behavior, "spec.behavior.scaleUp", rulesFaults),
-    ...objectFaults(behavior, "spec.behavior.scaleDown", rulesFaults),
+    ...countErrors(spec),
+    ...referenceErrors(objectAt(spec, "scaleTargetRef") ?? {}, "spec.scaleTargetRef"),
+    ...apiVersionErrors(spec),
+    ...itemErrors(spec, "spec.metrics", metricErrors),
+    ...zeroErrors(spec),
+    ...objectErrors(behavior, "spec.behavior.scaleUp", rulesErrors),
+    ...objectErrors(behavior, "spec.behavior.scaleDown", rulesErrors),
   ];
 }
 
-function countFaults(spec: JsonObject): readonly Fault[] {
+function countErrors(spec: JsonObject): readonly FieldError[] {
   const min = numberAt(spec, "minReplicas");
   const max = numberAt(spec, "maxReplicas") ?? 0;
   return [
@@ -47,13 +47,13 @@ function countFaults(spec: JsonObject): readonly Fault[] {
   ];
 }
 
-function referenceFaults(reference: JsonObject, at: string): readonly Fault[] {
+function referenceErrors(reference: JsonObject, at: string): readonly FieldError[] {
   return ["kind", "name"].flatMap((field) =>
-    requiredFaults(reference, `${at}.${field}`, pathSegment),
+    requiredErrors(reference, `${at}.${field}`, pathSegment),
   );
 }
 
-function apiVersionFaults(spec: JsonObject): readonly Fault[] {
+function apiVersionErrors(spec: JsonObject): readonly FieldError[] {
   const version = textAt(spec, "scaleTargetRef", "apiVersion") ?? "";
   const isCore =
     version === "v1" && textAt(spec, "scaleTargetRef", "kind") === "ReplicationController";
@@ -62,14 +62,14 @@ function apiVersionFaults(spec: JsonObject): readonly Fault[] {
   return [invalid(field, version, "apiVersion must specify API group")];
 }
 
-function zeroFaults(spec: JsonObject): readonly Fault[] {
+function zeroErrors(spec: JsonObject): readonly FieldError[] {
   if (numberAt(spec, "minReplicas") !== 0) return [];
   const text =
     "must specify at least one Object or External metric to support scaling to zero replicas";
   return [forbidden("spec.metrics", text)];
 }
 
-function metricFaults(metric: JsonObject, at: string): readonly Fault[] {
+function metricErrors(metric: JsonObject, at: string): readonly FieldError[] {
   const type = textAt(metric, "type") ?? "";
   const field = SOURCES.find(([name]) => name === type)?.[1];
   if (type === "") return [required(`${at}.type`, "must specify a metric source type")];
@@ -89,27 +89,27 @@ function metricFaults(metric: JsonObject, at: string): readonly Fault[] {
   return [
     ...(source === undefined
       ? [required(`${at}.${field}`, "must populate information for the given metric source")]
-      : sourceFaults(source, `${at}.${field}`, field)),
+      : sourceErrors(source, `${at}.${field}`, field)),
     ...others.map((name) =>
       forbidden(`${at}.${name}`, "must populate the given metric source only"),
     ),
   ];
 }
 
-function sourceFaults(source: JsonObject, at: string, field: string): readonly Fault[] {
+function sourceErrors(source: JsonObject, at: string, field: string): readonly FieldError[] {
   const target = objectAt(source, "target") ?? {};
   const targetAt = `${at}.target`;
   const described = objectAt(source, "describedObject") ?? {};
   const isOfResource = field === "resource" || field === "containerResource";
   return [
-    ...(field === "object" ? referenceFaults(described, `${at}.describedObject`) : []),
-    ...(isOfResource ? resourceNameFaults(source, at, field) : namedFaults(source, at)),
-    ...targetFaults(target, targetAt),
-    ...(TARGETS.get(field) ?? utilizationFaults)(target, targetAt),
+    ...(field === "object" ? referenceErrors(described, `${at}.describedObject`) : []),
+    ...(isOfResource ? resourceNameErrors(source, at, field) : namedErrors(source, at)),
+    ...targetErrors(target, targetAt),
+    ...(TARGETS.get(field) ?? utilizationErrors)(target, targetAt),
   ];
 }
 
-function resourceNameFaults(source: JsonObject, at: string, field: string): readonly Fault[] {
+function resourceNameErrors(source: JsonObject, at: string, field: string): readonly FieldError[] {
   const isContainerMissing =
     field === "containerResource" && (textAt(source, "container") ?? "") === "";
   return [
@@ -121,30 +121,31 @@ function resourceNameFaults(source: JsonObject, at: string, field: string): read
 }
 
 /** Additional validation of the target, by metric source. */
-const TARGETS: ReadonlyMap<string, (target: JsonObject, at: string) => readonly Fault[]> = new Map([
-  ["external", externalFaults],
-  ["object", eitherFaults],
-  ["pods", averageFaults],
-]);
+const TARGETS: ReadonlyMap<string, (target: JsonObject, at: string) => readonly FieldError[]> =
+  new Map([
+    ["external", externalErrors],
+    ["object", objectTargetErrors],
+    ["pods", averageErrors],
+  ]);
 
-function averageFaults(target: JsonObject, at: string): readonly Fault[] {
+function averageErrors(target: JsonObject, at: string): readonly FieldError[] {
   const isPositive = quantityNanos(textAt(target, "averageValue") ?? "0") > 0n;
   const text = "must specify a positive target averageValue";
   return isPositive ? [] : [required(`${at}.averageValue`, text)];
 }
 
-function namedFaults(source: JsonObject, at: string): readonly Fault[] {
+function namedErrors(source: JsonObject, at: string): readonly FieldError[] {
   const name = textAt(source, "metric", "name") ?? "";
   const selector = objectAt(source, "metric", "selector");
   return [
     ...(name === ""
       ? [required(`${at}.metric.name`, "must specify a metric name")]
       : pathSegment(name).map((each) => invalid(`${at}.metric.name`, name, each))),
-    ...(selector === undefined ? [] : selectorFaults(selector, `${at}.metric.selector`)),
+    ...(selector === undefined ? [] : selectorErrors(selector, `${at}.metric.selector`)),
   ];
 }
 
-function targetFaults(target: JsonObject, at: string): readonly Fault[] {
+function targetErrors(target: JsonObject, at: string): readonly FieldError[] {
   const type = textAt(target, "type") ?? "";
   const utilization = numberAt(target, "averageUtilization");
   const isKnown = ["Utilization", "Value", "AverageValue"].includes(type);
@@ -165,7 +166,7 @@ function targetFaults(target: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function utilizationFaults(target: JsonObject, at: string): readonly Fault[] {
+function utilizationErrors(target: JsonObject, at: string): readonly FieldError[] {
   const hasShare = numberAt(target, "averageUtilization") !== undefined;
   const hasValue = textAt(target, "averageValue") !== undefined;
   return [
@@ -188,15 +189,15 @@ function utilizationFaults(target: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function eitherFaults(target: JsonObject, at: string): readonly Fault[] {
-  const isSaid =
+function objectTargetErrors(target: JsonObject, at: string): readonly FieldError[] {
+  const isSet =
     textAt(target, "value") !== undefined || textAt(target, "averageValue") !== undefined;
-  return isSaid
+  return isSet
     ? []
     : [required(`${at}.averageValue`, "must set either a target value or averageValue")];
 }
 
-function externalFaults(target: JsonObject, at: string): readonly Fault[] {
+function externalErrors(target: JsonObject, at: string): readonly FieldError[] {
   const hasValue = textAt(target, "value") !== undefined;
   const hasAverage = textAt(target, "averageValue") !== undefined;
   if (hasValue && hasAverage) {
@@ -207,7 +208,7 @@ function externalFaults(target: JsonObject, at: string): readonly Fault[] {
   return hasValue || hasAverage ? [] : [required(`${at}.averageValue`, text)];
 }
 
-function rulesFaults(rules: JsonObject, at: string): readonly Fault[] {
+function rulesErrors(rules: JsonObject, at: string): readonly FieldError[] {
   const window = numberAt(rules, "stabilizationWindowSeconds") ?? 0;
   const windowAt = `${at}.stabilizationWindowSeconds`;
   return [
@@ -215,16 +216,16 @@ function rulesFaults(rules: JsonObject, at: string): readonly Fault[] {
     ...(window > WINDOW_MAX
       ? [invalid(windowAt, window, `must be less than or equal to ${WINDOW_MAX}`)]
       : []),
-    ...choiceFaults(rules, `${at}.selectPolicy`, ["Disabled", "Max", "Min"]),
-    ...itemFaults(rules, `${at}.policies`, policyFaults),
+    ...enumErrors(rules, `${at}.selectPolicy`, ["Disabled", "Max", "Min"]),
+    ...itemErrors(rules, `${at}.policies`, policyErrors),
   ];
 }
 
-function policyFaults(policy: JsonObject, at: string): readonly Fault[] {
+function policyErrors(policy: JsonObject, at: string): readonly FieldError[] {
   const value = numberAt(policy, "value") ?? 0;
   const period = numberAt(policy, "periodSeconds") ?? 0;
   return [
-    ...choiceFaults(policy, `${at}.type`, ["Percent", "Pods"]),
+    ...enumErrors(policy, `${at}.type`, ["Percent", "Pods"]),
     ...(value <= 0 ? [invalid(`${at}.value`, value, "must be greater than zero")] : []),
     ...(period <= 0 ? [invalid(`${at}.periodSeconds`, period, "must be greater than zero")] : []),
     ...(period > PERIOD_MAX

@@ -1,66 +1,66 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
 import { labelName } from "../../base/name-syntax.ts";
 import {
-  enduringFaults,
-  mismatchFaults,
-  templateFaults,
-  templateMetadataFaults,
+  longRunningPodErrors,
+  selectorMismatchErrors,
+  templateErrors,
+  templateMetadataErrors,
 } from "../pods/pod-spec-checks.ts";
-import { claimSpecFaults } from "../storage/storage-checks.ts";
+import { claimSpecErrors } from "../storage/storage-checks.ts";
 import {
-  choiceFaults,
-  isNoShare,
-  itemFaults,
-  negativeFaults,
-  optionalFaults,
-  overAllFaults,
-  shareFaults,
+  enumErrors,
+  intOrPercentErrors,
+  isZeroOrInvalid,
+  itemErrors,
+  negativeErrors,
+  optionalErrors,
+  overLimitErrors,
 } from "../syntax/field-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
+import { selectorErrors } from "../syntax/selector.ts";
 
 const TEMPLATE = "spec.template";
 
-export function deploymentFaults(object: JsonObject): readonly Fault[] {
+export function deploymentErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   return [
-    ...negativeFaults(spec, "spec.replicas"),
-    ...selectedFaults(spec),
-    ...deploymentStrategyFaults(objectAt(spec, "strategy") ?? {}, "spec.strategy"),
-    ...negativeFaults(spec, "spec.minReadySeconds"),
-    ...negativeFaults(spec, "spec.revisionHistoryLimit"),
-    ...negativeFaults(spec, "spec.progressDeadlineSeconds"),
-    ...deadlineFaults(spec),
+    ...negativeErrors(spec, "spec.replicas"),
+    ...selectedErrors(spec),
+    ...deploymentStrategyErrors(objectAt(spec, "strategy") ?? {}, "spec.strategy"),
+    ...negativeErrors(spec, "spec.minReadySeconds"),
+    ...negativeErrors(spec, "spec.revisionHistoryLimit"),
+    ...negativeErrors(spec, "spec.progressDeadlineSeconds"),
+    ...deadlineErrors(spec),
   ];
 }
 
-export function replicaSetFaults(object: JsonObject): readonly Fault[] {
+export function replicaSetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   return [
-    ...negativeFaults(spec, "spec.replicas"),
-    ...negativeFaults(spec, "spec.minReadySeconds"),
-    ...selectedFaults(spec),
+    ...negativeErrors(spec, "spec.replicas"),
+    ...negativeErrors(spec, "spec.minReadySeconds"),
+    ...selectedErrors(spec),
   ];
 }
 
-export function daemonSetFaults(object: JsonObject): readonly Fault[] {
+export function daemonSetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const template = objectAt(spec, "template") ?? {};
   const selector = objectAt(spec, "selector");
-  const faults = selectorFaults(selector ?? {}, "spec.selector");
+  const errors = selectorErrors(selector ?? {}, "spec.selector");
   return [
-    ...faults,
-    ...(faults.length > 0 ? [] : mismatchFaults(selector, template, TEMPLATE)),
-    ...emptyFaults(selector, "daemonset"),
-    ...templateFaults(template, TEMPLATE),
-    ...enduringFaults(template, TEMPLATE, "DaemonSet"),
-    ...negativeFaults(spec, "spec.minReadySeconds"),
-    ...daemonStrategyFaults(objectAt(spec, "updateStrategy") ?? {}, "spec.updateStrategy"),
-    ...negativeFaults(spec, "spec.revisionHistoryLimit"),
+    ...errors,
+    ...(errors.length > 0 ? [] : selectorMismatchErrors(selector, template, TEMPLATE)),
+    ...emptyErrors(selector, "daemonset"),
+    ...templateErrors(template, TEMPLATE),
+    ...longRunningPodErrors(template, TEMPLATE, "DaemonSet"),
+    ...negativeErrors(spec, "spec.minReadySeconds"),
+    ...daemonStrategyErrors(objectAt(spec, "updateStrategy") ?? {}, "spec.updateStrategy"),
+    ...negativeErrors(spec, "spec.revisionHistoryLimit"),
   ];
 }
 
-export function statefulSetFaults(object: JsonObject): readonly Fault[] {
+export function statefulSetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const policy = textAt(spec, "podManagementPolicy") ?? "";
   const retention = objectAt(spec, "persistentVolumeClaimRetentionPolicy") ?? {};
@@ -69,85 +69,90 @@ export function statefulSetFaults(object: JsonObject): readonly Fault[] {
     ...(policy === "OrderedReady" || policy === "Parallel"
       ? []
       : [invalid("spec.podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'")]),
-    ...statefulStrategyFaults(objectAt(spec, "updateStrategy") ?? {}, "spec.updateStrategy"),
-    ...choiceFaults(retention, `${retained}.whenDeleted`, ["Retain", "Delete"]),
-    ...choiceFaults(retention, `${retained}.whenScaled`, ["Retain", "Delete"]),
-    ...negativeFaults(spec, "spec.replicas"),
-    ...negativeFaults(spec, "spec.minReadySeconds"),
-    ...negativeFaults(objectAt(spec, "ordinals") ?? {}, "spec.ordinals.start"),
-    ...optionalFaults(spec, "spec.serviceName", labelName),
-    ...statefulTemplateFaults(spec),
+    ...statefulStrategyErrors(objectAt(spec, "updateStrategy") ?? {}, "spec.updateStrategy"),
+    ...enumErrors(retention, `${retained}.whenDeleted`, ["Retain", "Delete"]),
+    ...enumErrors(retention, `${retained}.whenScaled`, ["Retain", "Delete"]),
+    ...negativeErrors(spec, "spec.replicas"),
+    ...negativeErrors(spec, "spec.minReadySeconds"),
+    ...negativeErrors(objectAt(spec, "ordinals") ?? {}, "spec.ordinals.start"),
+    ...optionalErrors(spec, "spec.serviceName", labelName),
+    ...statefulTemplateErrors(spec),
   ];
 }
 
 /** Runs only on create, because `volumeClaimTemplates` is immutable. */
-export function claimTemplateFaults(object: JsonObject): readonly Fault[] {
-  return itemFaults(objectAt(object, "spec") ?? {}, "spec.volumeClaimTemplates", (claim, path) =>
-    claimSpecFaults(objectAt(claim, "spec") ?? {}, `${path}.spec`),
+export function claimTemplateErrors(object: JsonObject): readonly FieldError[] {
+  return itemErrors(objectAt(object, "spec") ?? {}, "spec.volumeClaimTemplates", (claim, path) =>
+    claimSpecErrors(objectAt(claim, "spec") ?? {}, `${path}.spec`),
   );
 }
 
-export function replicationControllerFaults(object: JsonObject): readonly Fault[] {
+export function replicationControllerErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const selector = objectAt(spec, "selector") ?? {};
   const template = objectAt(spec, "template");
   const hasSelector = Object.keys(selector).length > 0;
   return [
-    ...negativeFaults(spec, "spec.minReadySeconds"),
+    ...negativeErrors(spec, "spec.minReadySeconds"),
     ...(hasSelector ? [] : [required("spec.selector")]),
-    ...negativeFaults(spec, "spec.replicas"),
+    ...negativeErrors(spec, "spec.replicas"),
     ...(template === undefined
       ? [required(TEMPLATE)]
       : [
-          ...(hasSelector ? mismatchFaults({ matchLabels: selector }, template, TEMPLATE) : []),
-          ...templateFaults(template, TEMPLATE),
-          ...enduringFaults(template, TEMPLATE, "ReplicationController"),
+          ...(hasSelector
+            ? selectorMismatchErrors({ matchLabels: selector }, template, TEMPLATE)
+            : []),
+          ...templateErrors(template, TEMPLATE),
+          ...longRunningPodErrors(template, TEMPLATE, "ReplicationController"),
         ]),
   ];
 }
 
 /** Validates the selector and the template, and that they match. */
-function selectedFaults(spec: JsonObject): readonly Fault[] {
+function selectedErrors(spec: JsonObject): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   const template = objectAt(spec, "template") ?? {};
-  const faults = selectorFaults(selector ?? {}, "spec.selector");
+  const errors = selectorErrors(selector ?? {}, "spec.selector");
   return [
-    ...(selector === undefined ? [required("spec.selector")] : faults),
-    ...emptyFaults(selector, "deployment"),
-    ...(faults.length > 0
+    ...(selector === undefined ? [required("spec.selector")] : errors),
+    ...emptyErrors(selector, "deployment"),
+    ...(errors.length > 0
       ? [invalid("spec.selector", selector ?? null, "invalid label selector")]
       : [
-          ...mismatchFaults(selector, template, TEMPLATE),
-          ...templateFaults(template, TEMPLATE),
-          ...enduringFaults(template, TEMPLATE, "ReplicaSet"),
+          ...selectorMismatchErrors(selector, template, TEMPLATE),
+          ...templateErrors(template, TEMPLATE),
+          ...longRunningPodErrors(template, TEMPLATE, "ReplicaSet"),
         ]),
   ];
 }
 
-function statefulTemplateFaults(spec: JsonObject): readonly Fault[] {
+function statefulTemplateErrors(spec: JsonObject): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   const template = withClaimVolumes(spec);
-  const faults = selectorFaults(selector ?? {}, "spec.selector");
+  const errors = selectorErrors(selector ?? {}, "spec.selector");
   return [
-    ...(selector === undefined ? [required("spec.selector")] : faults),
-    ...emptyFaults(selector, "statefulset"),
-    ...(faults.length > 0
+    ...(selector === undefined ? [required("spec.selector")] : errors),
+    ...emptyErrors(selector, "statefulset"),
+    ...(errors.length > 0
       ? [invalid("spec.selector", selector ?? null, "")]
-      : [...mismatchFaults(selector, template, TEMPLATE), ...templateFaults(template, TEMPLATE)]),
+      : [
+          ...selectorMismatchErrors(selector, template, TEMPLATE),
+          ...templateErrors(template, TEMPLATE),
+        ]),
     // The real server validates the labels twice, and reports their errors twice.
-    ...templateMetadataFaults(template, TEMPLATE),
-    ...enduringFaults(template, TEMPLATE, "StatefulSet"),
+    ...templateMetadataErrors(template, TEMPLATE),
+    ...longRunningPodErrors(template, TEMPLATE, "StatefulSet"),
   ];
 }
 
-function emptyFaults(selector: JsonObject | undefined, kind: string): readonly Fault[] {
+function emptyErrors(selector: JsonObject | undefined, kind: string): readonly FieldError[] {
   const isEmpty = selector !== undefined && Object.keys(selector).length === 0;
   return isEmpty
     ? [invalid("spec.selector", selector, `empty selector is invalid for ${kind}`)]
     : [];
 }
 
-function deadlineFaults(spec: JsonObject): readonly Fault[] {
+function deadlineErrors(spec: JsonObject): readonly FieldError[] {
   const deadline = spec["progressDeadlineSeconds"];
   const ready = spec["minReadySeconds"] ?? 0;
   if (typeof deadline !== "number" || typeof ready !== "number" || deadline > ready) return [];
@@ -172,7 +177,7 @@ function withClaimVolumes(spec: JsonObject): JsonObject {
 }
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#strategy */
-function deploymentStrategyFaults(strategy: JsonObject, at: string): readonly Fault[] {
+function deploymentStrategyErrors(strategy: JsonObject, at: string): readonly FieldError[] {
   const rolling = objectAt(strategy, "rollingUpdate");
   const path = `${at}.rollingUpdate`;
   switch (textAt(strategy, "type") ?? "") {
@@ -183,26 +188,26 @@ function deploymentStrategyFaults(strategy: JsonObject, at: string): readonly Fa
     case "RollingUpdate":
       return rolling === undefined
         ? [required(path, "this should be defaulted and never be nil")]
-        : deploymentRollingFaults(rolling, path);
+        : deploymentRollingErrors(rolling, path);
     default:
       return [notSupported(at, goStrategy(strategy), ["Recreate", "RollingUpdate"])];
   }
 }
 
-function deploymentRollingFaults(rolling: JsonObject, at: string): readonly Fault[] {
+function deploymentRollingErrors(rolling: JsonObject, at: string): readonly FieldError[] {
   const down = rolling["maxUnavailable"] ?? 0;
   const up = rolling["maxSurge"] ?? 0;
   return [
-    ...shareFaults(`${at}.maxUnavailable`, down),
-    ...shareFaults(`${at}.maxSurge`, up),
-    ...(isNoShare(down) && isNoShare(up)
+    ...intOrPercentErrors(`${at}.maxUnavailable`, down),
+    ...intOrPercentErrors(`${at}.maxSurge`, up),
+    ...(isZeroOrInvalid(down) && isZeroOrInvalid(up)
       ? [invalid(`${at}.maxUnavailable`, down, "may not be 0 when `maxSurge` is 0")]
       : []),
-    ...overAllFaults(`${at}.maxUnavailable`, down),
+    ...overLimitErrors(`${at}.maxUnavailable`, down),
   ];
 }
 
-function daemonStrategyFaults(strategy: JsonObject, at: string): readonly Fault[] {
+function daemonStrategyErrors(strategy: JsonObject, at: string): readonly FieldError[] {
   const rolling = objectAt(strategy, "rollingUpdate");
   switch (textAt(strategy, "type") ?? "") {
     case "OnDelete":
@@ -210,31 +215,31 @@ function daemonStrategyFaults(strategy: JsonObject, at: string): readonly Fault[
     case "RollingUpdate":
       return rolling === undefined
         ? [required(`${at}.rollingUpdate`)]
-        : daemonRollingFaults(rolling, `${at}.rollingUpdate`);
+        : daemonRollingErrors(rolling, `${at}.rollingUpdate`);
     default:
       return [notSupported(at, goStrategy(strategy), ["RollingUpdate", "OnDelete"])];
   }
 }
 
-function daemonRollingFaults(rolling: JsonObject, at: string): readonly Fault[] {
+function daemonRollingErrors(rolling: JsonObject, at: string): readonly FieldError[] {
   const down = rolling["maxUnavailable"] ?? 0;
   const up = rolling["maxSurge"] ?? 0;
-  const isNoSurge = isNoShare(up);
+  const isNoSurge = isZeroOrInvalid(up);
   return [
-    ...shareFaults(`${at}.maxUnavailable`, down),
-    ...shareFaults(`${at}.maxSurge`, up),
-    ...overAllFaults(`${at}.maxUnavailable`, down),
-    ...overAllFaults(`${at}.maxSurge`, up),
-    ...(!isNoShare(down) && !isNoSurge
+    ...intOrPercentErrors(`${at}.maxUnavailable`, down),
+    ...intOrPercentErrors(`${at}.maxSurge`, up),
+    ...overLimitErrors(`${at}.maxUnavailable`, down),
+    ...overLimitErrors(`${at}.maxSurge`, up),
+    ...(!isZeroOrInvalid(down) && !isNoSurge
       ? [invalid(`${at}.maxSurge`, up, "may not be set when maxUnavailable is non-zero")]
       : []),
-    ...(isNoShare(down) && isNoSurge
+    ...(isZeroOrInvalid(down) && isNoSurge
       ? [required(`${at}.maxUnavailable`, "cannot be 0 when maxSurge is 0")]
       : []),
   ];
 }
 
-function statefulStrategyFaults(strategy: JsonObject, at: string): readonly Fault[] {
+function statefulStrategyErrors(strategy: JsonObject, at: string): readonly FieldError[] {
   const rolling = objectAt(strategy, "rollingUpdate");
   switch (textAt(strategy, "type") ?? "") {
     case "OnDelete":
@@ -248,7 +253,7 @@ function statefulStrategyFaults(strategy: JsonObject, at: string): readonly Faul
             ),
           ];
     case "RollingUpdate":
-      return negativeFaults(rolling ?? {}, `${at}.rollingUpdate.partition`);
+      return negativeErrors(rolling ?? {}, `${at}.rollingUpdate.partition`);
     default:
       return [invalid(at, goStrategy(strategy), "must be 'RollingUpdate' or 'OnDelete'")];
   }

@@ -6,19 +6,19 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { mismatchFaults, templateFaults } from "../pods/pod-spec-checks.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+import { selectorMismatchErrors, templateErrors } from "../pods/pod-spec-checks.ts";
 import {
-  choiceFaults,
-  fixed,
-  itemFaults,
-  negativeFaults,
-  objectFaults,
+  enumErrors,
+  immutableField,
+  itemErrors,
+  negativeErrors,
+  objectErrors,
 } from "../syntax/field-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
-import { scheduleFault } from "./schedule-checks.ts";
+import { selectorErrors } from "../syntax/selector.ts";
+import { scheduleError } from "./schedule-checks.ts";
 
-const FIGURES = [
+const NUMERIC_FIELDS = [
   "parallelism",
   "completions",
   "activeDeadlineSeconds",
@@ -37,41 +37,41 @@ const CRON_NAME_MAX = 52;
 const UID_LABEL = "batch.kubernetes.io/controller-uid";
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/ */
-export function jobFaults(object: JsonObject): readonly Fault[] {
-  return [...generatedFaults(object), ...jobTaskFaults(object)];
+export function jobErrors(object: JsonObject): readonly FieldError[] {
+  return [...generatedErrors(object), ...jobTaskErrors(object)];
 }
 
 /** Validates a Job's spec and its selector, whether generated or manual. */
-export function jobTaskFaults(object: JsonObject): readonly Fault[] {
+export function jobTaskErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const selector = objectAt(spec, "selector");
   return [
-    ...jobSpecFaults(spec, "spec"),
+    ...jobSpecErrors(spec, "spec"),
     ...(selector === undefined
       ? [required("spec.selector")]
-      : selectorFaults(selector, "spec.selector")),
-    ...mismatchFaults(selector, objectAt(spec, "template") ?? {}, "spec.template"),
+      : selectorErrors(selector, "spec.selector")),
+    ...selectorMismatchErrors(selector, objectAt(spec, "template") ?? {}, "spec.template"),
   ];
 }
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ */
-export function cronJobFaults(object: JsonObject): readonly Fault[] {
+export function cronJobErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const name = textAt(object, "metadata", "name") ?? "";
   return [
-    ...scheduleFaults(spec),
-    ...negativeFaults(spec, "spec.startingDeadlineSeconds"),
-    ...choiceFaults(spec, "spec.concurrencyPolicy", ["Allow", "Forbid", "Replace"]),
-    ...jobTemplateFaults(objectAt(spec, "jobTemplate", "spec") ?? {}, "spec.jobTemplate.spec"),
-    ...negativeFaults(spec, "spec.successfulJobsHistoryLimit"),
-    ...negativeFaults(spec, "spec.failedJobsHistoryLimit"),
+    ...scheduleErrors(spec),
+    ...negativeErrors(spec, "spec.startingDeadlineSeconds"),
+    ...enumErrors(spec, "spec.concurrencyPolicy", ["Allow", "Forbid", "Replace"]),
+    ...jobTemplateErrors(objectAt(spec, "jobTemplate", "spec") ?? {}, "spec.jobTemplate.spec"),
+    ...negativeErrors(spec, "spec.successfulJobsHistoryLimit"),
+    ...negativeErrors(spec, "spec.failedJobsHistoryLimit"),
     ...(name.length > CRON_NAME_MAX
       ? [invalid("metadata.name", name, `must be no more than ${CRON_NAME_MAX} characters`)]
       : []),
   ];
 }
 
-function zoneFaults(zone: JsonObject[string] | undefined): readonly Fault[] {
+function zoneErrors(zone: JsonObject[string] | undefined): readonly FieldError[] {
   if (typeof zone !== "string") return [];
   const field = "spec.timeZone";
   if (zone === "") return [invalid(field, zone, "timeZone must be nil or non-empty string")];
@@ -83,17 +83,17 @@ function zoneFaults(zone: JsonObject[string] | undefined): readonly Fault[] {
   return isZone(zone) ? [] : [invalid(field, zone, `unknown time zone ${zone}`)];
 }
 
-function scheduleFaults(spec: JsonObject): readonly Fault[] {
+function scheduleErrors(spec: JsonObject): readonly FieldError[] {
   const schedule = textAt(spec, "schedule") ?? "";
-  if (schedule === "") return [required("spec.schedule"), ...zoneFaults(spec["timeZone"])];
+  if (schedule === "") return [required("spec.schedule"), ...zoneErrors(spec["timeZone"])];
   if (schedule.includes("TZ")) {
     const text = "cannot use TZ or CRON_TZ in schedule, use timeZone field instead";
-    return [invalid("spec.schedule", schedule, text), ...zoneFaults(spec["timeZone"])];
+    return [invalid("spec.schedule", schedule, text), ...zoneErrors(spec["timeZone"])];
   }
-  const fault = scheduleFault(schedule);
+  const error = scheduleError(schedule);
   return [
-    ...(fault === undefined ? [] : [invalid("spec.schedule", schedule, fault)]),
-    ...zoneFaults(spec["timeZone"]),
+    ...(error === undefined ? [] : [invalid("spec.schedule", schedule, error)]),
+    ...zoneErrors(spec["timeZone"]),
   ];
 }
 
@@ -111,10 +111,10 @@ function isOldZone(zone: string): boolean {
   }
 }
 
-function jobTemplateFaults(spec: JsonObject, at: string): readonly Fault[] {
+function jobTemplateErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   return [
-    ...jobSpecFaults(spec, at),
+    ...jobSpecErrors(spec, at),
     ...(selector === undefined
       ? []
       : [invalid(`${at}.selector`, selector, "`selector` will be auto-generated")]),
@@ -125,7 +125,7 @@ function jobTemplateFaults(spec: JsonObject, at: string): readonly Fault[] {
 }
 
 /** Without `manualSelector`, the selector and labels must be those that the server generates. */
-function generatedFaults(object: JsonObject): readonly Fault[] {
+function generatedErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const selector = objectAt(spec, "selector");
   if (spec["manualSelector"] === true || selector === undefined) return [];
@@ -155,29 +155,29 @@ function generatedFaults(object: JsonObject): readonly Fault[] {
  *
  * @param at Its field path, such as `spec.jobTemplate.spec`.
  */
-function jobSpecFaults(spec: JsonObject, at: string): readonly Fault[] {
+function jobSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...FIGURES.flatMap((field) => negativeFaults(spec, `${at}.${field}`)),
-    ...modeFaults(spec, at),
-    ...podFailureFaults(spec, at),
-    ...choiceFaults(
+    ...NUMERIC_FIELDS.flatMap((field) => negativeErrors(spec, `${at}.${field}`)),
+    ...modeErrors(spec, at),
+    ...podFailureErrors(spec, at),
+    ...enumErrors(
       spec,
       `${at}.podReplacementPolicy`,
       spec["podFailurePolicy"] === undefined ? ["Failed", "TerminatingOrFailed"] : ["Failed"],
     ),
-    ...templateFaults(objectAt(spec, "template") ?? {}, `${at}.template`),
-    ...endingFaults(spec, `${at}.template.spec.restartPolicy`),
+    ...templateErrors(objectAt(spec, "template") ?? {}, `${at}.template`),
+    ...runToCompletionErrors(spec, `${at}.template.spec.restartPolicy`),
   ];
 }
 
-function modeFaults(spec: JsonObject, at: string): readonly Fault[] {
+function modeErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const mode = textAt(spec, "completionMode");
   const isIndexed = mode === "Indexed";
   const perIndex = numberAt(spec, "backoffLimitPerIndex");
   const failed = numberAt(spec, "maxFailedIndexes");
   const parallelism = numberAt(spec, "parallelism") ?? 0;
   return [
-    ...choiceFaults(spec, `${at}.completionMode`, ["NonIndexed", "Indexed"]),
+    ...enumErrors(spec, `${at}.completionMode`, ["NonIndexed", "Indexed"]),
     ...(isIndexed && numberAt(spec, "completions") === undefined
       ? [required(`${at}.completions`, "when completion mode is Indexed")]
       : []),
@@ -199,7 +199,7 @@ function modeFaults(spec: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function endingFaults(spec: JsonObject, field: string): readonly Fault[] {
+function runToCompletionErrors(spec: JsonObject, field: string): readonly FieldError[] {
   const policy = textAt(spec, "template", "spec", "restartPolicy") ?? "";
   if (policy === "Always") return [required(field, 'valid values: "OnFailure", "Never"')];
   if (policy !== "OnFailure" && policy !== "Never") {
@@ -216,29 +216,29 @@ const ACTIONS = ["Count", "FailIndex", "FailJob", "Ignore"];
 const ONE_OF = "specifying one of OnExitCodes and OnPodConditions is required";
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#pod-failure-policy */
-function podFailureFaults(spec: JsonObject, at: string): readonly Fault[] {
+function podFailureErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const policy = objectAt(spec, "podFailurePolicy");
   if (policy === undefined) return [];
-  return itemFaults(policy, `${at}.podFailurePolicy.rules`, (rule, path) => {
+  return itemErrors(policy, `${at}.podFailurePolicy.rules`, (rule, path) => {
     const action = textAt(rule, "action") ?? "";
     const codes = objectAt(rule, "onExitCodes");
-    const isSaid = codes !== undefined || listAt(rule, "onPodConditions").length > 0;
+    const isSet = codes !== undefined || listAt(rule, "onPodConditions").length > 0;
     return [
       ...(ACTIONS.includes(action) ? [] : [notSupported(`${path}.action`, action, ACTIONS)]),
-      ...objectFaults(rule, `${path}.onExitCodes`, exitCodeFaults),
-      ...(isSaid ? [] : [invalid(path, null, ONE_OF)]),
+      ...objectErrors(rule, `${path}.onExitCodes`, exitCodeErrors),
+      ...(isSet ? [] : [invalid(path, null, ONE_OF)]),
     ];
   });
 }
 
-function exitCodeFaults(codes: JsonObject, at: string): readonly Fault[] {
+function exitCodeErrors(codes: JsonObject, at: string): readonly FieldError[] {
   if (textAt(codes, "operator") !== "In") return [];
   return listAt(codes, "values").flatMap((value, index) =>
     value === 0 ? [invalid(`${at}.values[${index}]`, 0, "must not be 0 for the In operator")] : [],
   );
 }
 
-const FIXED = [
+const IMMUTABLE_FIELDS = [
   "completions",
   "selector",
   "template",
@@ -250,34 +250,34 @@ const FIXED = [
 ];
 
 /** These may change while a Job is suspended and has never started. */
-const FREE_OF_SPEC = ["nodeSelector", "affinity", "tolerations", "schedulingGates"];
+const SCHEDULING_FIELDS = ["nodeSelector", "affinity", "tolerations", "schedulingGates"];
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#mutable-scheduling-directives */
-export function jobUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
-  return FIXED.flatMap((field) =>
-    field === "template" ? templateUpdateFaults(next, live) : fieldFaults(next, live, field),
+export function jobUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
+  return IMMUTABLE_FIELDS.flatMap((field) =>
+    field === "template" ? templateUpdateErrors(next, live) : fieldErrors(next, live, field),
   );
 }
 
 /** An Indexed Job may change `completions` together with `parallelism`. */
-function fieldFaults(next: JsonObject, live: JsonObject, field: string): readonly Fault[] {
+function fieldErrors(next: JsonObject, live: JsonObject, field: string): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
   const isElastic =
     field === "completions" &&
     textAt(spec, "completionMode") === "Indexed" &&
     isJsonEqual(spec["completions"], spec["parallelism"]);
-  return isElastic ? [] : fixed(`spec.${field}`)(next, live);
+  return isElastic ? [] : immutableField(`spec.${field}`)(next, live);
 }
 
-function templateUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+function templateUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const template = objectAt(next, "spec", "template") ?? {};
-  const was = objectAt(live, "spec", "template") ?? {};
+  const previous = objectAt(live, "spec", "template") ?? {};
   const isWaiting =
     objectAt(live, "spec")?.["suspend"] === true &&
     textAt(live, "status", "startTime") === undefined;
   const isSame = isWaiting
-    ? isJsonEqual(withoutPlacement(template), withoutPlacement(was))
-    : isJsonEqual(template, was);
+    ? isJsonEqual(withoutPlacement(template), withoutPlacement(previous))
+    : isJsonEqual(template, previous);
   return isSame ? [] : [invalid("spec.template", template, "field is immutable")];
 }
 
@@ -286,6 +286,6 @@ function withoutPlacement(template: JsonObject): JsonObject {
   const { metadata: _, ...rest } = template;
   return {
     ...rest,
-    spec: Object.fromEntries(spec.filter(([field]) => !FREE_OF_SPEC.includes(field))),
+    spec: Object.fromEntries(spec.filter(([field]) => !SCHEDULING_FIELDS.includes(field))),
   };
 }

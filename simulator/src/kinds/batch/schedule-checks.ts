@@ -38,31 +38,31 @@ const DURATION = /^[+-]?(?:0|(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax
  */
-export function scheduleFault(schedule: string): string | undefined {
-  if (schedule.startsWith("@")) return descriptorFault(schedule);
+export function scheduleError(schedule: string): string | undefined {
+  if (schedule.startsWith("@")) return descriptorError(schedule);
   const texts = schedule.split(/\s+/).filter((each) => each !== "");
   if (texts.length !== FIELDS.length) {
     return `expected exactly ${FIELDS.length} fields, found ${texts.length}: [${texts.join(" ")}]`;
   }
   for (const [index, field] of FIELDS.entries()) {
-    const fault = firstFault((texts[index] ?? "").split(","), (each) => rangeFault(each, field));
-    if (fault !== undefined) return fault;
+    const error = firstError((texts[index] ?? "").split(","), (each) => rangeError(each, field));
+    if (error !== undefined) return error;
   }
   return undefined;
 }
 
-function firstFault(
+function firstError(
   texts: readonly string[],
   check: (text: string) => string | undefined,
 ): string | undefined {
   for (const text of texts) {
-    const fault = text === "" ? undefined : check(text);
-    if (fault !== undefined) return fault;
+    const error = text === "" ? undefined : check(text);
+    if (error !== undefined) return error;
   }
   return undefined;
 }
 
-function descriptorFault(text: string): string | undefined {
+function descriptorError(text: string): string | undefined {
   if (DESCRIPTORS.has(text)) return undefined;
   if (!text.startsWith(EVERY)) return `unrecognized descriptor: ${text}`;
   const duration = text.slice(EVERY.length);
@@ -71,7 +71,7 @@ function descriptorFault(text: string): string | undefined {
 }
 
 /** Validates `*`, `5` or `1-5`, with an optional step. Returns the first error. */
-function rangeFault(text: string, field: Field): string | undefined {
+function rangeError(text: string, field: Field): string | undefined {
   const [range = "", step, ...more] = text.split("/");
   const ends = endsOf(range, field);
   if (typeof ends === "string") return ends === "" ? `too many hyphens: ${text}` : ends;
@@ -79,7 +79,7 @@ function rangeFault(text: string, field: Field): string | undefined {
   const size = step === undefined ? 1 : countOf(step);
   if (typeof size === "string") return size;
   const isOpen = step !== undefined && !range.includes("-");
-  return boundsFault(text, { ...ends, end: isOpen ? field.max : ends.end, size }, field);
+  return boundsError(text, { ...ends, end: isOpen ? field.max : ends.end, size }, field);
 }
 
 /** The bounds of a range, or an error message. An empty message means too many hyphens. */
@@ -98,7 +98,7 @@ function endsOf(
   return typeof end === "string" ? end : { start, end };
 }
 
-function boundsFault(
+function boundsError(
   text: string,
   { start, end, size }: { readonly start: number; readonly end: number; readonly size: number },
   field: Field,

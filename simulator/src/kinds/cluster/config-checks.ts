@@ -1,5 +1,5 @@
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
+import { type FieldError, invalid, required, tooManyBytes } from "../../base/fault.ts";
 import { configKey } from "../../base/name-syntax.ts";
 
 /** The total size of a ConfigMap's or Secret's values, in bytes. */
@@ -7,7 +7,7 @@ const SIZE_MAX = 1_048_576;
 
 const ACCOUNT_NAME = "kubernetes.io/service-account.name";
 
-export function configMapFaults(object: JsonObject): readonly Fault[] {
+export function configMapErrors(object: JsonObject): readonly FieldError[] {
   const data = objectAt(object, "data") ?? {};
   const binaryData = objectAt(object, "binaryData") ?? {};
   const size = sizeOf(data, "utf8") + sizeOf(binaryData, "base64");
@@ -21,67 +21,67 @@ export function configMapFaults(object: JsonObject): readonly Fault[] {
     ...inOrder(binaryData).flatMap((key) =>
       configKey(key).map((each) => invalid(`binaryData[${key}]`, key, each)),
     ),
-    ...sizeFaults(size, "[]"),
+    ...sizeErrors(size, "[]"),
   ];
 }
 
 /** @see https://kubernetes.io/docs/concepts/configuration/secret/#secret-types */
-export function secretFaults(object: JsonObject): readonly Fault[] {
+export function secretErrors(object: JsonObject): readonly FieldError[] {
   const data = objectAt(object, "data") ?? {};
   return [
     ...inOrder(data).flatMap((key) =>
       configKey(key).map((each) => invalid(`data[${key}]`, key, each)),
     ),
-    ...sizeFaults(sizeOf(data, "base64"), "data"),
-    ...typeFaults(object, data),
+    ...sizeErrors(sizeOf(data, "base64"), "data"),
+    ...typeErrors(object, data),
   ];
 }
 
-type TypeCheck = (data: JsonObject, object: JsonObject) => readonly Fault[];
+type TypeCheck = (data: JsonObject, object: JsonObject) => readonly FieldError[];
 
 const TYPES: ReadonlyMap<string, TypeCheck> = new Map<string, TypeCheck>([
-  ["kubernetes.io/service-account-token", accountFaults],
-  ["kubernetes.io/dockercfg", (data) => jsonFaults(data, ".dockercfg")],
-  ["kubernetes.io/dockerconfigjson", (data) => jsonFaults(data, ".dockerconfigjson")],
-  ["kubernetes.io/basic-auth", basicFaults],
-  ["kubernetes.io/ssh-auth", keyFaults],
+  ["kubernetes.io/service-account-token", accountErrors],
+  ["kubernetes.io/dockercfg", (data) => jsonErrors(data, ".dockercfg")],
+  ["kubernetes.io/dockerconfigjson", (data) => jsonErrors(data, ".dockerconfigjson")],
+  ["kubernetes.io/basic-auth", basicErrors],
+  ["kubernetes.io/ssh-auth", keyErrors],
   [
     "kubernetes.io/tls",
-    (data) => ["tls.crt", "tls.key"].flatMap((key) => missingFaults(data, key)),
+    (data) => ["tls.crt", "tls.key"].flatMap((key) => missingErrors(data, key)),
   ],
 ]);
 
-function typeFaults(object: JsonObject, data: JsonObject): readonly Fault[] {
+function typeErrors(object: JsonObject, data: JsonObject): readonly FieldError[] {
   return TYPES.get(textAt(object, "type") ?? "")?.(data, object) ?? [];
 }
 
-function accountFaults(_data: JsonObject, object: JsonObject): readonly Fault[] {
+function accountErrors(_data: JsonObject, object: JsonObject): readonly FieldError[] {
   const name = textAt(object, "metadata", "annotations", ACCOUNT_NAME) ?? "";
   return name === "" ? [required(`metadata.annotations[${ACCOUNT_NAME}]`)] : [];
 }
 
-function basicFaults(data: JsonObject): readonly Fault[] {
-  const isSaid = Object.hasOwn(data, "username") || Object.hasOwn(data, "password");
-  return isSaid ? [] : [required("data[username]"), required("data[password]")];
+function basicErrors(data: JsonObject): readonly FieldError[] {
+  const isSet = Object.hasOwn(data, "username") || Object.hasOwn(data, "password");
+  return isSet ? [] : [required("data[username]"), required("data[password]")];
 }
 
-function keyFaults(data: JsonObject): readonly Fault[] {
+function keyErrors(data: JsonObject): readonly FieldError[] {
   const key = textAt(data, "ssh-privatekey") ?? "";
   return key === "" ? [required("data[ssh-privatekey]")] : [];
 }
 
-function missingFaults(data: JsonObject, key: string): readonly Fault[] {
+function missingErrors(data: JsonObject, key: string): readonly FieldError[] {
   return Object.hasOwn(data, key) ? [] : [required(`data[${key}]`)];
 }
 
-function jsonFaults(data: JsonObject, key: string): readonly Fault[] {
+function jsonErrors(data: JsonObject, key: string): readonly FieldError[] {
   const encoded = textAt(data, key);
   if (encoded === undefined) return [required(`data[${key}]`)];
-  const fault = jsonFault(Buffer.from(encoded, "base64").toString("utf8"));
-  return fault === undefined ? [] : [invalid(`data[${key}]`, "<secret contents redacted>", fault)];
+  const error = jsonError(Buffer.from(encoded, "base64").toString("utf8"));
+  return error === undefined ? [] : [invalid(`data[${key}]`, "<secret contents redacted>", error)];
 }
 
-function jsonFault(text: string): string | undefined {
+function jsonError(text: string): string | undefined {
   try {
     JSON.parse(text);
     return undefined;
@@ -101,7 +101,7 @@ function sizeOf(data: JsonObject, encoding: "utf8" | "base64"): number {
     .reduce((sum, each) => sum + each, 0);
 }
 
-function sizeFaults(size: number, field: string): readonly Fault[] {
+function sizeErrors(size: number, field: string): readonly FieldError[] {
   return size <= SIZE_MAX ? [] : [tooManyBytes(field, SIZE_MAX)];
 }
 

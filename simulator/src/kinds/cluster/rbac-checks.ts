@@ -1,41 +1,41 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
 import { pathSegment, subdomainName } from "../../base/name-syntax.ts";
-import { itemFaults, optionalFaults, requiredFaults } from "../syntax/field-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
+import { itemErrors, optionalErrors, requiredErrors } from "../syntax/field-checks.ts";
+import { selectorErrors } from "../syntax/selector.ts";
 
 const GROUP = "rbac.authorization.k8s.io";
 
 const SUBJECTS = ["ServiceAccount", "User", "Group"];
 
 /** @see https://kubernetes.io/docs/reference/access-authn-authz/rbac/ */
-export function roleFaults(object: JsonObject): readonly Fault[] {
-  return itemFaults(object, "rules", (rule, path) =>
-    ruleFaults(rule, path, { isNamespaced: true }),
+export function roleErrors(object: JsonObject): readonly FieldError[] {
+  return itemErrors(object, "rules", (rule, path) =>
+    ruleErrors(rule, path, { isNamespaced: true }),
   );
 }
 
-export function clusterRoleFaults(object: JsonObject): readonly Fault[] {
+export function clusterRoleErrors(object: JsonObject): readonly FieldError[] {
   const aggregation = objectAt(object, "aggregationRule");
   return [
-    ...itemFaults(object, "rules", (rule, path) => ruleFaults(rule, path, { isNamespaced: false })),
-    ...(aggregation === undefined ? [] : aggregationFaults(aggregation)),
+    ...itemErrors(object, "rules", (rule, path) => ruleErrors(rule, path, { isNamespaced: false })),
+    ...(aggregation === undefined ? [] : aggregationErrors(aggregation)),
   ];
 }
 
-export function roleBindingFaults(object: JsonObject): readonly Fault[] {
-  return bindingFaults(object, ["Role", "ClusterRole"]);
+export function roleBindingErrors(object: JsonObject): readonly FieldError[] {
+  return bindingErrors(object, ["Role", "ClusterRole"]);
 }
 
-export function clusterRoleBindingFaults(object: JsonObject): readonly Fault[] {
-  return bindingFaults(object, ["ClusterRole"]);
+export function clusterRoleBindingErrors(object: JsonObject): readonly FieldError[] {
+  return bindingErrors(object, ["ClusterRole"]);
 }
 
-function ruleFaults(
+function ruleErrors(
   rule: JsonObject,
   at: string,
   { isNamespaced }: { readonly isNamespaced: boolean },
-): readonly Fault[] {
+): readonly FieldError[] {
   const hasVerbs = listAt(rule, "verbs").length > 0;
   const paths = listAt(rule, "nonResourceURLs");
   const groups = listAt(rule, "apiGroups");
@@ -77,61 +77,65 @@ function ruleFaults(
   ];
 }
 
-function aggregationFaults(aggregation: JsonObject): readonly Fault[] {
+function aggregationErrors(aggregation: JsonObject): readonly FieldError[] {
   const at = "aggregationRule.clusterRoleSelectors";
   if (listAt(aggregation, "clusterRoleSelectors").length === 0) {
     const text = "at least one clusterRoleSelector required if aggregationRule is non-nil";
     return [required(at, text)];
   }
-  return itemFaults(aggregation, at, (selector, path) => {
-    const faults = selectorFaults(selector, path);
+  return itemErrors(aggregation, at, (selector, path) => {
+    const errors = selectorErrors(selector, path);
     const text = "invalid label selector.";
-    return faults.length === 0
+    return errors.length === 0
       ? []
-      : [...faults, { kind: "invalid" as const, field: path, detail: text }];
+      : [...errors, { kind: "invalid" as const, field: path, detail: text }];
   });
 }
 
-function bindingFaults(object: JsonObject, kinds: readonly string[]): readonly Fault[] {
+function bindingErrors(object: JsonObject, kinds: readonly string[]): readonly FieldError[] {
   const reference = objectAt(object, "roleRef") ?? {};
   const group = textAt(reference, "apiGroup") ?? "";
   const kind = textAt(reference, "kind") ?? "";
   return [
     ...(group === GROUP ? [] : [notSupported("roleRef.apiGroup", group, [GROUP])]),
     ...(kinds.includes(kind) ? [] : [notSupported("roleRef.kind", kind, kinds)]),
-    ...requiredFaults(reference, "roleRef.name", pathSegment),
-    ...itemFaults(object, "subjects", (subject, path) =>
-      subjectFaults(subject, path, { isNamespaced: kinds.includes("Role") }),
+    ...requiredErrors(reference, "roleRef.name", pathSegment),
+    ...itemErrors(object, "subjects", (subject, path) =>
+      subjectErrors(subject, path, { isNamespaced: kinds.includes("Role") }),
     ),
   ];
 }
 
-function subjectFaults(
+function subjectErrors(
   subject: JsonObject,
   at: string,
   { isNamespaced }: { readonly isNamespaced: boolean },
-): readonly Fault[] {
+): readonly FieldError[] {
   const name = textAt(subject, "name") ?? "";
   const kind = textAt(subject, "kind") ?? "";
   return [
     ...(name === "" ? [required(`${at}.name`)] : []),
     ...(kind === "ServiceAccount"
-      ? accountFaults(subject, at, isNamespaced)
-      : personFaults(subject, at, kind)),
+      ? accountErrors(subject, at, isNamespaced)
+      : userOrGroupErrors(subject, at, kind)),
   ];
 }
 
-function accountFaults(subject: JsonObject, at: string, isNamespaced: boolean): readonly Fault[] {
+function accountErrors(
+  subject: JsonObject,
+  at: string,
+  isNamespaced: boolean,
+): readonly FieldError[] {
   const group = textAt(subject, "apiGroup") ?? "";
   const hasNamespace = (textAt(subject, "namespace") ?? "") !== "";
   return [
-    ...optionalFaults(subject, `${at}.name`, subdomainName),
+    ...optionalErrors(subject, `${at}.name`, subdomainName),
     ...(group === "" ? [] : [notSupported(`${at}.apiGroup`, group, [""])]),
     ...(isNamespaced || hasNamespace ? [] : [required(`${at}.namespace`)]),
   ];
 }
 
-function personFaults(subject: JsonObject, at: string, kind: string): readonly Fault[] {
+function userOrGroupErrors(subject: JsonObject, at: string, kind: string): readonly FieldError[] {
   if (!SUBJECTS.includes(kind)) return [notSupported(`${at}.kind`, kind, SUBJECTS)];
   const group = textAt(subject, "apiGroup") ?? "";
   return group === GROUP ? [] : [notSupported(`${at}.apiGroup`, group, [GROUP])];

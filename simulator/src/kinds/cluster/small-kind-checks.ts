@@ -1,18 +1,18 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
-import { addressRange, labelKeyFaults } from "../../base/name-syntax.ts";
+import { duplicate, type FieldError, forbidden, invalid, required } from "../../base/fault.ts";
+import { addressRange, labelKeyErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import {
-  choiceFaults,
-  itemFaults,
-  negativeFaults,
-  objectFaults,
-  overAllFaults,
-  shareFaults,
-  textFaults,
+  enumErrors,
+  intOrPercentErrors,
+  itemErrors,
+  negativeErrors,
+  objectErrors,
+  overLimitErrors,
+  textErrors,
 } from "../syntax/field-checks.ts";
 import { EFFECTS } from "../syntax/scheduling-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
+import { selectorErrors } from "../syntax/selector.ts";
 
 const LIMIT_TYPES = ["Pod", "Container", "PersistentVolumeClaim"];
 
@@ -21,7 +21,7 @@ const GROUP_PRIORITY_MAX = 20_000;
 const VERSION_PRIORITY_MAX = 1000;
 
 /** @see https://kubernetes.io/docs/tasks/run-application/configure-pdb/ */
-export function disruptionBudgetFaults(object: JsonObject): readonly Fault[] {
+export function disruptionBudgetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const { minAvailable, maxUnavailable } = spec;
   const both = {
@@ -35,51 +35,54 @@ export function disruptionBudgetFaults(object: JsonObject): readonly Fault[] {
       ? [invalid("spec", both, "minAvailable and maxUnavailable cannot be both set")]
       : []),
     ...["minAvailable", "maxUnavailable"].flatMap((field) => {
-      const share = spec[field];
-      if (share === undefined) return [];
-      return [...shareFaults(`spec.${field}`, share), ...overAllFaults(`spec.${field}`, share)];
+      const intOrPercent = spec[field];
+      if (intOrPercent === undefined) return [];
+      return [
+        ...intOrPercentErrors(`spec.${field}`, intOrPercent),
+        ...overLimitErrors(`spec.${field}`, intOrPercent),
+      ];
     }),
-    ...choiceFaults(spec, "spec.unhealthyPodEvictionPolicy", ["AlwaysAllow", "IfHealthyBudget"]),
-    ...objectFaults(spec, "spec.selector", selectorFaults),
+    ...enumErrors(spec, "spec.unhealthyPodEvictionPolicy", ["AlwaysAllow", "IfHealthyBudget"]),
+    ...objectErrors(spec, "spec.selector", selectorErrors),
   ];
 }
 
-export function leaseFaults(object: JsonObject): readonly Fault[] {
+export function leaseErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const seconds = numberAt(spec, "leaseDurationSeconds");
   return [
     ...(seconds !== undefined && seconds <= 0
       ? [invalid("spec.leaseDurationSeconds", seconds, "must be greater than 0")]
       : []),
-    ...negativeFaults(spec, "spec.leaseTransitions"),
+    ...negativeErrors(spec, "spec.leaseTransitions"),
   ];
 }
 
-export function controllerRevisionFaults(object: JsonObject): readonly Fault[] {
+export function controllerRevisionErrors(object: JsonObject): readonly FieldError[] {
   const data = object["data"];
   return [
     ...(data === undefined || data === null ? [required("data", "data is mandatory")] : []),
-    ...negativeFaults(object, "revision"),
+    ...negativeErrors(object, "revision"),
   ];
 }
 
 /** @see https://kubernetes.io/docs/concepts/policy/limit-range/ */
-export function limitRangeFaults(object: JsonObject): readonly Fault[] {
+export function limitRangeErrors(object: JsonObject): readonly FieldError[] {
   const types = new Set<string>();
-  return itemFaults(objectAt(object, "spec") ?? {}, "spec.limits", (item, path) => {
+  return itemErrors(objectAt(object, "spec") ?? {}, "spec.limits", (item, path) => {
     const type = textAt(item, "type") ?? "";
-    const isTaken = types.has(type);
+    const isDuplicate = types.has(type);
     types.add(type);
     return [
-      ...limitTypeFaults(type, `${path}.type`),
-      ...(isTaken ? [duplicate(`${path}.type`, type)] : []),
-      ...(type === "Pod" ? podLimitFaults(item, path) : []),
-      ...(type === "PersistentVolumeClaim" ? claimLimitFaults(item, path) : []),
+      ...limitTypeErrors(type, `${path}.type`),
+      ...(isDuplicate ? [duplicate(`${path}.type`, type)] : []),
+      ...(type === "Pod" ? podLimitErrors(item, path) : []),
+      ...(type === "PersistentVolumeClaim" ? claimLimitErrors(item, path) : []),
     ];
   });
 }
 
-export function resourceQuotaFaults(object: JsonObject): readonly Fault[] {
+export function resourceQuotaErrors(object: JsonObject): readonly FieldError[] {
   const hard = objectAt(object, "spec", "hard") ?? {};
   return Object.keys(hard)
     .toSorted()
@@ -92,29 +95,29 @@ export function resourceQuotaFaults(object: JsonObject): readonly Fault[] {
     });
 }
 
-export function nodeFaults(object: JsonObject): readonly Fault[] {
+export function nodeErrors(object: JsonObject): readonly FieldError[] {
   const seen = new Set<string>();
   const spec = objectAt(object, "spec") ?? {};
   return [
-    ...itemFaults(spec, "metadata.taints", (taint, path) => {
+    ...itemErrors(spec, "metadata.taints", (taint, path) => {
       const key = textAt(taint, "key") ?? "";
       const effect = textAt(taint, "effect") ?? "";
-      const isTaken = seen.has(`${key} ${effect}`);
+      const isDuplicate = seen.has(`${key} ${effect}`);
       seen.add(`${key} ${effect}`);
       return [
-        ...labelKeyFaults(key).map((each) => invalid(`${path}.key`, key, each)),
+        ...labelKeyErrors(key).map((each) => invalid(`${path}.key`, key, each)),
         ...(effect === ""
           ? [required(`${path}.effect`)]
-          : choiceFaults(taint, `${path}.effect`, EFFECTS)),
-        ...(isTaken ? [takenTaint(taint, path)] : []),
+          : enumErrors(taint, `${path}.effect`, EFFECTS)),
+        ...(isDuplicate ? [duplicateTaint(taint, path)] : []),
       ];
     }),
-    ...textFaults(spec, "spec.podCIDRs", addressRange),
+    ...textErrors(spec, "spec.podCIDRs", addressRange),
   ];
 }
 
 /** An Event must be in the namespace of its involved object. */
-export function eventFaults(object: JsonObject): readonly Fault[] {
+export function eventErrors(object: JsonObject): readonly FieldError[] {
   const namespace = textAt(object, "metadata", "namespace") ?? "";
   const about = textAt(object, "involvedObject", "namespace") ?? "";
   const isOfCluster = about === "" && namespace === "default";
@@ -123,7 +126,7 @@ export function eventFaults(object: JsonObject): readonly Fault[] {
     : [invalid("involvedObject.namespace", about, "does not match event.namespace")];
 }
 
-export function apiServiceFaults(object: JsonObject): readonly Fault[] {
+export function apiServiceErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const name = textAt(object, "metadata", "name") ?? "";
   const expected = `${textAt(spec, "version") ?? ""}.${textAt(spec, "group") ?? ""}`;
@@ -137,12 +140,12 @@ export function apiServiceFaults(object: JsonObject): readonly Fault[] {
             `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(expected)}`,
           ),
         ]),
-    ...priorityFaults(spec, "groupPriorityMinimum", GROUP_PRIORITY_MAX),
-    ...priorityFaults(spec, "versionPriority", VERSION_PRIORITY_MAX),
+    ...priorityErrors(spec, "groupPriorityMinimum", GROUP_PRIORITY_MAX),
+    ...priorityErrors(spec, "versionPriority", VERSION_PRIORITY_MAX),
   ];
 }
 
-function takenTaint(taint: JsonObject, at: string): Fault {
+function duplicateTaint(taint: JsonObject, at: string): FieldError {
   const value = {
     Key: taint["key"] ?? "",
     Value: taint["value"] ?? "",
@@ -152,26 +155,26 @@ function takenTaint(taint: JsonObject, at: string): Fault {
   return { ...duplicate(at, value), detail: "taints must be unique by key and effect pair" };
 }
 
-function limitTypeFaults(type: string, at: string): readonly Fault[] {
-  const faults = labelKeyFaults(type).map((each) => invalid(at, type, each));
-  if (faults.length > 0 || type.includes("/") || LIMIT_TYPES.includes(type)) return faults;
+function limitTypeErrors(type: string, at: string): readonly FieldError[] {
+  const errors = labelKeyErrors(type).map((each) => invalid(at, type, each));
+  if (errors.length > 0 || type.includes("/") || LIMIT_TYPES.includes(type)) return errors;
   return [invalid(at, type, "must be a standard limit type or fully qualified")];
 }
 
-function podLimitFaults(item: JsonObject, at: string): readonly Fault[] {
+function podLimitErrors(item: JsonObject, at: string): readonly FieldError[] {
   return ["default", "defaultRequest"]
     .filter((field) => Object.keys(objectAt(item, field) ?? {}).length > 0)
     .map((field) => forbidden(`${at}.${field}`, "may not be specified when `type` is 'Pod'"));
 }
 
-function claimLimitFaults(item: JsonObject, at: string): readonly Fault[] {
+function claimLimitErrors(item: JsonObject, at: string): readonly FieldError[] {
   const hasStorage = ["min", "max"].some((side) => textAt(item, side, "storage") !== undefined);
   if (hasStorage) return [];
   const text = "either minimum or maximum storage value is required, but neither was provided";
   return [required(`${at}.limits`, text)];
 }
 
-function priorityFaults(spec: JsonObject, field: string, max: number): readonly Fault[] {
+function priorityErrors(spec: JsonObject, field: string, max: number): readonly FieldError[] {
   const value = numberAt(spec, field) ?? 0;
   return value > 0 && value <= max
     ? []
@@ -187,25 +190,25 @@ const VERSION = /^(latest|v1\.\d+)$/;
  *
  * @see https://kubernetes.io/docs/concepts/security/pod-security-admission/
  */
-export function namespaceFaults(object: JsonObject): readonly Fault[] {
+export function namespaceErrors(object: JsonObject): readonly FieldError[] {
   const labels = objectAt(object, "metadata", "labels") ?? {};
   return ["enforce", "audit", "warn"].flatMap((mode) => [
-    ...labelFault(labels, `${PREFIX}${mode}`, {
+    ...labelError(labels, `${PREFIX}${mode}`, {
       isGood: (level) => LEVELS.includes(level),
       detail: `must be one of ${LEVELS.join(", ")}`,
     }),
-    ...labelFault(labels, `${PREFIX}${mode}-version`, {
+    ...labelError(labels, `${PREFIX}${mode}-version`, {
       isGood: (version) => VERSION.test(version),
       detail: 'must be "latest" or "v1.x"',
     }),
   ]);
 }
 
-function labelFault(
+function labelError(
   labels: JsonObject,
   key: string,
   rule: { readonly isGood: (value: string) => boolean; readonly detail: string },
-): readonly Fault[] {
+): readonly FieldError[] {
   const value = labels[key];
   if (typeof value !== "string" || rule.isGood(value)) return [];
   return [invalid(`metadata.labels[${key}]`, value, rule.detail)];

@@ -5,11 +5,11 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid } from "../../base/fault.ts";
-import { negativeFaults } from "../syntax/field-checks.ts";
+import { type FieldError, invalid } from "../../base/fault.ts";
+import { negativeErrors } from "../syntax/field-checks.ts";
 
 /** The counters in a workload's status. */
-interface Figures {
+interface StatusCounts {
   readonly fields: readonly string[];
   /** The counters that cannot exceed `replicas`. */
   readonly parts: readonly string[];
@@ -17,7 +17,7 @@ interface Figures {
   readonly ready: string;
 }
 
-const FIGURES: ReadonlyMap<string, Figures> = new Map<string, Figures>([
+const NUMERIC_FIELDS: ReadonlyMap<string, StatusCounts> = new Map<string, StatusCounts>([
   [
     "Deployment.apps",
     {
@@ -67,10 +67,10 @@ const FIGURES: ReadonlyMap<string, Figures> = new Map<string, Figures>([
 ]);
 
 /** A pod has at most one address per IP family. */
-function addressFaults(status: JsonObject): readonly Fault[] {
+function addressErrors(status: JsonObject): readonly FieldError[] {
   const addresses = listAt(status, "podIPs").map((each) => textAt(each, "ip") ?? "");
-  const isSixes = addresses.map((each) => each.includes(":"));
-  if (new Set(isSixes).size === addresses.length) return [];
+  const areIpv6 = addresses.map((each) => each.includes(":"));
+  if (new Set(areIpv6).size === addresses.length) return [];
   const shown = addresses.map((each) => ({ IP: each }));
   return [invalid("status.podIPs", shown, "may specify no more than one IP for each IP family")];
 }
@@ -80,23 +80,23 @@ function addressFaults(status: JsonObject): readonly Fault[] {
  *
  * @param kind Such as `Deployment.apps`.
  */
-export function statusFaults(kind: string, object: JsonObject): readonly Fault[] {
-  const figures = FIGURES.get(kind);
+export function statusErrors(kind: string, object: JsonObject): readonly FieldError[] {
+  const counts = NUMERIC_FIELDS.get(kind);
   const status = objectAt(object, "status");
-  if (kind === "Pod") return addressFaults(status ?? {});
-  if (figures === undefined || status === undefined) return [];
+  if (kind === "Pod") return addressErrors(status ?? {});
+  if (counts === undefined || status === undefined) return [];
   const ready = numberAt(status, "readyReplicas") ?? 0;
   const available = numberAt(status, "availableReplicas") ?? 0;
   return [
-    ...figures.fields.flatMap((field) => negativeFaults(status, `status.${field}`)),
-    ...figures.parts.flatMap((field) => overAllFaults(status, field)),
+    ...counts.fields.flatMap((field) => negativeErrors(status, `status.${field}`)),
+    ...counts.parts.flatMap((field) => overLimitErrors(status, field)),
     ...(available > ready
-      ? [invalid("status.availableReplicas", available, `cannot be greater than ${figures.ready}`)]
+      ? [invalid("status.availableReplicas", available, `cannot be greater than ${counts.ready}`)]
       : []),
   ];
 }
 
-function overAllFaults(status: JsonObject, field: string): readonly Fault[] {
+function overLimitErrors(status: JsonObject, field: string): readonly FieldError[] {
   const value = numberAt(status, field) ?? 0;
   return value > (numberAt(status, "replicas") ?? 0)
     ? [invalid(`status.${field}`, value, "cannot be greater than status.replicas")]

@@ -42,7 +42,7 @@ import {
 const MILLI_NANOS = 1_000_000n;
 
 /** Normalizes a built-in object and fills in its defaults. Idempotent. */
-export function fillBuiltIn(object: JsonObject, schema: Schema): JsonObject {
+export function applyBuiltInDefaults(object: JsonObject, schema: Schema): JsonObject {
   return filledStruct(decodeObject(object, schema).object, schema);
 }
 
@@ -54,8 +54,8 @@ function filledStruct(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.typeName.split(".").slice(-3).join(".");
   const fixed = defaultValues(type);
   const given = Object.entries(object).filter(([field, value]) => {
-    const isNothing = value === "" && schema.properties.get(field)?.go?.zero === "shown";
-    return value !== null && !(isNothing && Object.hasOwn(fixed, field));
+    const isEmpty = value === "" && schema.properties.get(field)?.go?.zero === "shown";
+    return value !== null && !(isEmpty && Object.hasOwn(fixed, field));
   });
   const ruled = dependentDefaults(type)({ ...fixed, ...Object.fromEntries(given) });
   return Object.fromEntries([

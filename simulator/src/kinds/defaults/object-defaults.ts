@@ -172,10 +172,10 @@ function withoutEmpty(object: JsonObject): JsonObject {
 
 /** Drops an empty conversion webhook. */
 export function customConversionDefaults({ webhook, ...conversion }: JsonObject): JsonObject {
-  const isSaid =
+  const isSet =
     objectAt(webhook, "clientConfig") !== undefined ||
     listAt(webhook, "conversionReviewVersions").length > 0;
-  return webhook === undefined || !isSaid ? conversion : { ...conversion, webhook };
+  return webhook === undefined || !isSet ? conversion : { ...conversion, webhook };
 }
 
 function withTemplateLabels(object: JsonObject): JsonObject {

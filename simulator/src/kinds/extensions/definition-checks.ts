@@ -8,17 +8,17 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { oldLabelName, subdomainName } from "../../base/name-syntax.ts";
-import { withinTime } from "../model/time-limit.ts";
-import { requiredFaults, textFaults } from "../syntax/field-checks.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+import { dns1035LabelName, subdomainName } from "../../base/name-syntax.ts";
+import { withTimeLimit } from "../model/time-limit.ts";
+import { requiredErrors, textErrors } from "../syntax/field-checks.ts";
 import {
-  columnFaults,
-  conversionFaults,
-  scaleFaults,
-  selectableFaults,
+  columnErrors,
+  conversionErrors,
+  scaleErrors,
+  selectableErrors,
 } from "./definition-part-checks.ts";
-import { definitionSchemaFaults } from "./definition-schema-checks.ts";
+import { crdSchemaErrors } from "./definition-schema-checks.ts";
 
 const SCOPES = ["Cluster", "Namespaced"];
 
@@ -32,28 +32,28 @@ const PRESERVED =
 const NOT_APPROVED = `protected groups must have approval annotation "${APPROVAL}", see https://github.com/kubernetes/enhancements/pull/1111`;
 
 /** @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/ */
-export function definitionFaults(object: JsonObject): readonly Fault[] {
+export function crdErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const versions = listAt(spec, "versions").filter(isJsonObject);
   return [
-    ...groupFaults(textAt(spec, "group") ?? ""),
-    ...scopeFaults(textAt(spec, "scope") ?? ""),
+    ...groupErrors(textAt(spec, "group") ?? ""),
+    ...scopeErrors(textAt(spec, "scope") ?? ""),
     ...(spec["preserveUnknownFields"] === true
       ? [invalid("spec.preserveUnknownFields", true, PRESERVED)]
       : []),
-    ...versions.flatMap((version, index) => versionFaults(version, `spec.versions[${index}]`)),
-    ...storageFaults(versions),
-    ...versionNameFaults(versions[0]),
-    ...namesFaults(objectAt(spec, "names") ?? {}, "spec.names"),
-    ...sharedFaults(versions),
-    ...conversionFaults(objectAt(spec, "conversion") ?? {}, "spec.conversion"),
-    ...approvalFaults(object, spec),
-    ...storedFaults(object, versions),
+    ...versions.flatMap((version, index) => versionErrors(version, `spec.versions[${index}]`)),
+    ...storageErrors(versions),
+    ...versionNameErrors(versions[0]),
+    ...namesErrors(objectAt(spec, "names") ?? {}, "spec.names"),
+    ...sharedErrors(versions),
+    ...conversionErrors(objectAt(spec, "conversion") ?? {}, "spec.conversion"),
+    ...approvalErrors(object, spec),
+    ...storedErrors(object, versions),
   ];
 }
 
 /** Runs only on create, because the group and plural are immutable. */
-export function definitionNameFaults(object: JsonObject): readonly Fault[] {
+export function crdNameErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const name = textAt(object, "metadata", "name") ?? "";
   const expected = `${textAt(spec, "names", "plural") ?? ""}.${textAt(spec, "group") ?? ""}`;
@@ -61,19 +61,19 @@ export function definitionNameFaults(object: JsonObject): readonly Fault[] {
   return [invalid("metadata.name", name, 'must be spec.names.plural+"."+spec.group')];
 }
 
-function groupFaults(group: string): readonly Fault[] {
+function groupErrors(group: string): readonly FieldError[] {
   if (group === "") return [required("spec.group")];
-  const faults = subdomainName(group).map((each) => invalid("spec.group", group, each));
-  if (faults.length > 0 || group.includes(".")) return faults;
+  const errors = subdomainName(group).map((each) => invalid("spec.group", group, each));
+  if (errors.length > 0 || group.includes(".")) return errors;
   return [invalid("spec.group", group, "should be a domain with at least one dot")];
 }
 
-function scopeFaults(scope: string): readonly Fault[] {
+function scopeErrors(scope: string): readonly FieldError[] {
   if (scope === "") return [required("spec.scope")];
   return SCOPES.includes(scope) ? [] : [notSupported("spec.scope", scope, SCOPES)];
 }
 
-function approvalFaults(object: JsonObject, spec: JsonObject): readonly Fault[] {
+function approvalErrors(object: JsonObject, spec: JsonObject): readonly FieldError[] {
   const isProtected = PROTECTED.test(textAt(spec, "group") ?? "");
   const approval = textAt(object, "metadata", "annotations", APPROVAL) ?? "";
   return isProtected && approval === ""
@@ -81,11 +81,11 @@ function approvalFaults(object: JsonObject, spec: JsonObject): readonly Fault[] 
     : [];
 }
 
-function versionFaults(version: JsonObject, at: string): readonly Fault[] {
+function versionErrors(version: JsonObject, at: string): readonly FieldError[] {
   const name = textAt(version, "name") ?? "";
   const warning = textAt(version, "deprecationWarning");
   return [
-    ...oldLabelName(name).map((each) => invalid(`${at}.name`, name, each)),
+    ...dns1035LabelName(name).map((each) => invalid(`${at}.name`, name, each)),
     ...(objectAt(version, "schema", "openAPIV3Schema") === undefined
       ? [required(`${at}.schema.openAPIV3Schema`)]
       : []),
@@ -98,7 +98,7 @@ function versionFaults(version: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function storageFaults(versions: readonly JsonObject[]): readonly Fault[] {
+function storageErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   const names = versions.map((each) => textAt(each, "name") ?? "");
   const stored = versions.filter((each) => each["storage"] === true);
   const shown = versions.map(goVersion);
@@ -119,44 +119,46 @@ function storageFaults(versions: readonly JsonObject[]): readonly Fault[] {
 }
 
 /** The real server reports the first version's name again under the legacy `spec.version`. */
-function versionNameFaults(first: JsonObject | undefined): readonly Fault[] {
+function versionNameErrors(first: JsonObject | undefined): readonly FieldError[] {
   const name = textAt(first, "name") ?? "";
-  return name === "" ? [] : oldLabelName(name).map((each) => invalid("spec.version", name, each));
+  return name === ""
+    ? []
+    : dns1035LabelName(name).map((each) => invalid("spec.version", name, each));
 }
 
-function namesFaults(names: JsonObject, at: string): readonly Fault[] {
+function namesErrors(names: JsonObject, at: string): readonly FieldError[] {
   const kind = textAt(names, "kind") ?? "";
   const listKind = textAt(names, "listKind") ?? "";
   return [
-    ...requiredFaults(names, `${at}.plural`, oldLabelName),
-    ...requiredFaults(names, `${at}.singular`, oldLabelName),
-    ...mixedNameFaults(kind, `${at}.kind`),
-    ...mixedNameFaults(listKind, `${at}.listKind`),
-    ...textFaults(names, `${at}.shortNames`, oldLabelName),
+    ...requiredErrors(names, `${at}.plural`, dns1035LabelName),
+    ...requiredErrors(names, `${at}.singular`, dns1035LabelName),
+    ...mixedNameErrors(kind, `${at}.kind`),
+    ...mixedNameErrors(listKind, `${at}.listKind`),
+    ...textErrors(names, `${at}.shortNames`, dns1035LabelName),
     ...(kind !== "" && kind === listKind
       ? [invalid(`${at}.listKind`, listKind, "kind and listKind may not be the same")]
       : []),
-    ...textFaults(names, `${at}.categories`, oldLabelName),
+    ...textErrors(names, `${at}.categories`, dns1035LabelName),
   ];
 }
 
-function mixedNameFaults(name: string, at: string): readonly Fault[] {
+function mixedNameErrors(name: string, at: string): readonly FieldError[] {
   if (name === "") return [required(at)];
-  return oldLabelName(name.toLowerCase()).map((each) =>
+  return dns1035LabelName(name.toLowerCase()).map((each) =>
     invalid(at, name, `may have mixed case, but should otherwise match: ${each}`),
   );
 }
 
 /** A part that is equal in all versions is validated once, and reported under its legacy field. */
-function sharedFaults(versions: readonly JsonObject[]): readonly Fault[] {
+function sharedErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   return [
-    ...partFaults(versions, "schema", schemaPartFaults),
-    ...partFaults(versions, "subresources", (part, at) =>
-      scaleFaults(objectAt(part, "scale"), `${at}.scale`),
+    ...partErrors(versions, "schema", schemaPartErrors),
+    ...partErrors(versions, "subresources", (part, at) =>
+      scaleErrors(objectAt(part, "scale"), `${at}.scale`),
     ),
-    ...partFaults(versions, "additionalPrinterColumns", columnFaults),
+    ...partErrors(versions, "additionalPrinterColumns", columnErrors),
     ...versions.flatMap((version, index) =>
-      selectableFaults(
+      selectableErrors(
         version,
         versions.length === 1
           ? "spec.selectableFields"
@@ -166,17 +168,17 @@ function sharedFaults(versions: readonly JsonObject[]): readonly Fault[] {
   ];
 }
 
-function schemaPartFaults(part: Json, at: string): readonly Fault[] {
+function schemaPartErrors(part: Json, at: string): readonly FieldError[] {
   const schema = objectAt(part, "openAPIV3Schema");
   if (schema === undefined) return [];
-  return withinTime(() => definitionSchemaFaults(schema, `${at}.openAPIV3Schema`));
+  return withTimeLimit(() => crdSchemaErrors(schema, `${at}.openAPIV3Schema`));
 }
 
-function partFaults(
+function partErrors(
   versions: readonly JsonObject[],
   field: string,
-  check: (part: Json, at: string) => readonly Fault[],
-): readonly Fault[] {
+  check: (part: Json, at: string) => readonly FieldError[],
+): readonly FieldError[] {
   const parts = versions.map((each) => each[field] ?? null);
   const [first = null] = parts;
   const isShared = parts.every((each) => isJsonEqual(each, first));
@@ -184,7 +186,7 @@ function partFaults(
   return parts.flatMap((part, index) => check(part, `spec.versions[${index}].${field}`));
 }
 
-function storedFaults(object: JsonObject, versions: readonly JsonObject[]): readonly Fault[] {
+function storedErrors(object: JsonObject, versions: readonly JsonObject[]): readonly FieldError[] {
   const stored = listAt(object, "status", "storedVersions");
   const field = "status.storedVersions";
   if (stored.length === 0) {
@@ -215,11 +217,11 @@ function goVersion(version: JsonObject): JsonObject {
 }
 
 /** The fields that are immutable once a CRD is established. */
-const FIXED = ["group", "names.plural", "scope", "names.kind"];
+const IMMUTABLE_FIELDS = ["group", "names.plural", "scope", "names.kind"];
 
-export function definitionUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+export function crdUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   if (!isEstablished(live)) return [];
-  return FIXED.flatMap((path) => {
+  return IMMUTABLE_FIELDS.flatMap((path) => {
     const value = valueAt(next, "spec", ...path.split("."));
     const isSame = isJsonEqual(value, valueAt(live, "spec", ...path.split(".")));
     return isSame ? [] : [invalid(`spec.${path}`, value ?? "", "field is immutable")];

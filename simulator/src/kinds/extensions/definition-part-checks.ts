@@ -8,14 +8,14 @@ import {
 } from "../../../../src/core/object/json.ts";
 import {
   duplicate,
-  type Fault,
+  type FieldError,
   forbidden,
   invalid,
   notSupported,
   required,
 } from "../../base/fault.ts";
-import { fieldOf, requiredFaults } from "../syntax/field-checks.ts";
-import { clientFaults } from "./webhook-checks.ts";
+import { fieldOf, requiredErrors } from "../syntax/field-checks.ts";
+import { clientErrors } from "./webhook-checks.ts";
 
 const COLUMN_TYPES = ["boolean", "date", "integer", "number", "string"];
 
@@ -39,25 +39,25 @@ const SIMPLE_PATH = /^(?:\.[^.[\]]+(?:\[[^\]]*\])*)+$/;
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#scale-subresource
  */
-export function scaleFaults(scale: JsonObject | undefined, at: string): readonly Fault[] {
+export function scaleErrors(scale: JsonObject | undefined, at: string): readonly FieldError[] {
   if (scale === undefined) return [];
   const selector = textAt(scale, "labelSelectorPath") ?? "";
   return [
-    ...pathFaults(scale, `${at}.specReplicasPath`, [".spec"]),
-    ...pathFaults(scale, `${at}.statusReplicasPath`, [".status"]),
-    ...(selector === "" ? [] : pathFaults(scale, `${at}.labelSelectorPath`, [".status", ".spec"])),
+    ...pathErrors(scale, `${at}.specReplicasPath`, [".spec"]),
+    ...pathErrors(scale, `${at}.statusReplicasPath`, [".status"]),
+    ...(selector === "" ? [] : pathErrors(scale, `${at}.labelSelectorPath`, [".status", ".spec"])),
   ];
 }
 
 /** Validates `additionalPrinterColumns`. */
-export function columnFaults(columns: Json, at: string): readonly Fault[] {
+export function columnErrors(columns: Json, at: string): readonly FieldError[] {
   return listAt(columns)
     .filter(isJsonObject)
-    .flatMap((column, index) => columnFault(column, `${at}[${index}]`));
+    .flatMap((column, index) => columnError(column, `${at}[${index}]`));
 }
 
 /** Validates `selectableFields`. */
-export function selectableFaults(version: JsonObject, at: string): readonly Fault[] {
+export function selectableErrors(version: JsonObject, at: string): readonly FieldError[] {
   const schema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
   const seen = new Set<string>();
   return listAt(version, "selectableFields").flatMap((each, index) => {
@@ -66,12 +66,12 @@ export function selectableFaults(version: JsonObject, at: string): readonly Faul
     if (path === "") return [required(field)];
     if (seen.has(path)) return [duplicate(field, path)];
     seen.add(path);
-    return selectedFaults(path, field, schema);
+    return selectedErrors(path, field, schema);
   });
 }
 
 /** Validates the conversion settings. Conversion webhooks are never called. */
-export function conversionFaults(conversion: JsonObject, at: string): readonly Fault[] {
+export function conversionErrors(conversion: JsonObject, at: string): readonly FieldError[] {
   const strategy = textAt(conversion, "strategy") ?? "";
   const webhook = objectAt(conversion, "webhook");
   const client = objectAt(webhook, "clientConfig");
@@ -83,20 +83,20 @@ export function conversionFaults(conversion: JsonObject, at: string): readonly F
       return [
         ...(client === undefined
           ? [required(`${at}.webhookClientConfig`, "required when strategy is set to Webhook")]
-          : clientFaults(client, `${at}.webhookClientConfig`)),
+          : clientErrors(client, `${at}.webhookClientConfig`)),
         ...(versions.length === 0 ? [required(`${at}.conversionReviewVersions`)] : []),
       ];
     case "None":
-      return unusedFaults({ client, versions }, at);
+      return unusedErrors({ client, versions }, at);
     default:
       return [notSupported(`${at}.strategy`, strategy, ["None", "Webhook"])];
   }
 }
 
-function unusedFaults(
+function unusedErrors(
   { client, versions }: { client: JsonObject | undefined; versions: readonly Json[] },
   at: string,
-): readonly Fault[] {
+): readonly FieldError[] {
   const text = "should not be set when strategy is not set to Webhook";
   return [
     ...(client === undefined ? [] : [forbidden(`${at}.webhookClientConfig`, text)]),
@@ -104,7 +104,11 @@ function unusedFaults(
   ];
 }
 
-function pathFaults(scale: JsonObject, at: string, roots: readonly string[]): readonly Fault[] {
+function pathErrors(
+  scale: JsonObject,
+  at: string,
+  roots: readonly string[],
+): readonly FieldError[] {
   const path = textAt(scale, fieldOf(at)) ?? "";
   if (path === "") return [required(at)];
   if (!SIMPLE_PATH.test(path)) {
@@ -114,30 +118,30 @@ function pathFaults(scale: JsonObject, at: string, roots: readonly string[]): re
   return isBelow ? [] : [invalid(at, path, `should be a json path under ${roots.join(" or ")}`)];
 }
 
-function columnFault(column: JsonObject, at: string): readonly Fault[] {
+function columnError(column: JsonObject, at: string): readonly FieldError[] {
   const path = textAt(column, "jsonPath") ?? "";
   const simple = "must be a simple json path starting with .";
   return [
-    ...requiredFaults(column, `${at}.name`),
-    ...columnTypeFaults(textAt(column, "type") ?? "", `${at}.type`),
-    ...columnFormatFaults(textAt(column, "format") ?? "", `${at}.format`),
+    ...requiredErrors(column, `${at}.name`),
+    ...columnTypeErrors(textAt(column, "type") ?? "", `${at}.type`),
+    ...columnFormatErrors(textAt(column, "format") ?? "", `${at}.format`),
     ...(path === "" ? [required(`${at}.JSONPath`)] : []),
     ...(path === "" || path.startsWith(".") ? [] : [invalid(`${at}.JSONPath`, path, simple)]),
   ];
 }
 
-function columnTypeFaults(type: string, at: string): readonly Fault[] {
+function columnTypeErrors(type: string, at: string): readonly FieldError[] {
   const known = `must be one of ${COLUMN_TYPES.join(",")}`;
   if (type === "") return [required(at, known)];
   return COLUMN_TYPES.includes(type) ? [] : [invalid(at, type, known)];
 }
 
-function columnFormatFaults(format: string, at: string): readonly Fault[] {
+function columnFormatErrors(format: string, at: string): readonly FieldError[] {
   if (format === "" || COLUMN_FORMATS.includes(format)) return [];
   return [invalid(at, format, `must be one of ${COLUMN_FORMATS.join(",")}`)];
 }
 
-function selectedFaults(path: string, at: string, schema: JsonObject): readonly Fault[] {
+function selectedErrors(path: string, at: string, schema: JsonObject): readonly FieldError[] {
   const names = path.split(".").slice(1);
   const isMetadata = names[0] === "metadata";
   let here: JsonObject | undefined = schema;

@@ -6,13 +6,13 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
 import { schemaOfValue } from "../../schema/crd-schema.ts";
 import { decodeCustom } from "../../schema/decoding/object-decoder.ts";
 import { compilePattern } from "../../schema/scalars/text-format.ts";
 import { checkValue } from "../../schema/validation/value-checks.ts";
-import { objectFaults } from "../syntax/field-checks.ts";
-import { listTypeFaults } from "./list-type-checks.ts";
+import { objectErrors } from "../syntax/field-checks.ts";
+import { listTypeErrors } from "./list-type-checks.ts";
 
 const TYPES = ["array", "boolean", "integer", "number", "object", "string"];
 
@@ -33,7 +33,7 @@ const UNSUPPORTED = [
  * The keywords that a structural schema forbids inside `allOf`, `anyOf`, `oneOf` and `not`, with
  * their error messages.
  */
-const OUTSIDE: readonly (readonly [string, string])[] = [
+const NON_STRUCTURAL_KEYWORDS: readonly (readonly [string, string])[] = [
   ["additionalProperties", "must be undefined to be structural"],
   ["type", "must be empty to be structural"],
   ["default", "must be undefined to be structural"],
@@ -57,25 +57,25 @@ type Role = "at the root" | "for specified object fields" | "for specified array
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
-export function definitionSchemaFaults(schema: JsonObject, at: string): readonly Fault[] {
-  return [...schemaFaults(schema, at, "at the root"), ...rootFaults(schema, at)];
+export function crdSchemaErrors(schema: JsonObject, at: string): readonly FieldError[] {
+  return [...schemaErrors(schema, at, "at the root"), ...rootErrors(schema, at)];
 }
 
-function schemaFaults(schema: JsonObject, at: string, role: Role): readonly Fault[] {
+function schemaErrors(schema: JsonObject, at: string, role: Role): readonly FieldError[] {
   return [
-    ...unsupportedFaults(schema, at),
-    ...typeFaults(schema, at, role),
-    ...listTypeFaults(schema, at),
-    ...extensionFaults(schema, at),
-    ...patternFaults(schema, `${at}.pattern`),
-    ...defaultFaults(schema, `${at}.default`),
-    ...innerFaults(schema, at),
-    ...junctorsFaults(schema, at),
-    ...ruleFaults(schema, `${at}.x-kubernetes-validations`),
+    ...unsupportedErrors(schema, at),
+    ...typeErrors(schema, at, role),
+    ...listTypeErrors(schema, at),
+    ...extensionErrors(schema, at),
+    ...patternErrors(schema, `${at}.pattern`),
+    ...defaultErrors(schema, `${at}.default`),
+    ...innerErrors(schema, at),
+    ...junctorsErrors(schema, at),
+    ...ruleErrors(schema, `${at}.x-kubernetes-validations`),
   ];
 }
 
-function rootFaults(schema: JsonObject, at: string): readonly Fault[] {
+function rootErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
   const properties = objectAt(schema, "properties") ?? {};
   return [
@@ -89,24 +89,24 @@ function rootFaults(schema: JsonObject, at: string): readonly Fault[] {
       ? []
       : [forbidden(`${at}.additionalProperties`, "must not be used at the root")]),
     ...["apiVersion", "kind"].flatMap((field) =>
-      ownTypeFaults(properties, `${at}.properties`, { field, type: "string" }),
+      ownTypeErrors(properties, `${at}.properties`, { field, type: "string" }),
     ),
-    ...ownTypeFaults(properties, `${at}.properties`, { field: "metadata", type: "object" }),
-    ...metadataFaults(objectAt(properties, "metadata"), `${at}.properties[metadata]`),
+    ...ownTypeErrors(properties, `${at}.properties`, { field: "metadata", type: "object" }),
+    ...metadataErrors(objectAt(properties, "metadata"), `${at}.properties[metadata]`),
   ];
 }
 
 /** `apiVersion`, `kind` and `metadata` have fixed types. */
-function ownTypeFaults(
+function ownTypeErrors(
   properties: JsonObject,
   at: string,
   { field, type }: { readonly field: string; readonly type: string },
-): readonly Fault[] {
+): readonly FieldError[] {
   const given = textAt(properties, field, "type") ?? type;
   return given === type ? [] : [invalid(`${at}[${field}].type`, given, `must be ${type}`)];
 }
 
-function metadataFaults(metadata: JsonObject | undefined, at: string): readonly Fault[] {
+function metadataErrors(metadata: JsonObject | undefined, at: string): readonly FieldError[] {
   if (metadata === undefined) return [];
   const { type: _type, description: _description, properties, ...others } = metadata;
   const names = Object.keys(isJsonObject(properties) ? properties : {});
@@ -118,7 +118,7 @@ function metadataFaults(metadata: JsonObject | undefined, at: string): readonly 
   return isPlain || textAt(metadata, "type") !== "object" ? [] : [forbidden(at, text)];
 }
 
-function unsupportedFaults(schema: JsonObject, at: string): readonly Fault[] {
+function unsupportedErrors(schema: JsonObject, at: string): readonly FieldError[] {
   return [
     ...UNSUPPORTED.filter((each) => schema[each] !== undefined).map((each) =>
       forbidden(`${at}.${each}`, `${each} is not supported`),
@@ -145,7 +145,7 @@ function unsupportedFaults(schema: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function typeFaults(schema: JsonObject, at: string, role: Role): readonly Fault[] {
+function typeErrors(schema: JsonObject, at: string, role: Role): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
   const isFree =
     schema["x-kubernetes-int-or-string"] === true ||
@@ -162,7 +162,7 @@ function typeFaults(schema: JsonObject, at: string, role: Role): readonly Fault[
     : [];
 }
 
-function extensionFaults(schema: JsonObject, at: string): readonly Fault[] {
+function extensionErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
   const preserved = schema["x-kubernetes-preserve-unknown-fields"];
   const isEmbedded = schema["x-kubernetes-embedded-resource"] === true;
@@ -188,7 +188,7 @@ function extensionFaults(schema: JsonObject, at: string): readonly Fault[] {
 /**
  * Reports only an unclosed parenthesis. Other patterns that JavaScript rejects may be valid in Go.
  */
-function patternFaults(schema: JsonObject, at: string): readonly Fault[] {
+function patternErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const pattern = textAt(schema, "pattern") ?? "";
   const isOpen =
     compilePattern(pattern) === undefined && compilePattern(`${pattern})`) !== undefined;
@@ -197,65 +197,65 @@ function patternFaults(schema: JsonObject, at: string): readonly Fault[] {
 }
 
 /** A default must fit its own schema, and nothing of it may be pruned. */
-function defaultFaults(schema: JsonObject, at: string): readonly Fault[] {
+function defaultErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const value = schema["default"];
   if (value === undefined || !TYPES.includes(textAt(schema, "type") ?? "")) return [];
   const type = schemaOfValue(schema);
   if (isJsonObject(value) && decodeCustom(value, type).unknownFields.length > 0) {
     return [invalid(at, value, "must not have unknown fields")];
   }
-  return checkValue(value, type, "").faults.map((fault) => ({
-    ...fault,
-    field: fault.field === "" || fault.field === "<nil>" ? at : `${at}.${fault.field}`,
+  return checkValue(value, type, "").faults.map((error) => ({
+    ...error,
+    field: error.field === "" || error.field === "<nil>" ? at : `${at}.${error.field}`,
   }));
 }
 
-function innerFaults(schema: JsonObject, at: string): readonly Fault[] {
+function innerErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const items = objectAt(schema, "items");
   const values = objectAt(schema, "additionalProperties");
   return [
     ...(values === undefined
       ? []
-      : schemaFaults(values, `${at}.additionalProperties`, "for specified object fields")),
+      : schemaErrors(values, `${at}.additionalProperties`, "for specified object fields")),
     ...Object.entries(objectAt(schema, "properties") ?? {}).flatMap(([name, property]) =>
       isJsonObject(property)
-        ? schemaFaults(property, `${at}.properties[${name}]`, "for specified object fields")
+        ? schemaErrors(property, `${at}.properties[${name}]`, "for specified object fields")
         : [],
     ),
-    ...(items === undefined ? [] : schemaFaults(items, `${at}.items`, "for specified array items")),
+    ...(items === undefined ? [] : schemaErrors(items, `${at}.items`, "for specified array items")),
   ];
 }
 
 /** `allOf`, `anyOf`, `oneOf` and `not` may constrain values, but not define their structure. */
-function junctorsFaults(schema: JsonObject, at: string): readonly Fault[] {
+function junctorsErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const isIntOrText = schema["x-kubernetes-int-or-string"] === true;
   return [
     ...["allOf", "anyOf", "oneOf"].flatMap((junctor) =>
       listAt(schema, junctor).flatMap((each, index) =>
         isJsonObject(each) && !(isIntOrText && junctor !== "oneOf")
-          ? junctorFaults(each, `${at}.${junctor}[${index}]`)
+          ? junctorErrors(each, `${at}.${junctor}[${index}]`)
           : [],
       ),
     ),
-    ...objectFaults(schema, `${at}.not`, junctorFaults),
+    ...objectErrors(schema, `${at}.not`, junctorErrors),
   ];
 }
 
-function junctorFaults(schema: JsonObject, at: string): readonly Fault[] {
+function junctorErrors(schema: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...OUTSIDE.filter(([keyword]) => schema[keyword] !== undefined).map(([keyword, text]) =>
-      forbidden(`${at}.${keyword}`, text),
+    ...NON_STRUCTURAL_KEYWORDS.filter(([keyword]) => schema[keyword] !== undefined).map(
+      ([keyword, text]) => forbidden(`${at}.${keyword}`, text),
     ),
     ...Object.entries(objectAt(schema, "properties") ?? {}).flatMap(([name, property]) =>
-      isJsonObject(property) ? junctorFaults(property, `${at}.properties[${name}]`) : [],
+      isJsonObject(property) ? junctorErrors(property, `${at}.properties[${name}]`) : [],
     ),
-    ...objectFaults(schema, `${at}.items`, junctorFaults),
-    ...junctorsFaults(schema, at),
+    ...objectErrors(schema, `${at}.items`, junctorErrors),
+    ...junctorsErrors(schema, at),
   ];
 }
 
 /** CEL rules are stored but not evaluated. This checks only that they are not empty. */
-function ruleFaults(schema: JsonObject, at: string): readonly Fault[] {
+function ruleErrors(schema: JsonObject, at: string): readonly FieldError[] {
   return listAt(schema, "x-kubernetes-validations").flatMap((each, index) =>
     (textAt(each, "rule") ?? "").trim() === ""
       ? [required(`${at}[${index}].rule`, "rule is not specified")]

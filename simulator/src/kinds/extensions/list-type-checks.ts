@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
 import {
-  type Fault,
+  type FieldError,
   forbidden,
   invalid,
   invalidOrAbsent,
@@ -21,12 +21,12 @@ const MAP = "x-kubernetes-map-type";
  *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
  */
-export function listTypeFaults(schema: JsonObject, at: string): readonly Fault[] {
+export function listTypeErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
   const listType = textAt(schema, LIST);
   const mapType = textAt(schema, MAP);
   return [
-    ...(listType === undefined ? [] : listFaults(schema, at, listType)),
+    ...(listType === undefined ? [] : listErrors(schema, at, listType)),
     ...(listAt(schema, KEYS).length > 0 && listType !== "map"
       ? [required(`${at}.${LIST}`, `must be map if ${KEYS} is non-empty`)]
       : []),
@@ -39,7 +39,7 @@ export function listTypeFaults(schema: JsonObject, at: string): readonly Fault[]
   ];
 }
 
-function listFaults(schema: JsonObject, at: string, listType: string): readonly Fault[] {
+function listErrors(schema: JsonObject, at: string, listType: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
   const wrongType =
     type === "array" ? [] : [invalid(`${at}.type`, type, `must be array if ${LIST} is specified`)];
@@ -47,16 +47,16 @@ function listFaults(schema: JsonObject, at: string, listType: string): readonly 
     case "atomic":
       return wrongType;
     case "set":
-      return [...wrongType, ...setFaults(objectAt(schema, "items"), `${at}.items`)];
+      return [...wrongType, ...setErrors(objectAt(schema, "items"), `${at}.items`)];
     case "map":
-      return [...wrongType, ...mapFaults(schema, at)];
+      return [...wrongType, ...mapErrors(schema, at)];
     default:
       return [...wrongType, notSupported(`${at}.${LIST}`, listType, ["atomic", "set", "map"])];
   }
 }
 
 /** The items of a set must be atomic. */
-function setFaults(items: JsonObject | undefined, at: string): readonly Fault[] {
+function setErrors(items: JsonObject | undefined, at: string): readonly FieldError[] {
   if (items === undefined) return [];
   const type = textAt(items, "type") ?? "";
   const isLoose = type === "object" && textAt(items, MAP) !== "atomic";
@@ -72,7 +72,7 @@ function setFaults(items: JsonObject | undefined, at: string): readonly Fault[] 
 }
 
 /** The keys of a map list must be scalar properties that are required or have a default. */
-function mapFaults(schema: JsonObject, at: string): readonly Fault[] {
+function mapErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const keys = listAt(schema, KEYS).map((each) => (typeof each === "string" ? each : ""));
   const items = objectAt(schema, "items");
   const type = textAt(items, "type") ?? "";
@@ -92,18 +92,18 @@ function mapFaults(schema: JsonObject, at: string): readonly Fault[] {
     ...keys.flatMap((key) => {
       const property = objectAt(properties, key);
       if (property === undefined) return [];
-      return keyFaults(property, `${at}.items.properties[${key}]`, {
+      return keyErrors(property, `${at}.items.properties[${key}]`, {
         isRequired: needed.includes(key),
       });
     }),
   ];
 }
 
-function keyFaults(
+function keyErrors(
   property: JsonObject,
   at: string,
   { isRequired }: { readonly isRequired: boolean },
-): readonly Fault[] {
+): readonly FieldError[] {
   const type = textAt(property, "type") ?? "";
   return [
     ...(isRequired || property["default"] !== undefined

@@ -5,16 +5,16 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/name-syntax.ts";
 import {
-  choiceFaults,
+  enumErrors,
   fieldOf,
-  itemFaults,
+  itemErrors,
   PORT_MAX,
-  requiredFaults,
+  requiredErrors,
 } from "../syntax/field-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
+import { selectorErrors } from "../syntax/selector.ts";
 
 const REVIEW_VERSIONS = ["v1", "v1beta1"];
 
@@ -25,31 +25,31 @@ const SEGMENTS_MIN = 3;
 const TIMEOUT_MAX = 30;
 
 /** Validates both kinds of webhook configuration. The webhooks are never called. */
-export function webhooksFaults(object: JsonObject): readonly Fault[] {
-  return itemFaults(object, "webhooks", webhookFaults);
+export function webhooksErrors(object: JsonObject): readonly FieldError[] {
+  return itemErrors(object, "webhooks", webhookErrors);
 }
 
 /** Validates the `clientConfig` of an admission or conversion webhook. */
-export function clientFaults(client: JsonObject, at: string): readonly Fault[] {
+export function clientErrors(client: JsonObject, at: string): readonly FieldError[] {
   const url = textAt(client, "url");
   const service = objectAt(client, "service");
   if ((url === undefined) === (service === undefined)) {
     return [required(at, "exactly one of url or service is required")];
   }
   return service === undefined
-    ? urlFaults(url ?? "", `${at}.url`)
-    : serviceFaults(service, `${at}.service`);
+    ? urlErrors(url ?? "", `${at}.url`)
+    : serviceErrors(service, `${at}.service`);
 }
 
-function webhookFaults(webhook: JsonObject, at: string): readonly Fault[] {
+function webhookErrors(webhook: JsonObject, at: string): readonly FieldError[] {
   const timeout = numberAt(webhook, "timeoutSeconds");
   const isTimed = timeout === undefined || (timeout >= 1 && timeout <= TIMEOUT_MAX);
   return [
-    ...nameFaults(textAt(webhook, "name") ?? "", `${at}.name`),
-    ...itemFaults(webhook, `${at}.rules`, ruleFaults),
-    ...choiceFaults(webhook, `${at}.failurePolicy`, ["Fail", "Ignore"]),
-    ...choiceFaults(webhook, `${at}.matchPolicy`, ["Equivalent", "Exact"]),
-    ...sideEffectFaults(webhook, `${at}.sideEffects`),
+    ...nameErrors(textAt(webhook, "name") ?? "", `${at}.name`),
+    ...itemErrors(webhook, `${at}.rules`, ruleErrors),
+    ...enumErrors(webhook, `${at}.failurePolicy`, ["Fail", "Ignore"]),
+    ...enumErrors(webhook, `${at}.matchPolicy`, ["Equivalent", "Exact"]),
+    ...sideEffectErrors(webhook, `${at}.sideEffects`),
     ...(isTimed
       ? []
       : [
@@ -59,30 +59,30 @@ function webhookFaults(webhook: JsonObject, at: string): readonly Fault[] {
             `the timeout value must be between 1 and ${TIMEOUT_MAX} seconds`,
           ),
         ]),
-    ...selectorFaults(objectAt(webhook, "namespaceSelector") ?? {}, `${at}.namespaceSelector`),
-    ...selectorFaults(objectAt(webhook, "objectSelector") ?? {}, `${at}.objectSelector`),
-    ...clientFaults(objectAt(webhook, "clientConfig") ?? {}, `${at}.clientConfig`),
-    ...versionFaults(webhook, `${at}.admissionReviewVersions`),
-    ...choiceFaults(webhook, `${at}.reinvocationPolicy`, ["IfNeeded", "Never"]),
+    ...selectorErrors(objectAt(webhook, "namespaceSelector") ?? {}, `${at}.namespaceSelector`),
+    ...selectorErrors(objectAt(webhook, "objectSelector") ?? {}, `${at}.objectSelector`),
+    ...clientErrors(objectAt(webhook, "clientConfig") ?? {}, `${at}.clientConfig`),
+    ...versionErrors(webhook, `${at}.admissionReviewVersions`),
+    ...enumErrors(webhook, `${at}.reinvocationPolicy`, ["IfNeeded", "Never"]),
   ];
 }
 
-function nameFaults(name: string, at: string): readonly Fault[] {
+function nameErrors(name: string, at: string): readonly FieldError[] {
   if (name === "") return [required(at)];
-  const faults = subdomainName(name).map((each) => invalid(at, name, each));
-  if (faults.length > 0 || name.split(".").length >= SEGMENTS_MIN) return faults;
+  const errors = subdomainName(name).map((each) => invalid(at, name, each));
+  if (errors.length > 0 || name.split(".").length >= SEGMENTS_MIN) return errors;
   const text = "should be a domain with at least three segments separated by dots";
   return [invalid(at, name, text)];
 }
 
-function sideEffectFaults(webhook: JsonObject, at: string): readonly Fault[] {
+function sideEffectErrors(webhook: JsonObject, at: string): readonly FieldError[] {
   const effects = textAt(webhook, "sideEffects");
   const known = ["None", "NoneOnDryRun"];
   if (effects === undefined) return [required(at, `must specify one of ${known.join(", ")}`)];
   return known.includes(effects) ? [] : [notSupported(at, effects, known)];
 }
 
-function versionFaults(webhook: JsonObject, at: string): readonly Fault[] {
+function versionErrors(webhook: JsonObject, at: string): readonly FieldError[] {
   const versions = listAt(webhook, "admissionReviewVersions");
   const known = REVIEW_VERSIONS.join(", ");
   if (versions.length === 0) return [required(at, `must specify one of ${known}`)];
@@ -90,28 +90,28 @@ function versionFaults(webhook: JsonObject, at: string): readonly Fault[] {
   return isKnown ? [] : [invalid(at, versions, `must include at least one of ${known}`)];
 }
 
-function ruleFaults(rule: JsonObject, at: string): readonly Fault[] {
+function ruleErrors(rule: JsonObject, at: string): readonly FieldError[] {
   const resources = listAt(rule, "resources").map((each) => (typeof each === "string" ? each : ""));
   const plain = resources.filter((each) => !each.includes("/"));
   const noOthers = "if '*' is present, must not specify other resources without subresources";
   return [
-    ...textsFaults(rule, `${at}.operations`, "operations"),
+    ...textsErrors(rule, `${at}.operations`, "operations"),
     ...listAt(rule, "operations").flatMap((each, index) =>
       OPERATIONS.some((operation) => operation === each)
         ? []
         : [notSupported(`${at}.operations[${index}]`, each, OPERATIONS)],
     ),
-    ...textsFaults(rule, `${at}.apiGroups`, "API groups"),
-    ...textsFaults(rule, `${at}.apiVersions`, "API versions"),
+    ...textsErrors(rule, `${at}.apiGroups`, "API groups"),
+    ...textsErrors(rule, `${at}.apiVersions`, "API versions"),
     ...(resources.length === 0 ? [required(`${at}.resources`)] : []),
     ...(plain.includes("*") && plain.length > 1
       ? [invalid(`${at}.resources`, resources, noOthers)]
       : []),
-    ...choiceFaults(rule, `${at}.scope`, ["*", "Cluster", "Namespaced"]),
+    ...enumErrors(rule, `${at}.scope`, ["*", "Cluster", "Namespaced"]),
   ];
 }
 
-function textsFaults(rule: JsonObject, at: string, what: string): readonly Fault[] {
+function textsErrors(rule: JsonObject, at: string, what: string): readonly FieldError[] {
   const field = fieldOf(at);
   const texts = listAt(rule, field);
   const isCrowded = texts.includes("*") && texts.length > 1;
@@ -124,7 +124,7 @@ function textsFaults(rule: JsonObject, at: string, what: string): readonly Fault
   ];
 }
 
-function urlFaults(text: string, at: string): readonly Fault[] {
+function urlErrors(text: string, at: string): readonly FieldError[] {
   const form = "desired format: https://host[/path]";
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined) return [required(at, `url must be a valid URL; ${form}`)];
@@ -146,20 +146,20 @@ function urlFaults(text: string, at: string): readonly Fault[] {
   ];
 }
 
-function serviceFaults(service: JsonObject, at: string): readonly Fault[] {
+function serviceErrors(service: JsonObject, at: string): readonly FieldError[] {
   const port = numberAt(service, "port");
   const path = textAt(service, "path");
   const isPort = port === undefined || (port >= 1 && port <= PORT_MAX);
   return [
-    ...["name", "namespace"].flatMap((field) => requiredFaults(service, `${at}.${field}`)),
+    ...["name", "namespace"].flatMap((field) => requiredErrors(service, `${at}.${field}`)),
     ...(isPort
       ? []
       : [invalid(`${at}.port`, port, "port is not valid: must be between 1 and 65535, inclusive")]),
-    ...(path === undefined ? [] : pathFaults(path, `${at}.path`)),
+    ...(path === undefined ? [] : pathErrors(path, `${at}.path`)),
   ];
 }
 
-function pathFaults(path: string, at: string): readonly Fault[] {
+function pathErrors(path: string, at: string): readonly FieldError[] {
   if (path === "/" || path === "") return [];
   const segments = path.slice(1).split("/");
   const last = segments.at(-1) === "" ? segments.slice(0, -1) : segments;

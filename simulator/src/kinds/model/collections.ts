@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { idOf } from "../../../../src/core/object/live-object.ts";
-import type { Collection, Place } from "../../store/object-store.ts";
+import type { Collection, ObjectLocation } from "../../store/object-store.ts";
 
 export const CONFIG_MAPS: Collection = { group: "", plural: "configmaps" };
 export const ENDPOINTS: Collection = { group: "", plural: "endpoints" };
@@ -43,7 +43,7 @@ export function isOf(place: Collection, collection: Collection): boolean {
 }
 
 /** An object's key in the store. */
-export function placeIn(collection: Collection, object: JsonObject): Place {
+export function locationIn(collection: Collection, object: JsonObject): ObjectLocation {
   const { namespace, name } = idOf(object);
   return { ...collection, namespace, name };
 }

@@ -1,11 +1,11 @@
 import { type Json, type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import type { Fault } from "../../base/fault.ts";
+import type { FieldError } from "../../base/fault.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectStore } from "../../store/object-store.ts";
 import type { Column } from "../../tables/cells/column.ts";
 
 /** The cluster state, clock and randomness that request handlers use. */
-export interface World {
+export interface ClusterContext {
   readonly store: ObjectStore;
   readonly catalogue: Catalogue;
   /** Epoch milliseconds. */
@@ -30,17 +30,21 @@ export interface Strategy {
    * Admission and allocation, such as a service account, clusterIP or finalizers. No field manager
    * owns these.
    */
-  readonly prepareCreate: (object: JsonObject, world: World) => JsonObject;
+  readonly prepareCreate: (object: JsonObject, context: ClusterContext) => JsonObject;
   /** Preserves allocated values. It does not handle `status` or `generation`. */
-  readonly prepareUpdate: (next: JsonObject, live: JsonObject, world: World) => JsonObject;
+  readonly prepareUpdate: (
+    next: JsonObject,
+    live: JsonObject,
+    context: ClusterContext,
+  ) => JsonObject;
   /** @returns all errors, in the real server's order. */
-  readonly validate: (object: JsonObject, world: World) => readonly Fault[];
+  readonly validate: (object: JsonObject, context: ClusterContext) => readonly FieldError[];
   /** Runs only on create, before `validate`. */
-  readonly validateCreate?: (object: JsonObject) => readonly Fault[];
+  readonly validateCreate?: (object: JsonObject) => readonly FieldError[];
   /** Returns the warnings for an accepted write. `live` is `undefined` for a create. */
   readonly warn?: (next: JsonObject, live: JsonObject | undefined) => readonly string[];
   /** Checks what depends on both objects, such as immutable fields. */
-  readonly validateUpdate: (next: JsonObject, live: JsonObject) => readonly Fault[];
+  readonly validateUpdate: (next: JsonObject, live: JsonObject) => readonly FieldError[];
   /**
    * What increments `metadata.generation`. `spec` means any change outside metadata and status.
    * Kinds with `none` have no generation.
@@ -106,7 +110,7 @@ export interface Resource extends ResourceRow {
   /** The warning for each request, if the version is deprecated. */
   readonly deprecation?: string;
   /** Handles a create for kinds that are never stored, such as `SelfSubjectAccessReview`. */
-  readonly answer?: (object: JsonObject, world: World) => JsonObject;
+  readonly answer?: (object: JsonObject, context: ClusterContext) => JsonObject;
 }
 
 /** The kinds that are currently served: built-in ones, and those of established CRDs. */

@@ -9,17 +9,17 @@ const TIME_MS_MAX = 1_500;
 
 const RUN = new Script("run()");
 
-interface Place {
+interface SandboxGlobals {
   run: () => void;
 }
 
-let place: { readonly globals: Place; readonly context: Context } | undefined;
+let sandbox: { readonly globals: SandboxGlobals; readonly context: Context } | undefined;
 /** The current request's remaining time. */
 let shared: { leftMs: number } | undefined;
 let isRunning = false;
 
 /** All `withTimeLimit` calls inside `compute` share one time limit. */
-export function sharingTime<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
+export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
   const outer = shared;
   shared = { leftMs: timeMsMax };
   try {
@@ -37,7 +37,7 @@ export function sharingTime<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
  * @throws {StatusError} 504 if it exceeds `timeMsMax` or the rest of a shared limit. Errors of
  * `compute` pass through.
  */
-export function withinTime<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
+export function withTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
   if (isRunning) return compute();
   const time = shared;
   if (time === undefined) return runWithin(compute, timeMsMax);
@@ -51,9 +51,9 @@ export function withinTime<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
 
 /** @see https://nodejs.org/docs/latest-v20.x/api/vm.html#scriptrunincontextcontextifiedobject-options */
 function runWithin<T>(compute: () => T, timeMsMax: number): T {
-  if (timeMsMax < 1) throw tooSlow();
+  if (timeMsMax < 1) throw timeoutError();
   let done: { readonly value: T } | undefined;
-  const { globals, context } = openPlace();
+  const { globals, context } = openSandbox();
   globals.run = () => {
     done = { value: compute() };
   };
@@ -61,7 +61,7 @@ function runWithin<T>(compute: () => T, timeMsMax: number): T {
   try {
     RUN.runInContext(context, { timeout: Math.floor(timeMsMax) });
   } catch (error) {
-    throw isTimeout(error) ? tooSlow() : error;
+    throw isTimeout(error) ? timeoutError() : error;
   } finally {
     isRunning = false;
     globals.run = doNothing;
@@ -71,11 +71,11 @@ function runWithin<T>(compute: () => T, timeMsMax: number): T {
 }
 
 /** The VM context is reused, because creating one costs more than most computations. */
-function openPlace(): NonNullable<typeof place> {
-  if (place !== undefined) return place;
-  const globals: Place = { run: doNothing };
-  place = { globals, context: createContext(globals) };
-  return place;
+function openSandbox(): NonNullable<typeof sandbox> {
+  if (sandbox !== undefined) return sandbox;
+  const globals: SandboxGlobals = { run: doNothing };
+  sandbox = { globals, context: createContext(globals) };
+  return sandbox;
 }
 
 function isTimeout(error: unknown): boolean {
@@ -88,7 +88,7 @@ function isTimeout(error: unknown): boolean {
   );
 }
 
-function tooSlow(): StatusError {
+function timeoutError(): StatusError {
   return new StatusError(504, {
     reason: "Timeout",
     message:

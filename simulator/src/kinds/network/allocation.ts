@@ -7,13 +7,13 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid } from "../../base/fault.ts";
+import { type FieldError, invalid } from "../../base/fault.ts";
 import { definedOnly, withoutStatus } from "../../base/fields.ts";
 import { internalError, StatusError } from "../../base/status-error.ts";
 import { SERVICES } from "../model/collections.ts";
-import type { World } from "../model/resource.ts";
-import { itemFaults } from "../syntax/field-checks.ts";
-import { clusterAddressFaults, familyFaults, serviceFaults } from "./service-checks.ts";
+import type { ClusterContext } from "../model/resource.ts";
+import { itemErrors } from "../syntax/field-checks.ts";
+import { clusterAddressErrors, familyErrors, serviceErrors } from "./service-checks.ts";
 import {
   hasClusterAddress,
   hasHealthPort,
@@ -28,24 +28,31 @@ import {
  * Allocates a new Service's cluster IP and node ports. Explicitly requested values are validated
  * separately.
  */
-export function allocateService(service: JsonObject, world: World): JsonObject {
-  return withPorts(withAddress(withoutStatus(service), world), { world, isShared: true });
+export function allocateService(service: JsonObject, context: ClusterContext): JsonObject {
+  return withPorts(withAddress(withoutStatus(service), context), { context, isShared: true });
 }
 
 /**
  * Keeps allocated values that an update omits, and releases those that the new type does not use.
  */
-export function reallocateService(next: JsonObject, live: JsonObject, world: World): JsonObject {
-  checkTwice(next);
-  const kept = keepAllocated(withOneAddress(next, live), live);
-  return withPorts(withAddress(released(kept, live), world), { world, isShared: false });
+export function reallocateService(
+  next: JsonObject,
+  live: JsonObject,
+  context: ClusterContext,
+): JsonObject {
+  checkDuplicateNodePorts(next);
+  const kept = keepAllocated(syncClusterIps(next, live), live);
+  return withPorts(withAddress(dropUnusedFields(kept, live), context), {
+    context,
+    isShared: false,
+  });
 }
 
 /**
  * @throws {StatusError} 500 for a duplicate node port, which the real server reports as an internal
  * error.
  */
-function checkTwice(service: JsonObject): void {
+function checkDuplicateNodePorts(service: JsonObject): void {
   if (!hasNodePorts(service)) return;
   const seen = new Set<string>();
   for (const port of servicePorts(service)) {
@@ -57,15 +64,15 @@ function checkTwice(service: JsonObject): void {
   }
 }
 
-function withAddress(service: JsonObject, world: World): JsonObject {
+function withAddress(service: JsonObject, context: ClusterContext): JsonObject {
   if (!hasClusterAddress(service)) return service;
   const spec = { ...objectAt(service, "spec"), ...familiesOf(service) };
-  const asked = textAt(spec, "clusterIP");
+  const requested = textAt(spec, "clusterIP");
   const all = listAt(spec, "clusterIPs");
   // Allocate nothing if `clusterIPs` is set, so that validation sees it unchanged. IPv6 addresses
   // are never allocated.
   if (all.length > 0 || listAt(spec, "ipFamilies")[0] === "IPv6") return { ...service, spec };
-  const clusterIP = asked ?? freeAddress(world);
+  const clusterIP = requested ?? freeAddress(context);
   return { ...service, spec: { ...spec, clusterIP, clusterIPs: [clusterIP] } };
 }
 
@@ -88,20 +95,20 @@ function familiesOf(service: JsonObject): JsonObject {
  */
 function withPorts(
   service: JsonObject,
-  { world, isShared }: { readonly world: World; readonly isShared: boolean },
+  { context, isShared }: { readonly context: ClusterContext; readonly isShared: boolean },
 ): JsonObject {
   const spec = objectAt(service, "spec") ?? {};
   const taken = new Map<number, number>();
   const ports = servicePorts(service).map((port, index) => {
     if (!hasNodePorts(service) || numberAt(port, "nodePort") !== undefined) return port;
     const key = isShared ? (numberAt(port, "port") ?? 0) : index;
-    const nodePort = taken.get(key) ?? freeNodePort(world, [...taken.values()]);
+    const nodePort = taken.get(key) ?? freeNodePort(context, [...taken.values()]);
     taken.set(key, nodePort);
     return { ...port, nodePort };
   });
   const health =
     hasHealthPort(service) && numberAt(spec, "healthCheckNodePort") === undefined
-      ? { healthCheckNodePort: freeNodePort(world, [...taken.values()]) }
+      ? { healthCheckNodePort: freeNodePort(context, [...taken.values()]) }
       : {};
   return {
     ...service,
@@ -110,11 +117,11 @@ function withPorts(
 }
 
 /** Keeps `clusterIP` and `clusterIPs` consistent when an update changes only one of them. */
-function withOneAddress(next: JsonObject, live: JsonObject): JsonObject {
+function syncClusterIps(next: JsonObject, live: JsonObject): JsonObject {
   const { clusterIP, clusterIPs, ...spec } = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
-  const isListSame = isJsonEqual(clusterIPs, was["clusterIPs"]);
-  const isOneSame = isJsonEqual(clusterIP, was["clusterIP"]);
+  const previous = objectAt(live, "spec") ?? {};
+  const isListSame = isJsonEqual(clusterIPs, previous["clusterIPs"]);
+  const isOneSame = isJsonEqual(clusterIP, previous["clusterIP"]);
   if (isListSame && !isOneSame) {
     return {
       ...next,
@@ -127,22 +134,24 @@ function withOneAddress(next: JsonObject, live: JsonObject): JsonObject {
 function keepAllocated(next: JsonObject, live: JsonObject): JsonObject {
   if (!hasClusterAddress(next) || !hasClusterAddress(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
-  const isAsked = spec["clusterIP"] !== undefined || spec["clusterIPs"] !== undefined;
-  const address = isAsked ? {} : { clusterIP: was["clusterIP"], clusterIPs: was["clusterIPs"] };
+  const previous = objectAt(live, "spec") ?? {};
+  const isRequested = spec["clusterIP"] !== undefined || spec["clusterIPs"] !== undefined;
+  const address = isRequested
+    ? {}
+    : { clusterIP: previous["clusterIP"], clusterIPs: previous["clusterIPs"] };
   return { ...next, spec: { ...spec, ...definedOnly(address), ...keptPorts(next, live) } };
 }
 
 function keptPorts(next: JsonObject, live: JsonObject): JsonObject {
   if (!hasNodePorts(next) || !hasNodePorts(live)) return {};
-  const was = servicePorts(live);
+  const previous = servicePorts(live);
   const wanted = servicePorts(next);
-  const asked = new Set(wanted.map((port) => port["nodePort"]));
+  const requested = new Set(wanted.map((port) => port["nodePort"]));
   const ports = wanted.map((port) => {
     // Ports are matched by name, whatever else changes.
-    const old = was.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
+    const old = previous.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
     const nodePort = old?.["nodePort"];
-    const isFree = nodePort !== undefined && !asked.has(nodePort);
+    const isFree = nodePort !== undefined && !requested.has(nodePort);
     return isFree && port["nodePort"] === undefined ? { ...port, nodePort } : port;
   });
   const health = objectAt(live, "spec")?.["healthCheckNodePort"];
@@ -152,39 +161,40 @@ function keptPorts(next: JsonObject, live: JsonObject): JsonObject {
 }
 
 /** When the type changes, drops the unchanged fields that only the old type uses. */
-function released(next: JsonObject, live: JsonObject): JsonObject {
+function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
   if (serviceType(next) === serviceType(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
-  const useless = TYPE_BOUND.filter(([has]) => has(live) && !has(next)).flatMap(
+  const previous = objectAt(live, "spec") ?? {};
+  const useless = FIELDS_BY_TYPE.filter(([has]) => has(live) && !has(next)).flatMap(
     ([, fields]) => fields,
   );
   const rest = Object.entries(spec).filter(
-    ([field, value]) => !(useless.includes(field) && isJsonEqual(value, was[field])),
+    ([field, value]) => !(useless.includes(field) && isJsonEqual(value, previous[field])),
   );
-  return { ...next, spec: { ...Object.fromEntries(rest), ...releasedPorts(next, live) } };
+  return { ...next, spec: { ...Object.fromEntries(rest), ...dropUnusedPorts(next, live) } };
 }
 
 /** Fields that exist only for certain Service types. */
-const TYPE_BOUND: readonly (readonly [(service: JsonObject) => boolean, readonly string[]])[] = [
+const FIELDS_BY_TYPE: readonly (readonly [(service: JsonObject) => boolean, readonly string[]])[] =
   [
-    hasClusterAddress,
-    ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"],
-  ],
-  [hasHealthPort, ["healthCheckNodePort"]],
-  [mayHaveNodePorts, ["externalTrafficPolicy"]],
-  [isBalanced, ["allocateLoadBalancerNodePorts", "loadBalancerClass"]],
-];
+    [
+      hasClusterAddress,
+      ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"],
+    ],
+    [hasHealthPort, ["healthCheckNodePort"]],
+    [mayHaveNodePorts, ["externalTrafficPolicy"]],
+    [isLoadBalancer, ["allocateLoadBalancerNodePorts", "loadBalancerClass"]],
+  ];
 
-function isBalanced(service: JsonObject): boolean {
+function isLoadBalancer(service: JsonObject): boolean {
   return serviceType(service) === "LoadBalancer";
 }
 
-function releasedPorts(next: JsonObject, live: JsonObject): JsonObject {
+function dropUnusedPorts(next: JsonObject, live: JsonObject): JsonObject {
   if (!mayHaveNodePorts(live) || mayHaveNodePorts(next)) return {};
-  const was = new Set(servicePorts(live).map((each) => each["nodePort"]));
+  const previous = new Set(servicePorts(live).map((each) => each["nodePort"]));
   const ports = servicePorts(next).map(({ nodePort, ...port }) =>
-    nodePort === undefined || was.has(nodePort) ? port : { ...port, nodePort },
+    nodePort === undefined || previous.has(nodePort) ? port : { ...port, nodePort },
   );
   return ports.length === 0 ? {} : { ports };
 }
@@ -192,40 +202,47 @@ function releasedPorts(next: JsonObject, live: JsonObject): JsonObject {
 /**
  * Validates a Service. As on the real server, requested addresses and node ports are checked first.
  */
-export function allocationFaults(service: JsonObject, world: World): readonly Fault[] {
+export function allocationErrors(
+  service: JsonObject,
+  context: ClusterContext,
+): readonly FieldError[] {
   const spec = objectAt(service, "spec") ?? {};
-  const addresses = clusterAddressFaults(spec);
+  const addresses = clusterAddressErrors(spec);
   if (addresses.length > 0) return addresses;
-  const families = familyFaults(service);
+  const families = familyErrors(service);
   if (families.length > 0) return families;
-  const taken = takenFaults(service, spec, world);
-  return taken.length > 0 ? taken : serviceFaults(service);
+  const taken = duplicateErrors(service, spec, context);
+  return taken.length > 0 ? taken : serviceErrors(service);
 }
 
-function takenFaults(service: JsonObject, spec: JsonObject, world: World): readonly Fault[] {
+function duplicateErrors(
+  service: JsonObject,
+  spec: JsonObject,
+  context: ClusterContext,
+): readonly FieldError[] {
   const addresses = listAt(spec, "clusterIPs");
-  const others = othersOf(service, world);
+  const others = othersOf(service, context);
   const address = addresses.flatMap((each) => {
     const ip = typeof each === "string" ? each : "None";
-    const fault = ip === "None" ? undefined : addressFault(ip, others);
-    return fault === undefined ? [] : [invalid("spec.clusterIPs", addresses, fault)];
+    const error = ip === "None" ? undefined : addressError(ip, others);
+    return error === undefined ? [] : [invalid("spec.clusterIPs", addresses, error)];
   });
   if (address.length > 0 || !hasNodePorts(service)) return address;
   const own = new Map<number, JsonObject[string] | undefined>();
-  return itemFaults(spec, "spec.ports", (port, path) => {
+  return itemErrors(spec, "spec.ports", (port, path) => {
     const number = numberAt(port, "nodePort") ?? 0;
     const protocol = port["protocol"];
     const isShared = own.has(number) && own.get(number) !== protocol;
     const isOwn = own.has(number) && !isShared;
     own.set(number, protocol);
-    const fault = isOwn ? "provided port is already allocated" : nodePortFault(number, others);
-    return number === 0 || fault === undefined ? [] : [invalid(`${path}.nodePort`, number, fault)];
+    const error = isOwn ? "provided port is already allocated" : nodePortError(number, others);
+    return number === 0 || error === undefined ? [] : [invalid(`${path}.nodePort`, number, error)];
   });
 }
 
-function othersOf(service: JsonObject, world: World): readonly JsonObject[] {
+function othersOf(service: JsonObject, context: ClusterContext): readonly JsonObject[] {
   const key = keyOf(service);
-  return world.store.list(SERVICES).items.filter((each) => keyOf(each) !== key);
+  return context.store.list(SERVICES).items.filter((each) => keyOf(each) !== key);
 }
 
 function keyOf(service: JsonObject): string {
@@ -244,10 +261,10 @@ const LAST_ADDRESS = 254;
  *
  * @throws {StatusError} 500 if the range is full.
  */
-function freeAddress(world: World): string {
-  const used = usedAddresses(world.store.list(SERVICES).items);
+function freeAddress(context: ClusterContext): string {
+  const used = usedAddresses(context.store.list(SERVICES).items);
   const size = LAST_ADDRESS - FIRST_ADDRESS + 1;
-  const start = randomNumber(world, size);
+  const start = randomNumber(context, size);
   for (let step = 0; step < size; step += 1) {
     const address = `${NETWORK}${FIRST_ADDRESS + ((start + step) % size)}`;
     if (!used.has(address)) return address;
@@ -263,7 +280,7 @@ function freeAddress(world: World): string {
  *
  * @param others All other Services.
  */
-function addressFault(address: string, others: readonly JsonObject[]): string | undefined {
+function addressError(address: string, others: readonly JsonObject[]): string | undefined {
   if (!/^10\.0\.0\.\d{1,3}$/.test(address)) {
     return `failed to allocate IP ${address}: the provided network does not match the current range`;
   }
@@ -286,7 +303,7 @@ const FIRST_PORT = 30_000;
 const LAST_PORT = 32_767;
 
 /** The lowest ports are reserved for explicit requests. The real server allocates them last. */
-const NAMED_PORTS = 86;
+const STATIC_PORTS = 86;
 
 /**
  * An unused node port.
@@ -294,12 +311,12 @@ const NAMED_PORTS = 86;
  * @param taken The ports already allocated to the same Service.
  * @throws {StatusError} 500 if the range is full.
  */
-function freeNodePort(world: World, taken: readonly number[]): number {
-  const used = new Set([...usedNodePorts(world.store.list(SERVICES).items), ...taken]);
-  const size = LAST_PORT - FIRST_PORT - NAMED_PORTS + 1;
-  const start = randomNumber(world, size);
+function freeNodePort(context: ClusterContext, taken: readonly number[]): number {
+  const used = new Set([...usedNodePorts(context.store.list(SERVICES).items), ...taken]);
+  const size = LAST_PORT - FIRST_PORT - STATIC_PORTS + 1;
+  const start = randomNumber(context, size);
   for (let step = 0; step < size; step += 1) {
-    const port = FIRST_PORT + NAMED_PORTS + ((start + step) % size);
+    const port = FIRST_PORT + STATIC_PORTS + ((start + step) % size);
     if (!used.has(port)) return port;
   }
   throw new StatusError(500, {
@@ -313,7 +330,7 @@ function freeNodePort(world: World, taken: readonly number[]): number {
  *
  * @param others All other Services.
  */
-function nodePortFault(port: number, others: readonly JsonObject[]): string | undefined {
+function nodePortError(port: number, others: readonly JsonObject[]): string | undefined {
   if (port < FIRST_PORT || port > LAST_PORT) {
     return `provided port is not in the valid range. The range of valid ports is ${FIRST_PORT}-${LAST_PORT}`;
   }
@@ -335,6 +352,6 @@ function usedNodePorts(services: readonly JsonObject[]): ReadonlySet<number> {
 const LENGTH = 6;
 
 /** A number from 0 up to, not including, `size`. */
-function randomNumber(world: World, size: number): number {
-  return Number.parseInt(world.randomText(LENGTH), 36) % size;
+function randomNumber(context: ClusterContext, size: number): number {
+  return Number.parseInt(context.randomText(LENGTH), 36) % size;
 }

@@ -7,15 +7,15 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, invalidOrAbsent, required } from "../../base/fault.ts";
-import { oldLabelName, portName, subdomainName, wildcardName } from "../../base/name-syntax.ts";
+import { type FieldError, invalid, invalidOrAbsent, required } from "../../base/fault.ts";
+import { dns1035LabelName, portName, subdomainName, wildcardName } from "../../base/name-syntax.ts";
 import {
-  choiceFaults,
-  itemFaults,
-  objectFaults,
-  optionalFaults,
-  portNumberFaults,
-  requiredFaults,
+  enumErrors,
+  itemErrors,
+  objectErrors,
+  optionalErrors,
+  portNumberErrors,
+  requiredErrors,
 } from "../syntax/field-checks.ts";
 
 const PATH_TYPES = ["Exact", "ImplementationSpecific", "Prefix"];
@@ -28,7 +28,7 @@ const NEVER_AT_END = ["/..", "/."];
 const CLASS_ANNOTATION = "kubernetes.io/ingress.class";
 
 /** @see https://kubernetes.io/docs/concepts/services-networking/ingress/ */
-export function ingressFaults(object: JsonObject): readonly Fault[] {
+export function ingressErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const backend = objectAt(spec, "defaultBackend");
   const className = textAt(spec, "ingressClassName");
@@ -36,58 +36,61 @@ export function ingressFaults(object: JsonObject): readonly Fault[] {
   const isEmpty = listAt(spec, "rules").length === 0 && backend === undefined;
   return [
     ...(isEmpty ? [invalidOrAbsent("spec", undefined, text)] : []),
-    ...objectFaults(spec, "spec.defaultBackend", backendFaults),
-    ...itemFaults(spec, "spec.rules", ruleFaults),
-    ...itemFaults(spec, "spec.tls", (tls, path) =>
+    ...objectErrors(spec, "spec.defaultBackend", backendErrors),
+    ...itemErrors(spec, "spec.rules", ruleErrors),
+    ...itemErrors(spec, "spec.tls", (tls, path) =>
       listAt(tls, "hosts").flatMap((each, index) =>
-        hostNameFaults(typeof each === "string" ? each : "", `${path}.hosts[${index}]`),
+        hostNameErrors(typeof each === "string" ? each : "", `${path}.hosts[${index}]`),
       ),
     ),
-    ...itemFaults(spec, "spec.tls", (tls, at) =>
-      optionalFaults(tls, `${at}.secretName`, subdomainName),
+    ...itemErrors(spec, "spec.tls", (tls, at) =>
+      optionalErrors(tls, `${at}.secretName`, subdomainName),
     ),
     ...(className === undefined
       ? []
       : subdomainName(className).map((each) => invalid("spec.ingressClassName", className, each))),
-    ...annotationFaults(object, className),
+    ...annotationErrors(object, className),
   ];
 }
 
-function annotationFaults(object: JsonObject, className: string | undefined): readonly Fault[] {
+function annotationErrors(
+  object: JsonObject,
+  className: string | undefined,
+): readonly FieldError[] {
   const annotated = textAt(object, "metadata", "annotations", CLASS_ANNOTATION);
   if (className === undefined || annotated === undefined || annotated === className) return [];
   const text = "must match `ingressClassName` when both are specified";
   return [invalid(`annotations.${CLASS_ANNOTATION}`, annotated, text)];
 }
 
-function ruleFaults(rule: JsonObject, at: string): readonly Fault[] {
+function ruleErrors(rule: JsonObject, at: string): readonly FieldError[] {
   const host = textAt(rule, "host") ?? "";
   const http = objectAt(rule, "http");
   return [
-    ...(host === "" ? [] : hostFaults(host, `${at}.host`)),
-    ...(http === undefined ? [] : pathsFaults(http, `${at}.http.paths`)),
+    ...(host === "" ? [] : hostErrors(host, `${at}.host`)),
+    ...(http === undefined ? [] : pathsErrors(http, `${at}.http.paths`)),
   ];
 }
 
-function hostFaults(host: string, at: string): readonly Fault[] {
+function hostErrors(host: string, at: string): readonly FieldError[] {
   if (isIPv4(host)) return [invalid(at, host, "must be a DNS name, not an IP address")];
-  return hostNameFaults(host, at);
+  return hostNameErrors(host, at);
 }
 
-function hostNameFaults(host: string, at: string): readonly Fault[] {
+function hostNameErrors(host: string, at: string): readonly FieldError[] {
   const syntax = host.includes("*") ? wildcardName : subdomainName;
   return syntax(host).map((each) => invalid(at, host, each));
 }
 
-function pathsFaults(http: JsonObject, at: string): readonly Fault[] {
+function pathsErrors(http: JsonObject, at: string): readonly FieldError[] {
   if (listAt(http, "paths").length === 0) return [required(at)];
-  return itemFaults(http, at, (path, place) => [
-    ...pathFaults(path, place),
-    ...backendFaults(objectAt(path, "backend") ?? {}, `${place}.backend`),
+  return itemErrors(http, at, (path, place) => [
+    ...pathErrors(path, place),
+    ...backendErrors(objectAt(path, "backend") ?? {}, `${place}.backend`),
   ]);
 }
 
-function pathFaults(rule: JsonObject, at: string): readonly Fault[] {
+function pathErrors(rule: JsonObject, at: string): readonly FieldError[] {
   const path = textAt(rule, "path") ?? "";
   const type = textAt(rule, "pathType");
   const absolute = invalid(`${at}.path`, path, "must be an absolute path");
@@ -95,7 +98,7 @@ function pathFaults(rule: JsonObject, at: string): readonly Fault[] {
   if (type === "ImplementationSpecific") {
     return path === "" || path.startsWith("/") ? [] : [absolute];
   }
-  if (!PATH_TYPES.includes(type)) return choiceFaults(rule, `${at}.pathType`, PATH_TYPES);
+  if (!PATH_TYPES.includes(type)) return enumErrors(rule, `${at}.pathType`, PATH_TYPES);
   if (!path.startsWith("/")) return [absolute];
   return [
     ...NEVER_IN_PATHS.filter((each) => path.includes(each)).map((each) =>
@@ -107,27 +110,27 @@ function pathFaults(rule: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function backendFaults(backend: JsonObject, at: string): readonly Fault[] {
+function backendErrors(backend: JsonObject, at: string): readonly FieldError[] {
   const service = objectAt(backend, "service");
   const resource = objectAt(backend, "resource");
   if (service !== undefined && resource !== undefined) {
     return [invalid(at, "", "cannot set both resource and service backends")];
   }
-  if (service !== undefined) return serviceFaults(service, at);
+  if (service !== undefined) return serviceErrors(service, at);
   if (isJsonObject(resource)) {
-    return ["kind", "name"].flatMap((field) => requiredFaults(resource, `${at}.resource.${field}`));
+    return ["kind", "name"].flatMap((field) => requiredErrors(resource, `${at}.resource.${field}`));
   }
   return [invalid(at, "", "resource or service backend is required")];
 }
 
-function serviceFaults(service: JsonObject, at: string): readonly Fault[] {
+function serviceErrors(service: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...requiredFaults(service, `${at}.service.name`, oldLabelName),
-    ...portFaults(objectAt(service, "port") ?? {}, at),
+    ...requiredErrors(service, `${at}.service.name`, dns1035LabelName),
+    ...portErrors(objectAt(service, "port") ?? {}, at),
   ];
 }
 
-function portFaults(port: JsonObject, at: string): readonly Fault[] {
+function portErrors(port: JsonObject, at: string): readonly FieldError[] {
   const name = textAt(port, "name") ?? "";
   const number = numberAt(port, "number") ?? 0;
   if (name !== "" && number !== 0) {
@@ -138,5 +141,5 @@ function portFaults(port: JsonObject, at: string): readonly Fault[] {
   }
   return number === 0
     ? [required(at, "port name or number is required")]
-    : portNumberFaults(`${at}.service.port.number`, number);
+    : portNumberErrors(`${at}.service.port.number`, number);
 }

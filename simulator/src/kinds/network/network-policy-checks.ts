@@ -1,23 +1,23 @@
 import { BlockList, isIP } from "node:net";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
 import { addressRange } from "../../base/name-syntax.ts";
-import { choiceFaults, itemFaults, objectFaults, portFaults } from "../syntax/field-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
+import { enumErrors, itemErrors, objectErrors, portErrors } from "../syntax/field-checks.ts";
+import { selectorErrors } from "../syntax/selector.ts";
 
 const TYPES = ["Ingress", "Egress"];
 
 const PROTOCOLS = ["TCP", "UDP", "SCTP"];
 
 /** @see https://kubernetes.io/docs/concepts/services-networking/network-policies/ */
-export function networkPolicyFaults(object: JsonObject): readonly Fault[] {
+export function networkPolicyErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const types = listAt(spec, "policyTypes");
   const field = "spec.policyTypes";
   return [
-    ...selectorFaults(objectAt(spec, "podSelector") ?? {}, "spec.podSelector"),
-    ...itemFaults(spec, "spec.ingress", (rule, path) => ruleFaults(rule, path, "from")),
-    ...itemFaults(spec, "spec.egress", (rule, path) => ruleFaults(rule, path, "to")),
+    ...selectorErrors(objectAt(spec, "podSelector") ?? {}, "spec.podSelector"),
+    ...itemErrors(spec, "spec.ingress", (rule, path) => ruleErrors(rule, path, "from")),
+    ...itemErrors(spec, "spec.egress", (rule, path) => ruleErrors(rule, path, "to")),
     ...(types.length > TYPES.length
       ? [invalid(field, types, "may not specify more than two policyTypes")]
       : types.flatMap((each, index) =>
@@ -28,23 +28,23 @@ export function networkPolicyFaults(object: JsonObject): readonly Fault[] {
   ];
 }
 
-function ruleFaults(rule: JsonObject, at: string, peers: string): readonly Fault[] {
+function ruleErrors(rule: JsonObject, at: string, peers: string): readonly FieldError[] {
   return [
-    ...itemFaults(rule, `${at}.ports`, policyPortFaults),
-    ...itemFaults(rule, `${at}.${peers}`, peerFaults),
+    ...itemErrors(rule, `${at}.ports`, policyPortErrors),
+    ...itemErrors(rule, `${at}.${peers}`, peerErrors),
   ];
 }
 
-function policyPortFaults(port: JsonObject, at: string): readonly Fault[] {
+function policyPortErrors(port: JsonObject, at: string): readonly FieldError[] {
   const number = port["port"];
   return [
-    ...choiceFaults(port, `${at}.protocol`, PROTOCOLS),
-    ...(number === undefined ? [] : portFaults(`${at}.port`, number)),
-    ...endPortFaults(port, `${at}.endPort`),
+    ...enumErrors(port, `${at}.protocol`, PROTOCOLS),
+    ...(number === undefined ? [] : portErrors(`${at}.port`, number)),
+    ...endPortErrors(port, `${at}.endPort`),
   ];
 }
 
-function endPortFaults(port: JsonObject, at: string): readonly Fault[] {
+function endPortErrors(port: JsonObject, at: string): readonly FieldError[] {
   const { port: start, endPort: end } = port;
   if (end === undefined) return [];
   if (start === undefined) {
@@ -58,7 +58,7 @@ function endPortFaults(port: JsonObject, at: string): readonly Fault[] {
     : [];
 }
 
-function peerFaults(peer: JsonObject, at: string): readonly Fault[] {
+function peerErrors(peer: JsonObject, at: string): readonly FieldError[] {
   const block = objectAt(peer, "ipBlock");
   const pods = objectAt(peer, "podSelector");
   const namespaces = objectAt(peer, "namespaceSelector");
@@ -68,21 +68,21 @@ function peerFaults(peer: JsonObject, at: string): readonly Fault[] {
     return [forbidden(at, "may not specify both ipBlock and another peer")];
   }
   return [
-    ...objectFaults(peer, `${at}.podSelector`, selectorFaults),
-    ...objectFaults(peer, `${at}.namespaceSelector`, selectorFaults),
-    ...objectFaults(peer, `${at}.ipBlock`, blockFaults),
+    ...objectErrors(peer, `${at}.podSelector`, selectorErrors),
+    ...objectErrors(peer, `${at}.namespaceSelector`, selectorErrors),
+    ...objectErrors(peer, `${at}.ipBlock`, blockErrors),
   ];
 }
 
-function blockFaults(block: JsonObject, at: string): readonly Fault[] {
+function blockErrors(block: JsonObject, at: string): readonly FieldError[] {
   const range = textAt(block, "cidr") ?? "";
   if (range === "") return [required(`${at}.cidr`)];
-  const faults = addressRange(range).map((each) => invalid(`${at}.cidr`, range, each));
-  if (faults.length > 0) return faults;
+  const errors = addressRange(range).map((each) => invalid(`${at}.cidr`, range, each));
+  if (errors.length > 0) return errors;
   return listAt(block, "except").flatMap((each, index) => {
     const part = typeof each === "string" ? each : "";
     const field = `${at}.except[${index}]`;
-    const wrong = addressRange(part).map((fault) => invalid(field, part, fault));
+    const wrong = addressRange(part).map((error) => invalid(field, part, error));
     if (wrong.length > 0 || isWithinRange(part, range)) return wrong;
     return [invalid(field, part, "must be a strict subset of `cidr`")];
   });

@@ -7,22 +7,22 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
+import { duplicate, type FieldError, forbidden, invalid, required } from "../../base/fault.ts";
 import {
   address,
   addressRange,
-  labelKeyFaults,
+  labelKeyErrors,
   labelName,
   subdomainName,
 } from "../../base/name-syntax.ts";
 import {
-  choiceFaults,
-  itemFaults,
+  enumErrors,
+  itemErrors,
   PROTOCOLS,
-  portFaults,
-  portNumberFaults,
+  portErrors,
+  portNumberErrors,
 } from "../syntax/field-checks.ts";
-import { labelFaults } from "../syntax/selector.ts";
+import { labelErrors } from "../syntax/selector.ts";
 import { hasClusterAddress, hasHealthPort, isHeadless, serviceType } from "./service-fields.ts";
 
 const TYPES = ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"];
@@ -37,36 +37,36 @@ const AFFINITY_SECONDS_MAX = 86_400;
  * Validates a Service in the real server's order, except for the allocation of addresses and node
  * ports.
  */
-export function serviceFaults(service: JsonObject): readonly Fault[] {
+export function serviceErrors(service: JsonObject): readonly FieldError[] {
   const spec = objectAt(service, "spec") ?? {};
   const ports = listAt(spec, "ports");
   const isPortless = isHeadless(service) || serviceType(service) === "ExternalName";
   return [
     ...(ports.length === 0 && !isPortless ? [required("spec.ports")] : []),
-    ...typeFaults(service, spec),
-    ...portsFaults(service, spec),
-    ...labelFaults(objectAt(spec, "selector") ?? {}, "spec.selector"),
+    ...typeErrors(service, spec),
+    ...portsErrors(service, spec),
+    ...labelErrors(objectAt(spec, "selector") ?? {}, "spec.selector"),
     ...(spec["sessionAffinity"] === ""
       ? [required("spec.sessionAffinity")]
-      : choiceFaults(spec, "spec.sessionAffinity", ["ClientIP", "None"])),
-    ...affinityFaults(spec),
-    ...externalAddressFaults(spec),
-    ...choiceFaults(spec, "spec.type", TYPES),
-    ...typeBoundFaults(service, spec),
-    ...choiceFaults(spec, "spec.internalTrafficPolicy", ["Cluster", "Local"]),
-    ...externalPolicyFaults(service, spec),
-    ...choiceFaults(spec, "spec.trafficDistribution", DISTRIBUTIONS),
+      : enumErrors(spec, "spec.sessionAffinity", ["ClientIP", "None"])),
+    ...affinityErrors(spec),
+    ...externalAddressErrors(spec),
+    ...enumErrors(spec, "spec.type", TYPES),
+    ...typeBoundErrors(service, spec),
+    ...enumErrors(spec, "spec.internalTrafficPolicy", ["Cluster", "Local"]),
+    ...externalPolicyErrors(service, spec),
+    ...enumErrors(spec, "spec.trafficDistribution", DISTRIBUTIONS),
   ];
 }
 
 /** Validates the requested IP families against this IPv4-only cluster. */
-export function familyFaults(service: JsonObject): readonly Fault[] {
+export function familyErrors(service: JsonObject): readonly FieldError[] {
   const spec = objectAt(service, "spec") ?? {};
   const policy = textAt(spec, "ipFamilyPolicy");
   const isOpen = isHeadless(service) && Object.keys(objectAt(spec, "selector") ?? {}).length === 0;
   if (serviceType(service) === "ExternalName" || isOpen) return [];
   return [
-    ...choiceFaults(spec, "spec.ipFamilyPolicy", POLICIES),
+    ...enumErrors(spec, "spec.ipFamilyPolicy", POLICIES),
     ...listAt(spec, "ipFamilies").flatMap((each, index) =>
       each === "IPv6"
         ? [invalid(`spec.ipFamilies[${index}]`, each, "not configured on this cluster")]
@@ -84,7 +84,7 @@ export function familyFaults(service: JsonObject): readonly Fault[] {
   ];
 }
 
-function typeFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
+function typeErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   if (serviceType(service) !== "ExternalName") return [];
   const name = (textAt(spec, "externalName") ?? "").replace(/\.$/, "");
   const hasAddress = listAt(spec, "clusterIPs").length > 0 || textAt(spec, "clusterIP");
@@ -98,55 +98,55 @@ function typeFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
   ];
 }
 
-function portsFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
+function portsErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const isNamed = listAt(spec, "ports").length > 1;
   const names = new Set<string>();
   const pairs = new Set<string>();
-  const single = itemFaults(spec, "spec.ports", (port, path) => {
+  const single = itemErrors(spec, "spec.ports", (port, path) => {
     const name = textAt(port, "name") ?? "";
-    const isTaken = name !== "" && names.has(name);
+    const isDuplicate = name !== "" && names.has(name);
     if (labelName(name).length === 0) names.add(name);
     return [
-      ...nameFaults(name, `${path}.name`, { isNamed, isTaken }),
-      ...portNumberFaults(`${path}.port`, port["port"] ?? 0),
+      ...nameErrors(name, `${path}.name`, { isNamed, isTaken: isDuplicate }),
+      ...portNumberErrors(`${path}.port`, port["port"] ?? 0),
       ...(port["protocol"] === ""
         ? [required(`${path}.protocol`)]
-        : choiceFaults(port, `${path}.protocol`, PROTOCOLS)),
-      ...portFaults(`${path}.targetPort`, port["targetPort"] ?? 0),
-      ...applicationFaults(port, `${path}.appProtocol`),
+        : enumErrors(port, `${path}.protocol`, PROTOCOLS)),
+      ...portErrors(`${path}.targetPort`, port["targetPort"] ?? 0),
+      ...applicationErrors(port, `${path}.appProtocol`),
     ];
   });
-  const pairFaults = itemFaults(spec, "spec.ports", (port, path) => {
+  const pairErrors = itemErrors(spec, "spec.ports", (port, path) => {
     const key = `${textAt(port, "protocol")} ${String(numberAt(port, "port"))}`;
     if (pairs.has(key)) return [duplicate(path, goPort(port))];
     pairs.add(key);
     return [];
   });
-  return [...single, ...nodePortFaults(service, spec), ...pairFaults];
+  return [...single, ...nodePortErrors(service, spec), ...pairErrors];
 }
 
-function nameFaults(
+function nameErrors(
   name: string,
   at: string,
-  { isNamed, isTaken }: { readonly isNamed: boolean; readonly isTaken: boolean },
-): readonly Fault[] {
+  { isNamed, isTaken: isDuplicate }: { readonly isNamed: boolean; readonly isTaken: boolean },
+): readonly FieldError[] {
   if (name === "") return isNamed ? [required(at)] : [];
-  const faults = labelName(name).map((each) => invalid(at, name, each));
-  return faults.length === 0 && isTaken ? [duplicate(at, name)] : faults;
+  const errors = labelName(name).map((each) => invalid(at, name, each));
+  return errors.length === 0 && isDuplicate ? [duplicate(at, name)] : errors;
 }
 
-function applicationFaults(port: JsonObject, at: string): readonly Fault[] {
+function applicationErrors(port: JsonObject, at: string): readonly FieldError[] {
   const protocol = textAt(port, "appProtocol");
   return protocol === undefined
     ? []
-    : labelKeyFaults(protocol).map((each) => invalid(at, protocol, each));
+    : labelKeyErrors(protocol).map((each) => invalid(at, protocol, each));
 }
 
 /** Only NodePort and LoadBalancer Services may have node ports. */
-function nodePortFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
+function nodePortErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const type = serviceType(service);
   if (type === "NodePort" || type === "LoadBalancer") return [];
-  return itemFaults(spec, "spec.ports", (port, path) =>
+  return itemErrors(spec, "spec.ports", (port, path) =>
     (numberAt(port, "nodePort") ?? 0) === 0
       ? []
       : [forbidden(`${path}.nodePort`, `may not be used when \`type\` is '${type}'`)],
@@ -165,7 +165,7 @@ function goPort(port: JsonObject): JsonObject {
   };
 }
 
-function affinityFaults(spec: JsonObject): readonly Fault[] {
+function affinityErrors(spec: JsonObject): readonly FieldError[] {
   const at = "spec.sessionAffinityConfig.clientIP.timeoutSeconds";
   const seconds = numberAt(spec, "sessionAffinityConfig", "clientIP", "timeoutSeconds");
   if (textAt(spec, "sessionAffinity") !== "ClientIP" || seconds === undefined) return [];
@@ -173,17 +173,17 @@ function affinityFaults(spec: JsonObject): readonly Fault[] {
   return [invalid(at, seconds, `must be greater than 0 and less than ${AFFINITY_SECONDS_MAX}`)];
 }
 
-function externalAddressFaults(spec: JsonObject): readonly Fault[] {
+function externalAddressErrors(spec: JsonObject): readonly FieldError[] {
   return listAt(spec, "externalIPs").flatMap((each, index) => {
     const ip = typeof each === "string" ? each : "";
     const at = `spec.externalIPs[${index}]`;
-    const faults = address(ip).map((fault) => invalid(at, ip, fault));
-    return faults.length > 0 ? faults : specialAddressFaults(ip, at);
+    const errors = address(ip).map((error) => invalid(at, ip, error));
+    return errors.length > 0 ? errors : specialAddressErrors(ip, at);
   });
 }
 
 /** Rejects unspecified, loopback and link-local addresses. */
-export function specialAddressFaults(ip: string, at: string): readonly Fault[] {
+export function specialAddressErrors(ip: string, at: string): readonly FieldError[] {
   const ranges: readonly (readonly [RegExp, string])[] = [
     [/^(?:0\.0\.0\.0|::)$/, `may not be unspecified (${ip})`],
     [/^(?:127\.|::1$)/, "may not be in the loopback range (127.0.0.0/8, ::1/128)"],
@@ -194,44 +194,44 @@ export function specialAddressFaults(ip: string, at: string): readonly Fault[] {
 }
 
 /** Validates the fields that only a LoadBalancer may have. */
-function typeBoundFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
+function typeBoundErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const ranges = listAt(spec, "loadBalancerSourceRanges");
   const field = "spec.LoadBalancerSourceRanges";
-  const rangesFaults = ranges.flatMap((each, index) => {
+  const rangesErrors = ranges.flatMap((each, index) => {
     const range = typeof each === "string" ? each.trim() : "";
-    return addressRange(range).map((fault) => invalid(`${field}[${index}]`, range, fault));
+    return addressRange(range).map((error) => invalid(`${field}[${index}]`, range, error));
   });
   if (serviceType(service) === "LoadBalancer") {
     const className = textAt(spec, "loadBalancerClass");
-    const named = className === undefined ? [] : labelKeyFaults(className);
+    const named = className === undefined ? [] : labelKeyErrors(className);
     return [
-      ...rangesFaults,
+      ...rangesErrors,
       ...named.map((each) => invalid("spec.loadBalancerClass", className ?? "", each)),
     ];
   }
   const only = "may only be used when `type` is 'LoadBalancer'";
   return [
     ...(ranges.length > 0 ? [forbidden(field, only)] : []),
-    ...rangesFaults,
+    ...rangesErrors,
     ...["allocateLoadBalancerNodePorts", "loadBalancerClass"]
       .filter((each) => spec[each] !== undefined)
       .map((each) => forbidden(`spec.${each}`, only)),
   ];
 }
 
-function externalPolicyFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
+function externalPolicyErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const port = numberAt(spec, "healthCheckNodePort") ?? 0;
   const onlyLocal =
     "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
   return [
-    ...policyFaults(service, spec),
+    ...policyErrors(service, spec),
     ...(port !== 0 && !hasHealthPort(service)
       ? [invalid("spec.healthCheckNodePort", port, onlyLocal)]
       : []),
   ];
 }
 
-function policyFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
+function policyErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const policy = textAt(spec, "externalTrafficPolicy");
   const type = serviceType(service);
   const hasAddresses = listAt(spec, "externalIPs").length > 0;
@@ -240,27 +240,27 @@ function policyFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
     const text = "may only be set for externally-accessible services";
     return policy === undefined ? [] : [invalid(field, policy, text)];
   }
-  return policy === undefined ? [required(field)] : choiceFaults(spec, field, ["Cluster", "Local"]);
+  return policy === undefined ? [required(field)] : enumErrors(spec, field, ["Cluster", "Local"]);
 }
 
-function clusterAddressFault(
+function clusterAddressError(
   ip: string,
   at: string,
   { type, family }: { readonly type: string; readonly family: Json | undefined },
-): readonly Fault[] {
+): readonly FieldError[] {
   if (ip === "None") {
     const text = `may not be set to 'None' for ${type} services`;
     return type === "ClusterIP" ? [] : [invalid(at, ip, text)];
   }
   const version = isIP(ip);
-  if (version === 0) return address(ip).map((fault) => invalid(at, ip, fault));
+  if (version === 0) return address(ip).map((error) => invalid(at, ip, error));
   const asked = typeof family === "string" ? family : "";
   const isOther = asked !== "" && asked !== `IPv${version}`;
   const expected = `expected an ${asked} value as indicated by \`ipFamilies[0]\``;
   return isOther ? [invalid(at, ip, expected)] : [];
 }
 
-export function clusterAddressFaults(spec: JsonObject): readonly Fault[] {
+export function clusterAddressErrors(spec: JsonObject): readonly FieldError[] {
   const addresses: readonly Json[] = listAt(spec, "clusterIPs");
   const only = textAt(spec, "clusterIP") ?? "";
   if (only === "" && addresses.length > 0) {
@@ -271,7 +271,7 @@ export function clusterAddressFaults(spec: JsonObject): readonly Fault[] {
     return [invalid("spec.clusterIPs", addresses, "first value must match `clusterIP`")];
   }
   return addresses.flatMap((each, index) =>
-    clusterAddressFault(typeof each === "string" ? each : "", `spec.clusterIPs[${index}]`, {
+    clusterAddressError(typeof each === "string" ? each : "", `spec.clusterIPs[${index}]`, {
       type: textAt(spec, "type") ?? "",
       family: listAt(spec, "ipFamilies")[index],
     }),
@@ -279,7 +279,7 @@ export function clusterAddressFaults(spec: JsonObject): readonly Fault[] {
 }
 
 /** A cluster IP is immutable while the Service's type has one. */
-export function serviceUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+export function serviceUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   if (!hasClusterAddress(next) || !hasClusterAddress(live)) return [];
   const before = textAt(live, "spec", "clusterIP") ?? "";
   const after = textAt(next, "spec", "clusterIP") ?? "";

@@ -6,27 +6,34 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { duplicate, type Fault, forbidden, invalid, missing, required } from "../../base/fault.ts";
+import {
+  duplicate,
+  type FieldError,
+  forbidden,
+  invalid,
+  missing,
+  required,
+} from "../../base/fault.ts";
 import { labelName, portName, relativePath } from "../../base/name-syntax.ts";
 import {
-  choiceFaults,
-  itemFaults,
-  optionalFaults,
+  enumErrors,
+  itemErrors,
+  optionalErrors,
   PROTOCOLS,
-  portNumberFaults,
-  requiredFaults,
+  portNumberErrors,
+  requiredErrors,
 } from "../syntax/field-checks.ts";
-import { environmentFaults } from "./environment-checks.ts";
-import { lifecycleFaults, probesFaults } from "./handler-checks.ts";
-import { resizeFaults, resourceFaults } from "./resource-checks.ts";
-import { containerSecurityFaults } from "./security-context-checks.ts";
+import { environmentErrors } from "./environment-checks.ts";
+import { lifecycleErrors, probesErrors } from "./handler-checks.ts";
+import { resizeErrors, resourceErrors } from "./resource-checks.ts";
+import { containerSecurityErrors } from "./security-context-checks.ts";
 
 const PULL_POLICIES = ["Always", "IfNotPresent", "Never"];
 
 const MESSAGE_POLICIES = ["File", "FallbackToLogsOnError"];
 
 /** Fields that an init container may have only if it is a sidecar. */
-const OF_LONG_RUNNING = ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"];
+const LONG_RUNNING_FIELDS = ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"];
 
 const SIDECARS_ONLY = "may not be set for init containers without restartPolicy=Always";
 
@@ -37,30 +44,30 @@ interface Shared {
 }
 
 /** Validates the containers and init containers of a pod spec. */
-export function containersFaults(
+export function containersErrors(
   spec: JsonObject,
   at: string,
   volumes: ReadonlySet<string>,
-): readonly Fault[] {
+): readonly FieldError[] {
   const graceSeconds = numberAt(spec, "terminationGracePeriodSeconds") ?? 0;
   const shared: Shared = { volumes, graceSeconds };
   const names = new Set<string>();
   const containers = listAt(spec, "containers").filter(isJsonObject);
   if (containers.length === 0) return [required(`${at}.containers`)];
   return [
-    ...itemFaults(spec, `${at}.containers`, (container, path) => [
-      ...commonFaults(container, path, shared),
-      ...takenFaults(container, path, names),
-      ...lifecycleFaults(container, path, graceSeconds),
-      ...probesFaults(container, path),
+    ...itemErrors(spec, `${at}.containers`, (container, path) => [
+      ...commonErrors(container, path, shared),
+      ...duplicateErrors(container, path, names),
+      ...lifecycleErrors(container, path, graceSeconds),
+      ...probesErrors(container, path),
     ]),
     ...hostPortConflicts(containers, `${at}.containers`),
-    ...itemFaults(spec, `${at}.initContainers`, (container, path) => [
-      ...commonFaults(container, path, shared),
-      ...takenFaults(container, path, names),
+    ...itemErrors(spec, `${at}.initContainers`, (container, path) => [
+      ...commonErrors(container, path, shared),
+      ...duplicateErrors(container, path, names),
       ...(textAt(container, "restartPolicy") === "Always"
-        ? [...lifecycleFaults(container, path, graceSeconds), ...probesFaults(container, path)]
-        : endingFaults(container, path)),
+        ? [...lifecycleErrors(container, path, graceSeconds), ...probesErrors(container, path)]
+        : runToCompletionErrors(container, path)),
     ]),
     ...(listAt(spec, "ephemeralContainers").length > 0
       ? [forbidden(`${at}.ephemeralContainers`, "cannot be set on create")]
@@ -68,63 +75,67 @@ export function containersFaults(
   ];
 }
 
-function commonFaults(container: JsonObject, at: string, shared: Shared): readonly Fault[] {
+function commonErrors(container: JsonObject, at: string, shared: Shared): readonly FieldError[] {
   return [
-    ...requiredFaults(container, `${at}.name`, labelName),
-    ...imageFaults(container, at),
-    ...choiceFaults(container, `${at}.terminationMessagePolicy`, MESSAGE_POLICIES),
-    ...containerPortFaults(container, at),
-    ...environmentFaults(container, at),
-    ...mountFaults(container, at, shared.volumes),
-    ...choiceFaults(container, `${at}.imagePullPolicy`, PULL_POLICIES),
-    ...resourceFaults(objectAt(container, "resources") ?? {}, `${at}.resources`),
-    ...resizeFaults(container, at),
-    ...containerSecurityFaults(container, `${at}.securityContext`),
+    ...requiredErrors(container, `${at}.name`, labelName),
+    ...imageErrors(container, at),
+    ...enumErrors(container, `${at}.terminationMessagePolicy`, MESSAGE_POLICIES),
+    ...containerPortErrors(container, at),
+    ...environmentErrors(container, at),
+    ...mountErrors(container, at, shared.volumes),
+    ...enumErrors(container, `${at}.imagePullPolicy`, PULL_POLICIES),
+    ...resourceErrors(objectAt(container, "resources") ?? {}, `${at}.resources`),
+    ...resizeErrors(container, at),
+    ...containerSecurityErrors(container, `${at}.securityContext`),
   ];
 }
 
-function takenFaults(container: JsonObject, at: string, names: Set<string>): readonly Fault[] {
+function duplicateErrors(
+  container: JsonObject,
+  at: string,
+  names: Set<string>,
+): readonly FieldError[] {
   const name = textAt(container, "name") ?? "";
   if (name !== "" && names.has(name)) return [duplicate(`${at}.name`, name)];
   names.add(name);
   return [];
 }
 
-function imageFaults(container: JsonObject, at: string): readonly Fault[] {
+function imageErrors(container: JsonObject, at: string): readonly FieldError[] {
   const image = textAt(container, "image") ?? "";
   if (image === "") return [required(`${at}.image`)];
   if (image.trim() === image) return [];
   return [invalid(`${at}.image`, image, "must not have leading or trailing whitespace")];
 }
 
-function endingFaults(container: JsonObject, at: string): readonly Fault[] {
-  return OF_LONG_RUNNING.filter((field) => objectAt(container, field) !== undefined).map((field) =>
-    forbidden(`${at}.${field}`, SIDECARS_ONLY),
+function runToCompletionErrors(container: JsonObject, at: string): readonly FieldError[] {
+  return LONG_RUNNING_FIELDS.filter((field) => objectAt(container, field) !== undefined).map(
+    (field) => forbidden(`${at}.${field}`, SIDECARS_ONLY),
   );
 }
 
-function containerPortFaults(container: JsonObject, at: string): readonly Fault[] {
+function containerPortErrors(container: JsonObject, at: string): readonly FieldError[] {
   const names = new Set<string>();
-  return itemFaults(container, `${at}.ports`, (port, path) => {
+  return itemErrors(container, `${at}.ports`, (port, path) => {
     const name = textAt(port, "name") ?? "";
-    const isTaken = name !== "" && portName(name).length === 0 && names.has(name);
+    const isDuplicate = name !== "" && portName(name).length === 0 && names.has(name);
     names.add(name);
     return [
-      ...optionalFaults(port, `${path}.name`, portName),
-      ...(isTaken ? [duplicate(`${path}.name`, name)] : []),
+      ...optionalErrors(port, `${path}.name`, portName),
+      ...(isDuplicate ? [duplicate(`${path}.name`, name)] : []),
       ...(numberAt(port, "containerPort") === 0 || port["containerPort"] === undefined
         ? [required(`${path}.containerPort`)]
-        : portNumberFaults(`${path}.containerPort`, port["containerPort"])),
-      ...hostPortFaults(port, path),
+        : portNumberErrors(`${path}.containerPort`, port["containerPort"])),
+      ...hostPortErrors(port, path),
       ...(port["protocol"] === ""
         ? [required(`${path}.protocol`)]
-        : choiceFaults(port, `${path}.protocol`, PROTOCOLS)),
+        : enumErrors(port, `${path}.protocol`, PROTOCOLS)),
     ];
   });
 }
 
 /** Reports host ports that a pod uses twice. */
-function hostPortConflicts(containers: readonly JsonObject[], at: string): readonly Fault[] {
+function hostPortConflicts(containers: readonly JsonObject[], at: string): readonly FieldError[] {
   const taken = new Set<string>();
   return containers.flatMap((container, index) =>
     listAt(container, "ports").flatMap((port, place) => {
@@ -138,9 +149,9 @@ function hostPortConflicts(containers: readonly JsonObject[], at: string): reado
   );
 }
 
-function hostPortFaults(port: JsonObject, at: string): readonly Fault[] {
+function hostPortErrors(port: JsonObject, at: string): readonly FieldError[] {
   const host = port["hostPort"];
-  return host === undefined || host === 0 ? [] : portNumberFaults(`${at}.hostPort`, host);
+  return host === undefined || host === 0 ? [] : portNumberErrors(`${at}.hostPort`, host);
 }
 
 const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
@@ -150,37 +161,37 @@ const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
  *
  * @param volumes The names of the pod's volumes.
  */
-function mountFaults(
+function mountErrors(
   container: JsonObject,
   at: string,
   volumes: ReadonlySet<string>,
-): readonly Fault[] {
+): readonly FieldError[] {
   const paths = new Set<string>();
   return [
-    ...itemFaults(container, `${at}.volumeMounts`, (mount, path) => {
+    ...itemErrors(container, `${at}.volumeMounts`, (mount, path) => {
       const place = textAt(mount, "mountPath") ?? "";
-      const isTaken = place !== "" && paths.has(place);
+      const isDuplicate = place !== "" && paths.has(place);
       paths.add(place);
       return [
-        ...volumeNameFaults(mount, path, volumes),
+        ...volumeNameErrors(mount, path, volumes),
         ...(place === "" ? [required(`${path}.mountPath`)] : []),
-        ...(isTaken ? [invalid(`${path}.mountPath`, place, "must be unique")] : []),
-        ...subPathFaults(mount, path, `${at}.volumeMounts`),
-        ...choiceFaults(mount, `${at}.volumeMounts.mountPropagation`, PROPAGATIONS),
+        ...(isDuplicate ? [invalid(`${path}.mountPath`, place, "must be unique")] : []),
+        ...subPathErrors(mount, path, `${at}.volumeMounts`),
+        ...enumErrors(mount, `${at}.volumeMounts.mountPropagation`, PROPAGATIONS),
       ];
     }),
-    ...itemFaults(container, `${at}.volumeDevices`, (device, path) => [
-      ...volumeNameFaults(device, path, volumes),
-      ...requiredFaults(device, `${path}.devicePath`),
+    ...itemErrors(container, `${at}.volumeDevices`, (device, path) => [
+      ...volumeNameErrors(device, path, volumes),
+      ...requiredErrors(device, `${path}.devicePath`),
     ]),
   ];
 }
 
-function volumeNameFaults(
+function volumeNameErrors(
   mount: JsonObject,
   at: string,
   volumes: ReadonlySet<string>,
-): readonly Fault[] {
+): readonly FieldError[] {
   const name = textAt(mount, "name") ?? "";
   return [
     ...(name === "" ? [required(`${at}.name`)] : []),
@@ -188,7 +199,7 @@ function volumeNameFaults(
   ];
 }
 
-function subPathFaults(mount: JsonObject, at: string, list: string): readonly Fault[] {
+function subPathErrors(mount: JsonObject, at: string, list: string): readonly FieldError[] {
   const path = textAt(mount, "subPath") ?? "";
   const expression = textAt(mount, "subPathExpr") ?? "";
   const text = "subPathExpr and subPath are mutually exclusive";

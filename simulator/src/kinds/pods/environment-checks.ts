@@ -1,16 +1,16 @@
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
 import {
   configKey,
   environmentName,
-  labelKeyFaults,
+  labelKeyErrors,
   subdomainName,
 } from "../../base/name-syntax.ts";
 import {
-  itemFaults,
-  objectFaults,
-  optionalFaults,
-  requiredFaults,
+  itemErrors,
+  objectErrors,
+  optionalErrors,
+  requiredErrors,
 } from "../syntax/field-checks.ts";
 
 /** Fields that an environment variable may take its value from. */
@@ -32,34 +32,34 @@ const ONE_OF =
 const MORE_THAN_ONE = "may not have more than one field specified at a time";
 
 /** Validates a container's `env` and `envFrom`. */
-export function environmentFaults(container: JsonObject, at: string): readonly Fault[] {
+export function environmentErrors(container: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...itemFaults(container, `${at}.env`, variableFaults),
-    ...itemFaults(container, `${at}.envFrom`, (source, path) =>
-      sourceFaults(source, path, `${at}.envFrom`),
+    ...itemErrors(container, `${at}.env`, variableErrors),
+    ...itemErrors(container, `${at}.envFrom`, (source, path) =>
+      sourceErrors(source, path, `${at}.envFrom`),
     ),
   ];
 }
 
-function variableFaults(variable: JsonObject, at: string): readonly Fault[] {
+function variableErrors(variable: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...requiredFaults(variable, `${at}.name`, environmentName),
-    ...valueFromFaults(variable, `${at}.valueFrom`),
+    ...requiredErrors(variable, `${at}.name`, environmentName),
+    ...valueFromErrors(variable, `${at}.valueFrom`),
   ];
 }
 
-function valueFromFaults(variable: JsonObject, at: string): readonly Fault[] {
+function valueFromErrors(variable: JsonObject, at: string): readonly FieldError[] {
   const from = objectAt(variable, "valueFrom");
   if (from === undefined) return [];
   const sources = [
-    ...objectFaults(from, `${at}.fieldRef`, (each, path) =>
-      fieldReferenceFaults(each, path, POD_FIELDS),
+    ...objectErrors(from, `${at}.fieldRef`, (each, path) =>
+      fieldReferenceErrors(each, path, POD_FIELDS),
     ),
-    ...objectFaults(from, `${at}.resourceFieldRef`, (each, path) =>
-      resourceReferenceFaults(each, path, { isContainerNamed: false }),
+    ...objectErrors(from, `${at}.resourceFieldRef`, (each, path) =>
+      resourceReferenceErrors(each, path, { isContainerNamed: false }),
     ),
-    ...objectFaults(from, `${at}.configMapKeyRef`, keyFaults),
-    ...objectFaults(from, `${at}.secretKeyRef`, keyFaults),
+    ...objectErrors(from, `${at}.configMapKeyRef`, keyErrors),
+    ...objectErrors(from, `${at}.secretKeyRef`, keyErrors),
   ];
   const count = Object.keys(from).length;
   return [
@@ -72,20 +72,20 @@ function valueFromFaults(variable: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function keyFaults(reference: JsonObject, at: string): readonly Fault[] {
+function keyErrors(reference: JsonObject, at: string): readonly FieldError[] {
   const name = textAt(reference, "name") ?? "";
   return [
     ...subdomainName(name).map((each) => invalid(`${at}.name`, name, each)),
-    ...requiredFaults(reference, `${at}.key`, configKey),
+    ...requiredErrors(reference, `${at}.key`, configKey),
   ];
 }
 
-function sourceFaults(source: JsonObject, at: string, list: string): readonly Fault[] {
+function sourceErrors(source: JsonObject, at: string, list: string): readonly FieldError[] {
   const references = ["configMapRef", "secretRef"].filter((each) => objectAt(source, each));
   return [
-    ...optionalFaults(source, `${at}.prefix`, environmentName),
+    ...optionalErrors(source, `${at}.prefix`, environmentName),
     ...references.flatMap((field) =>
-      requiredFaults(objectAt(source, field) ?? {}, `${at}.${field}.name`, subdomainName),
+      requiredErrors(objectAt(source, field) ?? {}, `${at}.${field}.name`, subdomainName),
     ),
     ...(references.length === 0
       ? [invalid(list, "", "must specify one of: `configMapRef` or `secretRef`")]
@@ -130,18 +130,18 @@ const RESOURCES = [
  *
  * @param supported The fields that are allowed here, in the error message's order.
  */
-export function fieldReferenceFaults(
+export function fieldReferenceErrors(
   reference: JsonObject,
   at: string,
   supported: readonly string[],
-): readonly Fault[] {
+): readonly FieldError[] {
   const path = textAt(reference, "fieldPath") ?? "";
   if ((textAt(reference, "apiVersion") ?? "") === "") return [required(`${at}.apiVersion`)];
   if (path === "") return [required(`${at}.fieldPath`)];
   const subscript = SUBSCRIPT.exec(path)?.groups;
   if (subscript !== undefined) {
     const key = (subscript["key"] ?? "").toLowerCase();
-    return labelKeyFaults(key).map((each) => invalid(at, key, each));
+    return labelKeyErrors(key).map((each) => invalid(at, key, each));
   }
   if (!KNOWN_FIELDS.has(path)) {
     const detail = `error converting fieldPath: field label not supported: ${path}`;
@@ -151,11 +151,11 @@ export function fieldReferenceFaults(
 }
 
 /** Validates a `resourceFieldRef`. */
-export function resourceReferenceFaults(
+export function resourceReferenceErrors(
   reference: JsonObject,
   at: string,
   { isContainerNamed }: { readonly isContainerNamed: boolean },
-): readonly Fault[] {
+): readonly FieldError[] {
   const resource = textAt(reference, "resource") ?? "";
   if (isContainerNamed && (textAt(reference, "containerName") ?? "") === "") {
     return [required(`${at}.containerName`)];

@@ -5,20 +5,20 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, required } from "../../base/fault.ts";
+import { type FieldError, invalid, required } from "../../base/fault.ts";
 import { headerName } from "../../base/name-syntax.ts";
 import {
-  choiceFaults,
-  itemFaults,
-  negativeFaults,
+  enumErrors,
+  itemErrors,
+  negativeErrors,
   type ObjectCheck,
-  oneOfFaults,
-  portFaults,
-  portNumberFaults,
-  requiredFaults,
+  oneOfErrors,
+  portErrors,
+  portNumberErrors,
+  requiredErrors,
 } from "../syntax/field-checks.ts";
 
-const FIGURES = [
+const NUMERIC_FIELDS = [
   "initialDelaySeconds",
   "timeoutSeconds",
   "periodSeconds",
@@ -29,32 +29,32 @@ const FIGURES = [
 const SCHEMES = ["HTTP", "HTTPS"];
 
 const PROBE_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
-  ["exec", execFaults],
-  ["httpGet", httpGetFaults],
-  ["tcpSocket", tcpSocketFaults],
-  ["grpc", grpcFaults],
+  ["exec", execErrors],
+  ["httpGet", httpGetErrors],
+  ["tcpSocket", tcpSocketErrors],
+  ["grpc", grpcErrors],
 ];
 
 const HOOK_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
-  ["exec", execFaults],
-  ["httpGet", httpGetFaults],
-  ["tcpSocket", tcpSocketFaults],
+  ["exec", execErrors],
+  ["httpGet", httpGetErrors],
+  ["tcpSocket", tcpSocketErrors],
 ];
 
 /**
  * @see
  * https://kubernetes.io/docs/tasks/configure-pod-container/configure-liveness-readiness-startup-probes/
  */
-export function probesFaults(container: JsonObject, at: string): readonly Fault[] {
+export function probesErrors(container: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...probeFaults(container, `${at}.livenessProbe`, "livenessProbe"),
-    ...graceFaults(container, `${at}.livenessProbe`, "livenessProbe"),
-    ...onceFaults(container, `${at}.livenessProbe`, "livenessProbe"),
-    ...probeFaults(container, `${at}.readinessProbe`, "readinessProbe"),
-    ...readinessFaults(container, `${at}.readinessProbe`),
-    ...probeFaults(container, `${at}.startupProbe`, "startupProbe"),
-    ...graceFaults(container, `${at}.startupProbe`, "startupProbe"),
-    ...onceFaults(container, `${at}.startupProbe`, "startupProbe"),
+    ...probeErrors(container, `${at}.livenessProbe`, "livenessProbe"),
+    ...graceErrors(container, `${at}.livenessProbe`, "livenessProbe"),
+    ...successThresholdErrors(container, `${at}.livenessProbe`, "livenessProbe"),
+    ...probeErrors(container, `${at}.readinessProbe`, "readinessProbe"),
+    ...readinessErrors(container, `${at}.readinessProbe`),
+    ...probeErrors(container, `${at}.startupProbe`, "startupProbe"),
+    ...graceErrors(container, `${at}.startupProbe`, "startupProbe"),
+    ...successThresholdErrors(container, `${at}.startupProbe`, "startupProbe"),
   ];
 }
 
@@ -63,84 +63,88 @@ export function probesFaults(container: JsonObject, at: string): readonly Fault[
  *
  * @param graceSeconds The pod's termination grace period.
  */
-export function lifecycleFaults(
+export function lifecycleErrors(
   container: JsonObject,
   at: string,
   graceSeconds: number,
-): readonly Fault[] {
+): readonly FieldError[] {
   return ["postStart", "preStop"].flatMap((hook) => {
     const handler = objectAt(container, "lifecycle", hook);
     if (handler === undefined) return [];
     const path = `${at}.lifecycle.${hook}`;
     const sleep = objectAt(handler, "sleep");
     return [
-      ...handlerFaults(handler, path, HOOK_HANDLERS),
-      ...(sleep === undefined ? [] : sleepFaults(sleep, `${path}.sleep`, graceSeconds)),
+      ...handlerErrors(handler, path, HOOK_HANDLERS),
+      ...(sleep === undefined ? [] : sleepErrors(sleep, `${path}.sleep`, graceSeconds)),
     ];
   });
 }
 
-function probeFaults(container: JsonObject, at: string, field: string): readonly Fault[] {
+function probeErrors(container: JsonObject, at: string, field: string): readonly FieldError[] {
   const probe = objectAt(container, field);
   if (probe === undefined) return [];
   return [
-    ...handlerFaults(probe, at, PROBE_HANDLERS),
-    ...FIGURES.flatMap((each) => negativeFaults(probe, `${at}.${each}`)),
+    ...handlerErrors(probe, at, PROBE_HANDLERS),
+    ...NUMERIC_FIELDS.flatMap((each) => negativeErrors(probe, `${at}.${each}`)),
   ];
 }
 
-function handlerFaults(
+function handlerErrors(
   owner: JsonObject,
   at: string,
   handlers: readonly (readonly [string, ObjectCheck])[],
-): readonly Fault[] {
-  return oneOfFaults(owner, at, [...handlers, ["sleep", () => []]], "handler type");
+): readonly FieldError[] {
+  return oneOfErrors(owner, at, [...handlers, ["sleep", () => []]], "handler type");
 }
 
-function execFaults(handler: JsonObject, at: string): readonly Fault[] {
+function execErrors(handler: JsonObject, at: string): readonly FieldError[] {
   return listAt(handler, "command").length > 0 ? [] : [required(`${at}.command`)];
 }
 
-function httpGetFaults(handler: JsonObject, at: string): readonly Fault[] {
+function httpGetErrors(handler: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...requiredFaults(handler, `${at}.path`),
-    ...portFaults(`${at}.port`, handler["port"] ?? 0),
-    ...choiceFaults(handler, `${at}.scheme`, SCHEMES),
-    ...itemFaults(handler, `${at}.httpHeaders`, (header) => {
+    ...requiredErrors(handler, `${at}.path`),
+    ...portErrors(`${at}.port`, handler["port"] ?? 0),
+    ...enumErrors(handler, `${at}.scheme`, SCHEMES),
+    ...itemErrors(handler, `${at}.httpHeaders`, (header) => {
       const name = textAt(header, "name") ?? "";
       return headerName(name).map((each) => invalid(`${at}.httpHeaders`, name, each));
     }),
   ];
 }
 
-function tcpSocketFaults(handler: JsonObject, at: string): readonly Fault[] {
-  return portFaults(`${at}.port`, handler["port"] ?? 0);
+function tcpSocketErrors(handler: JsonObject, at: string): readonly FieldError[] {
+  return portErrors(`${at}.port`, handler["port"] ?? 0);
 }
 
-function grpcFaults(handler: JsonObject, at: string): readonly Fault[] {
-  return portNumberFaults(`${at}.port`, handler["port"] ?? 0);
+function grpcErrors(handler: JsonObject, at: string): readonly FieldError[] {
+  return portNumberErrors(`${at}.port`, handler["port"] ?? 0);
 }
 
-function sleepFaults(sleep: JsonObject, at: string, graceSeconds: number): readonly Fault[] {
+function sleepErrors(sleep: JsonObject, at: string, graceSeconds: number): readonly FieldError[] {
   const seconds = numberAt(sleep, "seconds") ?? 0;
   if (seconds >= 0 && seconds <= graceSeconds) return [];
   const text = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
   return [invalid(at, seconds, text)];
 }
 
-function graceFaults(container: JsonObject, at: string, field: string): readonly Fault[] {
+function graceErrors(container: JsonObject, at: string, field: string): readonly FieldError[] {
   const seconds = numberAt(container, field, "terminationGracePeriodSeconds");
   if (seconds === undefined || seconds > 0) return [];
   return [invalid(`${at}.terminationGracePeriodSeconds`, seconds, "must be greater than 0")];
 }
 
-function onceFaults(container: JsonObject, at: string, field: string): readonly Fault[] {
+function successThresholdErrors(
+  container: JsonObject,
+  at: string,
+  field: string,
+): readonly FieldError[] {
   const count = numberAt(container, field, "successThreshold");
   if (count === undefined || count === 1) return [];
   return [invalid(`${at}.successThreshold`, count, "must be 1")];
 }
 
-function readinessFaults(container: JsonObject, at: string): readonly Fault[] {
+function readinessErrors(container: JsonObject, at: string): readonly FieldError[] {
   const seconds = numberAt(container, "readinessProbe", "terminationGracePeriodSeconds");
   if (seconds === undefined) return [];
   const text = "must not be set for readinessProbes";

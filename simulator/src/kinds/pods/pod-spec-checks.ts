@@ -6,7 +6,7 @@ import {
   textAt,
 } from "../../../../src/core/object/json.ts";
 import {
-  type Fault,
+  type FieldError,
   forbidden,
   invalid,
   invalidOrAbsent,
@@ -15,18 +15,18 @@ import {
 } from "../../base/fault.ts";
 import {
   address,
-  labelKeyFaults,
+  labelKeyErrors,
   labelName,
   searchDomain,
   subdomainName,
 } from "../../base/name-syntax.ts";
-import { choiceFaults, itemFaults, optionalFaults, textFaults } from "../syntax/field-checks.ts";
-import { affinityFaults, spreadFaults, tolerationFaults } from "../syntax/scheduling-checks.ts";
-import { isSelected, labelFaults } from "../syntax/selector.ts";
-import { containersFaults } from "./container-checks.ts";
-import { resourceFaults } from "./resource-checks.ts";
-import { podSecurityFaults } from "./security-context-checks.ts";
-import { volumeFaults, volumeNames } from "./volume-checks.ts";
+import { enumErrors, itemErrors, optionalErrors, textErrors } from "../syntax/field-checks.ts";
+import { affinityErrors, spreadErrors, tolerationErrors } from "../syntax/scheduling-checks.ts";
+import { isSelected, labelErrors } from "../syntax/selector.ts";
+import { containersErrors } from "./container-checks.ts";
+import { resourceErrors } from "./resource-checks.ts";
+import { podSecurityErrors } from "./security-context-checks.ts";
+import { volumeErrors, volumeNames } from "./volume-checks.ts";
 
 const RESTART_POLICIES = ["Always", "OnFailure", "Never"];
 
@@ -41,32 +41,32 @@ const NAMESERVERS_MAX = 3;
  *
  * @param at Its field path, such as `spec.template.spec`.
  */
-export function podSpecFaults(spec: JsonObject, at: string): readonly Fault[] {
+export function podSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...volumeFaults(spec, at),
-    ...containersFaults(spec, at, volumeNames(spec)),
-    ...resourceFaults(objectAt(spec, "resources") ?? {}, `${at}.resources`),
-    ...choiceFaults(spec, `${at}.restartPolicy`, RESTART_POLICIES),
-    ...choiceFaults(spec, `${at}.dnsPolicy`, DNS_POLICIES),
-    ...labelFaults(objectAt(spec, "nodeSelector") ?? {}, `${at}.nodeSelector`),
-    ...podSecurityFaults(spec, `${at}.securityContext`),
-    ...affinityFaults(spec, at),
-    ...dnsFaults(spec, `${at}.dnsConfig`),
-    ...gateFaults(spec, at),
-    ...spreadFaults(spec, at),
-    ...nameFaults(spec, at),
-    ...tolerationFaults(spec, at),
-    ...itemFaults(spec, `${at}.hostAliases`, aliasFaults),
-    ...classFaults(spec, at),
+    ...volumeErrors(spec, at),
+    ...containersErrors(spec, at, volumeNames(spec)),
+    ...resourceErrors(objectAt(spec, "resources") ?? {}, `${at}.resources`),
+    ...enumErrors(spec, `${at}.restartPolicy`, RESTART_POLICIES),
+    ...enumErrors(spec, `${at}.dnsPolicy`, DNS_POLICIES),
+    ...labelErrors(objectAt(spec, "nodeSelector") ?? {}, `${at}.nodeSelector`),
+    ...podSecurityErrors(spec, `${at}.securityContext`),
+    ...affinityErrors(spec, at),
+    ...dnsErrors(spec, `${at}.dnsConfig`),
+    ...gateErrors(spec, at),
+    ...spreadErrors(spec, at),
+    ...nameErrors(spec, at),
+    ...tolerationErrors(spec, at),
+    ...itemErrors(spec, `${at}.hostAliases`, aliasErrors),
+    ...classErrors(spec, at),
   ];
 }
 
-function nameFaults(spec: JsonObject, at: string): readonly Fault[] {
+function nameErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const seconds = numberAt(spec, "activeDeadlineSeconds");
   const isTimed = seconds === undefined || (seconds >= 1 && seconds <= SECONDS_MAX);
   return [
-    ...optionalFaults(spec, `${at}.serviceAccountName`, subdomainName),
-    ...optionalFaults(spec, `${at}.nodeName`, subdomainName),
+    ...optionalErrors(spec, `${at}.serviceAccountName`, subdomainName),
+    ...optionalErrors(spec, `${at}.nodeName`, subdomainName),
     ...(isTimed
       ? []
       : [
@@ -76,26 +76,26 @@ function nameFaults(spec: JsonObject, at: string): readonly Fault[] {
             `must be between 1 and ${SECONDS_MAX}, inclusive`,
           ),
         ]),
-    ...optionalFaults(spec, `${at}.hostname`, labelName),
-    ...optionalFaults(spec, `${at}.subdomain`, labelName),
+    ...optionalErrors(spec, `${at}.hostname`, labelName),
+    ...optionalErrors(spec, `${at}.subdomain`, labelName),
   ];
 }
 
-function classFaults(spec: JsonObject, at: string): readonly Fault[] {
+function classErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const overhead = objectAt(spec, "overhead");
   const system = textAt(spec, "os", "name");
   return [
-    ...optionalFaults(spec, `${at}.priorityClassName`, subdomainName),
-    ...optionalFaults(spec, `${at}.runtimeClassName`, subdomainName),
-    ...choiceFaults(spec, `${at}.preemptionPolicy`, ["Never", "PreemptLowerPriority"]),
-    ...(overhead === undefined ? [] : resourceFaults({ limits: overhead }, `${at}.overhead`)),
+    ...optionalErrors(spec, `${at}.priorityClassName`, subdomainName),
+    ...optionalErrors(spec, `${at}.runtimeClassName`, subdomainName),
+    ...enumErrors(spec, `${at}.preemptionPolicy`, ["Never", "PreemptLowerPriority"]),
+    ...(overhead === undefined ? [] : resourceErrors({ limits: overhead }, `${at}.overhead`)),
     ...(system === undefined || system === "linux" || system === "windows"
       ? []
       : [notSupported(`${at}.os`, system, ["linux", "windows"])]),
   ];
 }
 
-function dnsFaults(spec: JsonObject, at: string): readonly Fault[] {
+function dnsErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const config = objectAt(spec, "dnsConfig");
   const isNone = textAt(spec, "dnsPolicy") === "None";
   if (config === undefined) {
@@ -110,34 +110,34 @@ function dnsFaults(spec: JsonObject, at: string): readonly Fault[] {
     ...(servers.length > NAMESERVERS_MAX
       ? [invalid(field, servers, `must not have more than ${NAMESERVERS_MAX} nameservers`)]
       : []),
-    ...textFaults(config, field, address),
-    ...textFaults(config, `${at}.searches`, (text) => searchDomain(text.replace(/\.$/, ""))),
-    ...itemFaults(config, `${at}.options`, (option, path) =>
+    ...textErrors(config, field, address),
+    ...textErrors(config, `${at}.searches`, (text) => searchDomain(text.replace(/\.$/, ""))),
+    ...itemErrors(config, `${at}.options`, (option, path) =>
       (textAt(option, "name") ?? "") === "" ? [required(path, "must not be empty")] : [],
     ),
   ];
 }
 
-function gateFaults(spec: JsonObject, at: string): readonly Fault[] {
+function gateErrors(spec: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...itemFaults(spec, `${at}.readinessGates`, (gate, path) =>
-      qualifiedFaults(textAt(gate, "conditionType") ?? "", `${path}.conditionType`),
+    ...itemErrors(spec, `${at}.readinessGates`, (gate, path) =>
+      qualifiedErrors(textAt(gate, "conditionType") ?? "", `${path}.conditionType`),
     ),
-    ...itemFaults(spec, `${at}.schedulingGates`, (gate, path) =>
-      qualifiedFaults(textAt(gate, "name") ?? "", path),
+    ...itemErrors(spec, `${at}.schedulingGates`, (gate, path) =>
+      qualifiedErrors(textAt(gate, "name") ?? "", path),
     ),
   ];
 }
 
-function qualifiedFaults(name: string, at: string): readonly Fault[] {
-  return labelKeyFaults(name).map((each) => invalid(at, name, each));
+function qualifiedErrors(name: string, at: string): readonly FieldError[] {
+  return labelKeyErrors(name).map((each) => invalid(at, name, each));
 }
 
-function aliasFaults(alias: JsonObject, at: string): readonly Fault[] {
+function aliasErrors(alias: JsonObject, at: string): readonly FieldError[] {
   const ip = textAt(alias, "ip") ?? "";
   return [
     ...address(ip).map((each) => invalid(`${at}.ip`, ip, each)),
-    ...textFaults(alias, `${at}.hostnames`, subdomainName),
+    ...textErrors(alias, `${at}.hostnames`, subdomainName),
   ];
 }
 
@@ -148,12 +148,12 @@ const NO_MATCH = "`selector` does not match template `labels`";
  *
  * @param at Its field path, such as `spec.template`.
  */
-export function templateFaults(template: JsonObject, at: string): readonly Fault[] {
+export function templateErrors(template: JsonObject, at: string): readonly FieldError[] {
   const spec = objectAt(template, "spec") ?? {};
   const { ephemeralContainers: _, ...allowed } = spec;
   return [
-    ...templateMetadataFaults(template, at),
-    ...podSpecFaults(allowed, `${at}.spec`),
+    ...templateMetadataErrors(template, at),
+    ...podSpecErrors(allowed, `${at}.spec`),
     ...(spec["ephemeralContainers"] === undefined
       ? []
       : [
@@ -166,22 +166,22 @@ export function templateFaults(template: JsonObject, at: string): readonly Fault
 }
 
 /** Validates a pod template's labels and annotations. */
-export function templateMetadataFaults(template: JsonObject, at: string): readonly Fault[] {
+export function templateMetadataErrors(template: JsonObject, at: string): readonly FieldError[] {
   const annotations = Object.keys(objectAt(template, "metadata", "annotations") ?? {});
   return [
-    ...labelFaults(objectAt(template, "metadata", "labels") ?? {}, `${at}.labels`),
+    ...labelErrors(objectAt(template, "metadata", "labels") ?? {}, `${at}.labels`),
     ...annotations.flatMap((key) =>
-      labelKeyFaults(key.toLowerCase()).map((each) => invalid(`${at}.annotations`, key, each)),
+      labelKeyErrors(key.toLowerCase()).map((each) => invalid(`${at}.annotations`, key, each)),
     ),
   ];
 }
 
 /** The selector must match the template's labels. An `undefined` selector matches nothing. */
-export function mismatchFaults(
+export function selectorMismatchErrors(
   selector: JsonObject | undefined,
   template: JsonObject,
   at: string,
-): readonly Fault[] {
+): readonly FieldError[] {
   if (isSelected(template, selector)) return [];
   const labels = objectAt(template, "metadata", "labels");
   return [invalidOrAbsent(`${at}.metadata.labels`, labels, NO_MATCH)];
@@ -192,7 +192,11 @@ export function mismatchFaults(
  *
  * @param kind The kind's name in the error message.
  */
-export function enduringFaults(template: JsonObject, at: string, kind: string): readonly Fault[] {
+export function longRunningPodErrors(
+  template: JsonObject,
+  at: string,
+  kind: string,
+): readonly FieldError[] {
   const policy = textAt(template, "spec", "restartPolicy") ?? "";
   const isLimited = objectAt(template, "spec")?.["activeDeadlineSeconds"] !== undefined;
   return [

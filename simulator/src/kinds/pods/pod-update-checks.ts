@@ -8,37 +8,42 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid } from "../../base/fault.ts";
-import { requiredFaults } from "../syntax/field-checks.ts";
+import { type FieldError, forbidden, invalid } from "../../base/fault.ts";
+import { requiredErrors } from "../syntax/field-checks.ts";
 
 const ALLOWED =
   "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 
 /** Validates a pod update. Almost all of the spec is immutable. */
-export function podUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
+  const previous = objectAt(live, "spec") ?? {};
   const resized = ["containers", "initContainers"].filter(
-    (field) => listAt(spec, field).length !== listAt(was, field).length,
+    (field) => listAt(spec, field).length !== listAt(previous, field).length,
   );
   if (resized.length > 0) {
     const text = "pod updates may not add or remove containers";
     return resized.map((field) => forbidden(`spec.${field}`, text));
   }
-  const images = [...imageFaults(spec, "containers"), ...imageFaults(spec, "initContainers")];
-  const deadline = deadlineFaults(spec, was);
+  const images = [...imageErrors(spec, "containers"), ...imageErrors(spec, "initContainers")];
+  const deadline = deadlineErrors(spec, previous);
   // The real server stops validating after an increased deadline.
-  if (deadline.some((fault) => fault.value !== undefined)) return [...images, ...deadline];
-  const faults = [...images, ...deadline, ...tolerationFaults(spec, was), ...gateFaults(spec, was)];
-  const isGated = listAt(was, "schedulingGates").length > 0;
-  const isSame = isJsonEqual(fixedPart(spec, isGated), fixedPart(was, isGated));
-  return isSame ? faults : [...faults, forbidden("spec", ALLOWED)];
+  if (deadline.some((error) => error.value !== undefined)) return [...images, ...deadline];
+  const errors = [
+    ...images,
+    ...deadline,
+    ...tolerationErrors(spec, previous),
+    ...gateErrors(spec, previous),
+  ];
+  const isGated = listAt(previous, "schedulingGates").length > 0;
+  const isSame = isJsonEqual(immutablePart(spec, isGated), immutablePart(previous, isGated));
+  return isSame ? errors : [...errors, forbidden("spec", ALLOWED)];
 }
 
 /** An update reports a missing image once more than a create does. */
-function imageFaults(spec: JsonObject, list: string): readonly Fault[] {
+function imageErrors(spec: JsonObject, list: string): readonly FieldError[] {
   return listAt(spec, list).flatMap((container, index) =>
-    requiredFaults(objectAt(container) ?? {}, `spec.${list}[${index}].image`),
+    requiredErrors(objectAt(container) ?? {}, `spec.${list}[${index}].image`),
   );
 }
 
@@ -46,7 +51,7 @@ function imageFaults(spec: JsonObject, list: string): readonly Fault[] {
  * The immutable part of the spec. A pod with scheduling gates may still change its node selector
  * and affinity.
  */
-function fixedPart(spec: JsonObject, isGated: boolean): JsonObject {
+function immutablePart(spec: JsonObject, isGated: boolean): JsonObject {
   const {
     activeDeadlineSeconds: _deadline,
     tolerations: _tolerations,
@@ -65,10 +70,10 @@ function withoutImage(container: Json): Json {
   return isJsonObject(container) ? { ...container, image: "" } : container;
 }
 
-function deadlineFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
+function deadlineErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
   const field = "spec.activeDeadlineSeconds";
   const seconds = numberAt(spec, "activeDeadlineSeconds");
-  const before = numberAt(was, "activeDeadlineSeconds");
+  const before = numberAt(previous, "activeDeadlineSeconds");
   if (before === undefined || seconds === before) return [];
   if (seconds === undefined) {
     const detail = "must not update from a positive integer to nil value";
@@ -80,8 +85,8 @@ function deadlineFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
 }
 
 /** Scheduling gates can only be removed. */
-function gateFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
-  const closed = new Set(listAt(was, "schedulingGates").map((gate) => textAt(gate, "name")));
+function gateErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
+  const closed = new Set(listAt(previous, "schedulingGates").map((gate) => textAt(gate, "name")));
   return listAt(spec, "schedulingGates").flatMap((gate, index) => {
     const name = textAt(gate, "name") ?? "";
     const text = `only deletion is allowed, but found new scheduling gate '${name}'`;
@@ -90,9 +95,9 @@ function gateFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
 }
 
 /** Tolerations can be added. An existing one may change only its `tolerationSeconds`. */
-function tolerationFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
+function tolerationErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
   const kept = listAt(spec, "tolerations").map(untimed);
-  const isKept = listAt(was, "tolerations")
+  const isKept = listAt(previous, "tolerations")
     .map(untimed)
     .every((each) => kept.some((other) => isJsonEqual(each, other)));
   const text = "existing toleration can not be modified except its tolerationSeconds";

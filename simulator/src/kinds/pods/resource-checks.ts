@@ -1,8 +1,8 @@
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
-import { labelKeyFaults } from "../../base/name-syntax.ts";
+import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { labelKeyErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { itemFaults } from "../syntax/field-checks.ts";
+import { itemErrors } from "../syntax/field-checks.ts";
 
 const UNIT = 1_000_000_000n;
 
@@ -39,23 +39,23 @@ const RESIZE_POLICIES = ["NotRequired", "RestartContainer"];
  *
  * @see https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
  */
-export function resourceFaults(resources: JsonObject, at: string): readonly Fault[] {
+export function resourceErrors(resources: JsonObject, at: string): readonly FieldError[] {
   const limits = objectAt(resources, "limits") ?? {};
   const requests = objectAt(resources, "requests") ?? {};
   return [
-    ...Object.keys(limits).flatMap((name) => amountFaults(limits, `${at}.limits`, name)),
+    ...Object.keys(limits).flatMap((name) => amountErrors(limits, `${at}.limits`, name)),
     ...Object.keys(requests).flatMap((name) => [
-      ...amountFaults(requests, `${at}.requests`, name),
-      ...overLimitFaults(name, { limits, requests, at }),
+      ...amountErrors(requests, `${at}.requests`, name),
+      ...overLimitErrors(name, { limits, requests, at }),
     ]),
-    ...hugePageFaults([...Object.keys(limits), ...Object.keys(requests)], at),
+    ...hugePageErrors([...Object.keys(limits), ...Object.keys(requests)], at),
   ];
 }
 
 /** Validates `resizePolicy`. */
-export function resizeFaults(container: JsonObject, at: string): readonly Fault[] {
+export function resizeErrors(container: JsonObject, at: string): readonly FieldError[] {
   const path = `${at}.resizePolicy`;
-  return itemFaults(container, path, (policy) => {
+  return itemErrors(container, path, (policy) => {
     const name = textAt(policy, "resourceName") ?? "";
     const restart = textAt(policy, "restartPolicy") ?? "";
     return [
@@ -65,37 +65,37 @@ export function resizeFaults(container: JsonObject, at: string): readonly Fault[
   });
 }
 
-function amountFaults(amounts: JsonObject, list: string, name: string): readonly Fault[] {
+function amountErrors(amounts: JsonObject, list: string, name: string): readonly FieldError[] {
   const at = `${list}[${name}]`;
   const amount = textAt(amounts, name) ?? "0";
   const nanos = quantityNanos(amount);
   const isWhole = nanos % UNIT === 0n;
   return [
-    ...resourceNameFaults(name, at),
+    ...resourceNameErrors(name, at),
     ...(nanos < 0n ? [invalid(at, amount, "must be greater than or equal to 0")] : []),
     ...(isExtended(name) && !isWhole ? [invalid(at, amount, "must be an integer")] : []),
-    ...pageSizeFaults(amount, at, name),
+    ...pageSizeErrors(amount, at, name),
   ];
 }
 
-function resourceNameFaults(name: string, at: string): readonly Fault[] {
-  const faults = labelKeyFaults(name).map((each) => invalid(at, name, each));
-  if (name.includes("/")) return faults;
+function resourceNameErrors(name: string, at: string): readonly FieldError[] {
+  const errors = labelKeyErrors(name).map((each) => invalid(at, name, each));
+  if (name.includes("/")) return errors;
   const isKnown = STANDARD.has(name) || isHugePage(name);
   const ofContainer = OF_CONTAINERS.has(name) || isHugePage(name);
   return [
-    ...faults,
-    ...(faults.length > 0 || isKnown
+    ...errors,
+    ...(errors.length > 0 || isKnown
       ? []
       : [invalid(at, name, "must be a standard resource type or fully qualified")]),
     ...(ofContainer ? [] : [invalid(at, name, "must be a standard resource for containers")]),
   ];
 }
 
-function overLimitFaults(
+function overLimitErrors(
   name: string,
   { limits, requests, at }: { limits: JsonObject; requests: JsonObject; at: string },
-): readonly Fault[] {
+): readonly FieldError[] {
   const request = textAt(requests, name) ?? "0";
   const limit = textAt(limits, name);
   const field = `${at}.requests`;
@@ -113,7 +113,7 @@ function overLimitFaults(
     : [];
 }
 
-function pageSizeFaults(amount: string, at: string, name: string): readonly Fault[] {
+function pageSizeErrors(amount: string, at: string, name: string): readonly FieldError[] {
   if (!isHugePage(name)) return [];
   const size = quantityNanos(name.slice("hugepages-".length));
   const isMultiple = size > 0n && quantityNanos(amount) % size === 0n;
@@ -122,7 +122,7 @@ function pageSizeFaults(amount: string, at: string, name: string): readonly Faul
     : [invalid(at, amount, `${amount} is not positive integer multiple of ${name}`)];
 }
 
-function hugePageFaults(names: readonly string[], at: string): readonly Fault[] {
+function hugePageErrors(names: readonly string[], at: string): readonly FieldError[] {
   const isAlone = names.some(isHugePage) && !names.includes("cpu") && !names.includes("memory");
   return isAlone ? [forbidden(at, "HugePages require cpu or memory")] : [];
 }

@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, required } from "../../base/fault.ts";
-import { choiceFaults, itemFaults } from "../syntax/field-checks.ts";
+import { type FieldError, invalid, required } from "../../base/fault.ts";
+import { enumErrors, itemErrors } from "../syntax/field-checks.ts";
 
 const ID_MAX = 2_147_483_647;
 
@@ -12,37 +12,37 @@ const SYSCTL_TEXT =
 const SECCOMP_TYPES = ["Localhost", "RuntimeDefault", "Unconfined"];
 
 /** Validates a pod's security context, including process namespace sharing. */
-export function podSecurityFaults(spec: JsonObject, at: string): readonly Fault[] {
+export function podSecurityErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const context = objectAt(spec, "securityContext") ?? {};
   return [
-    ...idFaults(`${at}.fsGroup`, context["fsGroup"]),
-    ...idFaults(`${at}.runAsUser`, context["runAsUser"]),
-    ...idFaults(`${at}.runAsGroup`, context["runAsGroup"]),
+    ...idErrors(`${at}.fsGroup`, context["fsGroup"]),
+    ...idErrors(`${at}.runAsUser`, context["runAsUser"]),
+    ...idErrors(`${at}.runAsGroup`, context["runAsGroup"]),
     ...listAt(context, "supplementalGroups").flatMap((each, index) =>
-      idFaults(`${at}.supplementalGroups[${index}]`, each),
+      idErrors(`${at}.supplementalGroups[${index}]`, each),
     ),
-    ...sharingFaults(spec, at),
-    ...itemFaults(context, `${at}.sysctls`, (sysctl, path) => {
+    ...sharingErrors(spec, at),
+    ...itemErrors(context, `${at}.sysctls`, (sysctl, path) => {
       const name = textAt(sysctl, "name") ?? "";
       if (name === "") return [required(`${path}.name`)];
       return SYSCTL.test(name) ? [] : [invalid(`${path}.name`, name, SYSCTL_TEXT)];
     }),
-    ...choiceFaults(context, `${at}.fsGroupChangePolicy`, ["Always", "OnRootMismatch"]),
-    ...seccompFaults(context, `${at}.seccompProfile`),
+    ...enumErrors(context, `${at}.fsGroupChangePolicy`, ["Always", "OnRootMismatch"]),
+    ...seccompErrors(context, `${at}.seccompProfile`),
   ];
 }
 
 /** Validates a container's security context. Privileged containers are allowed. */
-export function containerSecurityFaults(container: JsonObject, at: string): readonly Fault[] {
+export function containerSecurityErrors(container: JsonObject, at: string): readonly FieldError[] {
   const context = objectAt(container, "securityContext");
   if (context === undefined) return [];
   const isContrary =
     context["privileged"] === true && context["allowPrivilegeEscalation"] === false;
   return [
-    ...idFaults(`${at}.runAsUser`, context["runAsUser"]),
-    ...idFaults(`${at}.runAsGroup`, context["runAsGroup"]),
-    ...choiceFaults(context, `${at}.procMount`, ["Default", "Unmasked"]),
-    ...seccompFaults(context, `${at}.seccompProfile`),
+    ...idErrors(`${at}.runAsUser`, context["runAsUser"]),
+    ...idErrors(`${at}.runAsGroup`, context["runAsGroup"]),
+    ...enumErrors(context, `${at}.procMount`, ["Default", "Unmasked"]),
+    ...seccompErrors(context, `${at}.seccompProfile`),
     ...(isContrary
       ? [
           invalid(
@@ -55,24 +55,24 @@ export function containerSecurityFaults(container: JsonObject, at: string): read
   ];
 }
 
-function idFaults(field: string, value: JsonObject[string] | undefined): readonly Fault[] {
+function idErrors(field: string, value: JsonObject[string] | undefined): readonly FieldError[] {
   if (typeof value !== "number" || (value >= 0 && value <= ID_MAX)) return [];
   return [invalid(field, value, `must be between 0 and ${ID_MAX}, inclusive`)];
 }
 
-function sharingFaults(spec: JsonObject, at: string): readonly Fault[] {
+function sharingErrors(spec: JsonObject, at: string): readonly FieldError[] {
   if (spec["shareProcessNamespace"] !== true || spec["hostPID"] !== true) return [];
   const text = "ShareProcessNamespace and HostPID cannot both be enabled";
   return [invalid(`${at}.shareProcessNamespace`, true, text)];
 }
 
-function seccompFaults(context: JsonObject, at: string): readonly Fault[] {
+function seccompErrors(context: JsonObject, at: string): readonly FieldError[] {
   const profile = objectAt(context, "seccompProfile");
   if (profile === undefined) return [];
   const type = textAt(profile, "type") ?? "";
   const isMissing = type === "Localhost" && (textAt(profile, "localhostProfile") ?? "") === "";
   return [
-    ...choiceFaults({ type }, `${at}.type`, SECCOMP_TYPES),
+    ...enumErrors({ type }, `${at}.type`, SECCOMP_TYPES),
     ...(isMissing
       ? [required(`${at}.localhostProfile`, "must be set when seccomp type is Localhost")]
       : []),

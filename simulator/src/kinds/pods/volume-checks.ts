@@ -5,7 +5,7 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
+import { duplicate, type FieldError, forbidden, invalid, required } from "../../base/fault.ts";
 import {
   configKey,
   labelName,
@@ -14,17 +14,17 @@ import {
   withoutBacksteps,
 } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { claimSpecFaults } from "../storage/storage-checks.ts";
+import { claimSpecErrors } from "../storage/storage-checks.ts";
 import {
-  choiceFaults,
+  enumErrors,
   fieldOf,
-  itemFaults,
+  itemErrors,
   type ObjectCheck,
-  objectFaults,
-  oneOfFaults,
-  requiredFaults,
+  objectErrors,
+  oneOfErrors,
+  requiredErrors,
 } from "../syntax/field-checks.ts";
-import { fieldReferenceFaults, resourceReferenceFaults } from "./environment-checks.ts";
+import { fieldReferenceErrors, resourceReferenceErrors } from "./environment-checks.ts";
 
 const HOST_PATH_TYPES = [
   "",
@@ -53,49 +53,49 @@ const TOKEN_SECONDS_MIN = 600;
 
 /** In the real server's validation order. Sources with an empty check are accepted as they are. */
 const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
-  ["emptyDir", emptyDirFaults],
-  ["hostPath", hostPathFaults],
+  ["emptyDir", emptyDirErrors],
+  ["hostPath", hostPathErrors],
   ["gcePersistentDisk", () => []],
   ["awsElasticBlockStore", () => []],
   ["gitRepo", () => []],
-  ["secret", secretFaults],
-  ["nfs", nfsFaults],
+  ["secret", secretErrors],
+  ["nfs", nfsErrors],
   ["iscsi", () => []],
   ["glusterfs", () => []],
   ["flocker", () => []],
-  ["persistentVolumeClaim", claimFaults],
+  ["persistentVolumeClaim", claimErrors],
   ["rbd", () => []],
   ["cinder", () => []],
   ["cephfs", () => []],
   ["quobyte", () => []],
-  ["downwardAPI", (source, at) => downwardFaults(source, at)],
+  ["downwardAPI", (source, at) => downwardErrors(source, at)],
   ["fc", () => []],
   ["flexVolume", () => []],
-  ["configMap", configMapFaults],
+  ["configMap", configMapErrors],
   ["azureFile", () => []],
   ["vsphereVolume", () => []],
   ["photonPersistentDisk", () => []],
   ["portworxVolume", () => []],
   ["azureDisk", () => []],
   ["storageos", () => []],
-  ["projected", projectedFaults],
+  ["projected", projectedErrors],
   ["scaleIO", () => []],
-  ["csi", csiFaults],
-  ["ephemeral", ephemeralFaults],
+  ["csi", csiErrors],
+  ["ephemeral", ephemeralErrors],
   ["image", () => []],
 ]);
 
 /** @see https://kubernetes.io/docs/concepts/storage/volumes/ */
-export function volumeFaults(spec: JsonObject, at: string): readonly Fault[] {
+export function volumeErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const names = new Set<string>();
-  return itemFaults(spec, `${at}.volumes`, (volume, path) => {
+  return itemErrors(spec, `${at}.volumes`, (volume, path) => {
     const name = textAt(volume, "name") ?? "";
-    const isTaken = name !== "" && names.has(name);
+    const isDuplicate = name !== "" && names.has(name);
     names.add(name);
     return [
-      ...oneOfFaults(volume, path, SOURCES, "volume type"),
-      ...requiredFaults(volume, `${path}.name`, labelName),
-      ...(isTaken ? [duplicate(`${path}.name`, name)] : []),
+      ...oneOfErrors(volume, path, SOURCES, "volume type"),
+      ...requiredErrors(volume, `${path}.name`, labelName),
+      ...(isDuplicate ? [duplicate(`${path}.name`, name)] : []),
     ];
   });
 }
@@ -104,59 +104,59 @@ export function volumeNames(spec: JsonObject): ReadonlySet<string> {
   return new Set(listAt(spec, "volumes").map((each) => textAt(each, "name") ?? ""));
 }
 
-function emptyDirFaults(source: JsonObject, at: string): readonly Fault[] {
+function emptyDirErrors(source: JsonObject, at: string): readonly FieldError[] {
   const isNegative = quantityNanos(textAt(source, "sizeLimit") ?? "0") < 0n;
   const text = "SizeLimit field must be a valid resource quantity";
   return isNegative ? [forbidden(`${at}.sizeLimit`, text)] : [];
 }
 
-function hostPathFaults(source: JsonObject, at: string): readonly Fault[] {
+function hostPathErrors(source: JsonObject, at: string): readonly FieldError[] {
   const path = textAt(source, "path") ?? "";
   if (path === "") return [required(`${at}.path`)];
   return [
     ...withoutBacksteps(path).map((each) => invalid(`${at}.path`, path, each)),
-    ...choiceFaults(source, `${at}.type`, HOST_PATH_TYPES),
+    ...enumErrors(source, `${at}.type`, HOST_PATH_TYPES),
   ];
 }
 
-function secretFaults(source: JsonObject, at: string): readonly Fault[] {
+function secretErrors(source: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...requiredFaults(source, `${at}.secretName`),
-    ...modeFaults(source, `${at}.defaultMode`),
-    ...itemFaults(source, `${at}.items`, keyToPathFaults),
+    ...requiredErrors(source, `${at}.secretName`),
+    ...modeErrors(source, `${at}.defaultMode`),
+    ...itemErrors(source, `${at}.items`, keyToPathErrors),
   ];
 }
 
-function configMapFaults(source: JsonObject, at: string): readonly Fault[] {
+function configMapErrors(source: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...requiredFaults(source, `${at}.name`),
-    ...modeFaults(source, `${at}.defaultMode`),
-    ...itemFaults(source, `${at}.items`, keyToPathFaults),
+    ...requiredErrors(source, `${at}.name`),
+    ...modeErrors(source, `${at}.defaultMode`),
+    ...itemErrors(source, `${at}.items`, keyToPathErrors),
   ];
 }
 
-function keyToPathFaults(item: JsonObject, at: string): readonly Fault[] {
+function keyToPathErrors(item: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...requiredFaults(item, `${at}.key`, configKey),
-    ...requiredFaults(item, `${at}.path`, relativePath),
-    ...modeFaults(item, `${at}.mode`),
+    ...requiredErrors(item, `${at}.key`, configKey),
+    ...requiredErrors(item, `${at}.path`, relativePath),
+    ...modeErrors(item, `${at}.mode`),
   ];
 }
 
-function nfsFaults(source: JsonObject, at: string): readonly Fault[] {
+function nfsErrors(source: JsonObject, at: string): readonly FieldError[] {
   const path = textAt(source, "path") ?? "";
   return [
-    ...requiredFaults(source, `${at}.server`),
+    ...requiredErrors(source, `${at}.server`),
     ...(path === "" ? [required(`${at}.path`)] : []),
     ...(path.startsWith("/") ? [] : [invalid(`${at}.path`, path, "must be an absolute path")]),
   ];
 }
 
-function claimFaults(source: JsonObject, at: string): readonly Fault[] {
-  return requiredFaults(source, `${at}.claimName`);
+function claimErrors(source: JsonObject, at: string): readonly FieldError[] {
+  return requiredErrors(source, `${at}.claimName`);
 }
 
-function csiFaults(source: JsonObject, at: string): readonly Fault[] {
+function csiErrors(source: JsonObject, at: string): readonly FieldError[] {
   const driver = textAt(source, "driver") ?? "";
   return [
     ...(driver === "" ? [required(`${at}.driver`)] : []),
@@ -164,66 +164,66 @@ function csiFaults(source: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function ephemeralFaults(source: JsonObject, at: string): readonly Fault[] {
+function ephemeralErrors(source: JsonObject, at: string): readonly FieldError[] {
   const template = objectAt(source, "volumeClaimTemplate");
   if (template === undefined) return [required(`${at}.volumeClaimTemplate`)];
   const spec = objectAt(template, "spec") ?? {};
-  return claimSpecFaults(spec, `${at}.volumeClaimTemplate.spec`);
+  return claimSpecErrors(spec, `${at}.volumeClaimTemplate.spec`);
 }
 
 /** The real server reports these errors at the source's path, without the item's index. */
-function downwardFaults(source: JsonObject, at: string): readonly Fault[] {
+function downwardErrors(source: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...modeFaults(source, `${at}.defaultMode`),
-    ...itemFaults(source, `${at}.items`, (file) => downwardFileFaults(file, at)),
+    ...modeErrors(source, `${at}.defaultMode`),
+    ...itemErrors(source, `${at}.items`, (file) => downwardFileErrors(file, at)),
   ];
 }
 
-function downwardFileFaults(file: JsonObject, at: string): readonly Fault[] {
+function downwardFileErrors(file: JsonObject, at: string): readonly FieldError[] {
   const path = textAt(file, "path") ?? "";
   const field = objectAt(file, "fieldRef");
   const resource = objectAt(file, "resourceFieldRef");
   return [
     ...(path === "" ? [required(`${at}.path`)] : []),
     ...relativePath(path).map((each) => invalid(`${at}.path`, path, each)),
-    ...(field === undefined ? [] : fieldReferenceFaults(field, `${at}.fieldRef`, POD_FIELDS)),
+    ...(field === undefined ? [] : fieldReferenceErrors(field, `${at}.fieldRef`, POD_FIELDS)),
     ...(resource === undefined || field !== undefined
       ? []
-      : resourceReferenceFaults(resource, `${at}.resourceFieldRef`, { isContainerNamed: true })),
+      : resourceReferenceErrors(resource, `${at}.resourceFieldRef`, { isContainerNamed: true })),
     ...(field === undefined && resource === undefined
       ? [required(at, "one of fieldRef and resourceFieldRef is required")]
       : []),
-    ...modeFaults(file, `${at}.mode`),
+    ...modeErrors(file, `${at}.mode`),
   ];
 }
 
-function projectedFaults(source: JsonObject, at: string): readonly Fault[] {
+function projectedErrors(source: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...modeFaults(source, `${at}.defaultMode`),
-    ...itemFaults(source, `${at}.sources`, (each, path) => projectionFaults(each, path, at)),
+    ...modeErrors(source, `${at}.defaultMode`),
+    ...itemErrors(source, `${at}.sources`, (each, path) => projectionErrors(each, path, at)),
   ];
 }
 
-function projectionFaults(source: JsonObject, at: string, list: string): readonly Fault[] {
+function projectionErrors(source: JsonObject, at: string, list: string): readonly FieldError[] {
   const named = ["secret", "configMap"].flatMap((field) => {
     const part = objectAt(source, field);
     if (part === undefined) return [];
     return [
-      ...requiredFaults(part, `${at}.${field}.name`),
-      ...itemFaults(part, `${at}.${field}.items`, keyToPathFaults),
+      ...requiredErrors(part, `${at}.${field}.name`),
+      ...itemErrors(part, `${at}.${field}.items`, keyToPathErrors),
     ];
   });
   return [
     ...named,
-    ...objectFaults(source, `${at}.downwardAPI`, downwardFaults),
-    ...tokenFaults(source, { at, list }),
+    ...objectErrors(source, `${at}.downwardAPI`, downwardErrors),
+    ...tokenErrors(source, { at, list }),
   ];
 }
 
-function tokenFaults(
+function tokenErrors(
   source: JsonObject,
   { at, list }: { readonly at: string; readonly list: string },
-): readonly Fault[] {
+): readonly FieldError[] {
   const token = objectAt(source, "serviceAccountToken");
   if (token === undefined) return [];
   const seconds = numberAt(token, "expirationSeconds") ?? TOKEN_SECONDS_MIN;
@@ -232,11 +232,11 @@ function tokenFaults(
     ...(seconds < TOKEN_SECONDS_MIN
       ? [invalid(`${at}.serviceAccountToken.expirationSeconds`, seconds, text)]
       : []),
-    ...requiredFaults(token, `${list}.path`),
+    ...requiredErrors(token, `${list}.path`),
   ];
 }
 
-function modeFaults(owner: JsonObject, at: string): readonly Fault[] {
+function modeErrors(owner: JsonObject, at: string): readonly FieldError[] {
   const mode = owner[fieldOf(at)];
   if (typeof mode !== "number" || (mode >= 0 && mode <= MODE_MAX)) return [];
   return [invalid(at, mode, MODE_TEXT)];

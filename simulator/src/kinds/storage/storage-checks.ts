@@ -5,40 +5,43 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import {
-  choiceFaults,
-  objectFaults,
-  oneOfFaults,
-  optionalFaults,
-  requiredFaults,
+  enumErrors,
+  objectErrors,
+  oneOfErrors,
+  optionalErrors,
+  requiredErrors,
 } from "../syntax/field-checks.ts";
-import { nodeSelectorFaults } from "../syntax/scheduling-checks.ts";
-import { selectorFaults } from "../syntax/selector.ts";
+import { nodeSelectorErrors } from "../syntax/scheduling-checks.ts";
+import { selectorErrors } from "../syntax/selector.ts";
 
 const ACCESS_MODES = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
 
 const VOLUME_MODES = ["Block", "Filesystem"];
 
 /** @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
-export function claimSpecFaults(spec: JsonObject, at: string): readonly Fault[] {
+export function claimSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const modes = listAt(spec, "accessModes");
   const storage = textAt(spec, "resources", "requests", "storage");
   return [
     ...(modes.length === 0
       ? [required(`${at}.accessModes`, "at least 1 access mode is required")]
       : []),
-    ...objectFaults(spec, `${at}.selector`, selectorFaults),
-    ...accessModeFaults(modes, `${at}.accessModes`),
-    ...storageFaults(storage, `${at}.resources`),
-    ...optionalFaults(spec, `${at}.storageClassName`, subdomainName),
-    ...choiceFaults(spec, `${at}.volumeMode`, VOLUME_MODES),
+    ...objectErrors(spec, `${at}.selector`, selectorErrors),
+    ...accessModeErrors(modes, `${at}.accessModes`),
+    ...storageErrors(storage, `${at}.resources`),
+    ...optionalErrors(spec, `${at}.storageClassName`, subdomainName),
+    ...enumErrors(spec, `${at}.volumeMode`, VOLUME_MODES),
   ];
 }
 
-function accessModeFaults(modes: JsonObject[string] | undefined, at: string): readonly Fault[] {
+function accessModeErrors(
+  modes: JsonObject[string] | undefined,
+  at: string,
+): readonly FieldError[] {
   const names = listAt(modes).map((each) => (typeof each === "string" ? each : ""));
   const isMixed = names.includes("ReadWriteOncePod") && names.length > 1;
   const text = "may not use ReadWriteOncePod with other access modes";
@@ -50,7 +53,7 @@ function accessModeFaults(modes: JsonObject[string] | undefined, at: string): re
   ];
 }
 
-function storageFaults(storage: string | undefined, at: string): readonly Fault[] {
+function storageErrors(storage: string | undefined, at: string): readonly FieldError[] {
   if (storage === undefined) return [required(`${at}[storage]`)];
   if (quantityNanos(storage) > 0n) return [];
   return [invalid(`${at}[storage]`, storage, "must be greater than zero")];
@@ -60,15 +63,18 @@ const IMMUTABLE =
   "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
 
 /** A claim's spec is immutable, except that a bound claim may request more storage. */
-export function claimUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
+export function claimUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const was = objectAt(live, "spec") ?? {};
+  const previous = objectAt(live, "spec") ?? {};
   const isBound = textAt(live, "status", "phase") === "Bound";
-  const isSame = isJsonEqual(fixedPart(spec, was, isBound), fixedPart(was, was, isBound));
-  const isModeSame = isJsonEqual(spec["volumeMode"], was["volumeMode"]);
+  const isSame = isJsonEqual(
+    immutablePart(spec, previous, isBound),
+    immutablePart(previous, previous, isBound),
+  );
+  const isModeSame = isJsonEqual(spec["volumeMode"], previous["volumeMode"]);
   return [
     ...(isSame ? [] : [forbidden("spec", IMMUTABLE)]),
-    ...(isSame && isBound ? shrinkFaults(spec, was) : []),
+    ...(isSame && isBound ? shrinkErrors(spec, previous) : []),
     ...(isModeSame
       ? []
       : [invalid("volumeMode", spec["volumeMode"] ?? null, "field is immutable")]),
@@ -76,11 +82,11 @@ export function claimUpdateFaults(next: JsonObject, live: JsonObject): readonly 
 }
 
 /** The immutable part of the spec. `volumeName` and `storageClassName` may each be set once. */
-function fixedPart(spec: JsonObject, was: JsonObject, isBound: boolean): JsonObject {
+function immutablePart(spec: JsonObject, previous: JsonObject, isBound: boolean): JsonObject {
   const resources = objectAt(spec, "resources") ?? {};
   const { requests: _, ...otherResources } = resources;
-  const isNamed = was["volumeName"] !== undefined;
-  const isClassed = was["storageClassName"] !== undefined;
+  const isNamed = previous["volumeName"] !== undefined;
+  const isClassed = previous["storageClassName"] !== undefined;
   return {
     ...spec,
     resources: isBound ? otherResources : resources,
@@ -90,8 +96,8 @@ function fixedPart(spec: JsonObject, was: JsonObject, isBound: boolean): JsonObj
   };
 }
 
-function shrinkFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
-  const [size, before] = [spec, was].map((each) =>
+function shrinkErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
+  const [size, before] = [spec, previous].map((each) =>
     quantityNanos(textAt(each, "resources", "requests", "storage") ?? "0"),
   );
   if (size === undefined || before === undefined || size >= before) return [];
@@ -126,26 +132,26 @@ const SOURCES = [
 ];
 
 /** @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
-export function persistentVolumeFaults(object: JsonObject): readonly Fault[] {
+export function persistentVolumeErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const modes = listAt(spec, "accessModes");
   return [
     ...(modes.length === 0 ? [required("spec.accessModes")] : []),
-    ...accessModeFaults(modes, "spec.accessModes"),
-    ...capacityFaults(objectAt(spec, "capacity")),
-    ...choiceFaults(spec, "spec.persistentVolumeReclaimPolicy", ["Delete", "Recycle", "Retain"]),
-    ...affinityFaults(spec),
-    ...sourceFaults(spec),
-    ...recycleFaults(spec),
-    ...optionalFaults(spec, "spec.storageClassName", subdomainName),
-    ...choiceFaults(spec, "spec.volumeMode", ["Block", "Filesystem"]),
+    ...accessModeErrors(modes, "spec.accessModes"),
+    ...capacityErrors(objectAt(spec, "capacity")),
+    ...enumErrors(spec, "spec.persistentVolumeReclaimPolicy", ["Delete", "Recycle", "Retain"]),
+    ...affinityErrors(spec),
+    ...sourceErrors(spec),
+    ...recycleErrors(spec),
+    ...optionalErrors(spec, "spec.storageClassName", subdomainName),
+    ...enumErrors(spec, "spec.volumeMode", ["Block", "Filesystem"]),
   ];
 }
 
-function capacityFaults(capacity: JsonObject | undefined): readonly Fault[] {
+function capacityErrors(capacity: JsonObject | undefined): readonly FieldError[] {
   const names = Object.keys(capacity ?? {});
   const storage = textAt(capacity, "storage");
-  const unsupported: Fault = {
+  const unsupported: FieldError = {
     kind: "not-supported",
     field: "spec.capacity",
     detail: "",
@@ -162,26 +168,26 @@ function capacityFaults(capacity: JsonObject | undefined): readonly Fault[] {
   ];
 }
 
-function affinityFaults(spec: JsonObject): readonly Fault[] {
+function affinityErrors(spec: JsonObject): readonly FieldError[] {
   const affinity = objectAt(spec, "nodeAffinity");
   if (affinity === undefined) return [];
   const needed = objectAt(affinity, "required");
   const at = "spec.nodeAffinity.required";
   return needed === undefined
     ? [required(at, "must specify required node constraints")]
-    : nodeSelectorFaults(needed, at);
+    : nodeSelectorErrors(needed, at);
 }
 
-function sourceFaults(spec: JsonObject): readonly Fault[] {
-  const choices = SOURCES.map((field) => [field, () => firstSourceFaults(spec, field)] as const);
-  return oneOfFaults(spec, "spec", choices, "volume type");
+function sourceErrors(spec: JsonObject): readonly FieldError[] {
+  const choices = SOURCES.map((field) => [field, () => firstSourceErrors(spec, field)] as const);
+  return oneOfErrors(spec, "spec", choices, "volume type");
 }
 
-function firstSourceFaults(spec: JsonObject, field: string): readonly Fault[] {
+function firstSourceErrors(spec: JsonObject, field: string): readonly FieldError[] {
   const source = objectAt(spec, field) ?? {};
   const needed = NEEDED.get(field) ?? [];
   return [
-    ...needed.flatMap((each) => requiredFaults(source, `spec.${field}.${each}`)),
+    ...needed.flatMap((each) => requiredErrors(source, `spec.${field}.${each}`)),
     ...(field === "local" && spec["nodeAffinity"] === undefined
       ? [required("spec.nodeAffinity", "Local volume requires node affinity")]
       : []),
@@ -196,7 +202,7 @@ const NEEDED: ReadonlyMap<string, readonly string[]> = new Map([
   ["csi", ["driver", "volumeHandle"]],
 ]);
 
-function recycleFaults(spec: JsonObject): readonly Fault[] {
+function recycleErrors(spec: JsonObject): readonly FieldError[] {
   const field = "spec.persistentVolumeReclaimPolicy";
   const isRoot = textAt(spec, "hostPath", "path") === "/";
   return isRoot && textAt(spec, "persistentVolumeReclaimPolicy") === "Recycle"

@@ -9,7 +9,7 @@ import {
   valueAt,
 } from "../../../../src/core/object/json.ts";
 import {
-  type Fault,
+  type FieldError,
   forbidden,
   invalid,
   invalidOrAbsent,
@@ -22,34 +22,38 @@ import type { Strategy } from "../model/resource.ts";
 /** Returns the real server's error messages for a string. Empty if it is valid. */
 type Syntax = (text: string) => readonly string[];
 
-export type ObjectCheck = (object: JsonObject, at: string) => readonly Fault[];
+export type ObjectCheck = (object: JsonObject, at: string) => readonly FieldError[];
 
-function syntaxFaults(path: string, text: string, syntax: Syntax): readonly Fault[] {
+function syntaxErrors(path: string, text: string, syntax: Syntax): readonly FieldError[] {
   return syntax(text).map((detail) => invalid(path, text, detail));
 }
 
 /** Validates a required string. */
-export function requiredFaults(
+export function requiredErrors(
   owner: JsonObject,
   path: string,
   syntax: Syntax = () => [],
-): readonly Fault[] {
+): readonly FieldError[] {
   const text = textAt(owner, fieldOf(path)) ?? "";
-  return text === "" ? [required(path)] : syntaxFaults(path, text, syntax);
+  return text === "" ? [required(path)] : syntaxErrors(path, text, syntax);
 }
 
 /** Validates a string if it is set and not empty. */
-export function optionalFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
+export function optionalErrors(
+  owner: JsonObject,
+  path: string,
+  syntax: Syntax,
+): readonly FieldError[] {
   const text = textAt(owner, fieldOf(path)) ?? "";
-  return text === "" ? [] : syntaxFaults(path, text, syntax);
+  return text === "" ? [] : syntaxErrors(path, text, syntax);
 }
 
 /** Validates an object if it is set. */
-export function objectFaults(
+export function objectErrors(
   owner: JsonObject,
   path: string,
   check: ObjectCheck,
-): readonly Fault[] {
+): readonly FieldError[] {
   const part = objectAt(owner, fieldOf(path));
   return part === undefined ? [] : check(part, path);
 }
@@ -59,36 +63,36 @@ export function objectFaults(
  *
  * @param path The list's field path, whose last part is its name in `owner`.
  */
-export function itemFaults(
+export function itemErrors(
   owner: JsonObject,
   path: string,
-  check: (item: JsonObject, at: string, index: number) => readonly Fault[],
-): readonly Fault[] {
+  check: (item: JsonObject, at: string, index: number) => readonly FieldError[],
+): readonly FieldError[] {
   return listAt(owner, fieldOf(path)).flatMap((each, index) =>
     isJsonObject(each) ? check(each, `${path}[${index}]`, index) : [],
   );
 }
 
 /** Validates each string in a list. */
-export function textFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
+export function textErrors(owner: JsonObject, path: string, syntax: Syntax): readonly FieldError[] {
   return listAt(owner, fieldOf(path)).flatMap((each, index) =>
-    syntaxFaults(`${path}[${index}]`, typeof each === "string" ? each : "", syntax),
+    syntaxErrors(`${path}[${index}]`, typeof each === "string" ? each : "", syntax),
   );
 }
 
 /** Validates a string against its allowed values, if it is set. */
-export function choiceFaults(
+export function enumErrors(
   owner: JsonObject,
   path: string,
   choices: readonly string[],
-): readonly Fault[] {
+): readonly FieldError[] {
   const value = textAt(owner, fieldOf(path));
   if (value === undefined || choices.includes(value)) return [];
   return [notSupported(path, value, choices)];
 }
 
 /** Rejects a negative number. */
-export function negativeFaults(owner: JsonObject, path: string): readonly Fault[] {
+export function negativeErrors(owner: JsonObject, path: string): readonly FieldError[] {
   const value = owner[fieldOf(path)];
   if (typeof value !== "number" || value >= 0) return [];
   return [invalid(path, value, "must be greater than or equal to 0")];
@@ -99,7 +103,7 @@ export function fieldOf(path: string): string {
 }
 
 /** The update check for an immutable field, such as `spec.selector`. */
-export function fixed(path: string): Strategy["validateUpdate"] {
+export function immutableField(path: string): Strategy["validateUpdate"] {
   const steps = path.split(".");
   return (next, live) => {
     const value = valueAt(next, ...steps);
@@ -115,14 +119,14 @@ export const PROTOCOLS = ["SCTP", "TCP", "UDP"];
 
 const PORT_TEXT = "must be between 1 and 65535, inclusive";
 
-export function portNumberFaults(field: string, port: Json): readonly Fault[] {
+export function portNumberErrors(field: string, port: Json): readonly FieldError[] {
   const isPort = typeof port === "number" && port >= 1 && port <= PORT_MAX;
   return isPort ? [] : [invalid(field, port, PORT_TEXT)];
 }
 
 /** Validates a port number or a port name. */
-export function portFaults(field: string, port: Json): readonly Fault[] {
-  if (typeof port !== "string") return portNumberFaults(field, port);
+export function portErrors(field: string, port: Json): readonly FieldError[] {
+  if (typeof port !== "string") return portNumberErrors(field, port);
   return portName(port).map((detail) => invalid(field, port, detail));
 }
 
@@ -134,25 +138,28 @@ const PERCENT_TEXT =
 const PERCENT_MAX = 100;
 
 /** Validates a non-negative integer or a percentage, such as `25%`. */
-export function shareFaults(field: string, share: Json): readonly Fault[] {
-  if (typeof share === "string") {
-    return PERCENT.test(share) ? [] : [invalid(field, share, PERCENT_TEXT)];
+export function intOrPercentErrors(field: string, intOrPercent: Json): readonly FieldError[] {
+  if (typeof intOrPercent === "string") {
+    return PERCENT.test(intOrPercent) ? [] : [invalid(field, intOrPercent, PERCENT_TEXT)];
   }
-  if (typeof share === "number" && share >= 0) return [];
-  return [invalid(field, share, "must be greater than or equal to 0")];
+  if (typeof intOrPercent === "number" && intOrPercent >= 0) return [];
+  return [invalid(field, intOrPercent, "must be greater than or equal to 0")];
 }
 
 /** Rejects a percentage over 100. */
-export function overAllFaults(field: string, share: Json): readonly Fault[] {
+export function overLimitErrors(field: string, intOrPercent: Json): readonly FieldError[] {
   const isOver =
-    typeof share === "string" && PERCENT.test(share) && Number.parseInt(share, 10) > PERCENT_MAX;
-  return isOver ? [invalid(field, share, "must not be greater than 100%")] : [];
+    typeof intOrPercent === "string" &&
+    PERCENT.test(intOrPercent) &&
+    Number.parseInt(intOrPercent, 10) > PERCENT_MAX;
+  return isOver ? [invalid(field, intOrPercent, "must not be greater than 100%")] : [];
 }
 
 /** Whether an integer or percentage is zero. An invalid string counts as zero. */
-export function isNoShare(share: Json | undefined): boolean {
-  if (typeof share === "string") return !PERCENT.test(share) || Number.parseInt(share, 10) === 0;
-  return share === undefined || share === 0;
+export function isZeroOrInvalid(intOrPercent: Json | undefined): boolean {
+  if (typeof intOrPercent === "string")
+    return !PERCENT.test(intOrPercent) || Number.parseInt(intOrPercent, 10) === 0;
+  return intOrPercent === undefined || intOrPercent === 0;
 }
 
 /**
@@ -160,17 +167,17 @@ export function isNoShare(share: Json | undefined): boolean {
  *
  * @param what Names the choice in messages, such as `volume type`.
  */
-export function oneOfFaults(
+export function oneOfErrors(
   owner: JsonObject,
   at: string,
   choices: Iterable<readonly [string, ObjectCheck]>,
   what: string,
-): readonly Fault[] {
+): readonly FieldError[] {
   const given = [...choices].filter(([field]) => isJsonObject(owner[field]));
   if (given.length === 0) return [required(at, `must specify a ${what}`)];
   return given.flatMap(([field, check], index) =>
     index === 0
-      ? objectFaults(owner, `${at}.${field}`, check)
+      ? objectErrors(owner, `${at}.${field}`, check)
       : [forbidden(`${at}.${field}`, `may not specify more than 1 ${what}`)],
   );
 }

@@ -5,10 +5,10 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { duplicate, type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
-import { choiceFaults, itemFaults, objectFaults, optionalFaults } from "./field-checks.ts";
-import { operatorFaults, selectorFaults } from "./selector.ts";
+import { duplicate, type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
+import { enumErrors, itemErrors, objectErrors, optionalErrors } from "./field-checks.ts";
+import { operatorErrors, selectorErrors } from "./selector.ts";
 
 export const EFFECTS = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
 
@@ -19,34 +19,34 @@ const MATCH_ALL =
 
 const WEIGHT_MAX = 100;
 
-export function affinityFaults(spec: JsonObject, at: string): readonly Fault[] {
+export function affinityErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const affinity = objectAt(spec, "affinity");
   if (affinity === undefined) return [];
   const path = `${at}.affinity`;
   return [
-    ...nodeAffinityFaults(objectAt(affinity, "nodeAffinity") ?? {}, `${path}.nodeAffinity`),
-    ...podAffinityFaults(objectAt(affinity, "podAffinity") ?? {}, `${path}.podAffinity`),
-    ...podAffinityFaults(objectAt(affinity, "podAntiAffinity") ?? {}, `${path}.podAntiAffinity`),
+    ...nodeAffinityErrors(objectAt(affinity, "nodeAffinity") ?? {}, `${path}.nodeAffinity`),
+    ...podAffinityErrors(objectAt(affinity, "podAffinity") ?? {}, `${path}.podAffinity`),
+    ...podAffinityErrors(objectAt(affinity, "podAntiAffinity") ?? {}, `${path}.podAntiAffinity`),
   ];
 }
 
 /** Validates the node selector of a volume or pod. */
-export function nodeSelectorFaults(selector: JsonObject, at: string): readonly Fault[] {
+export function nodeSelectorErrors(selector: JsonObject, at: string): readonly FieldError[] {
   if (listAt(selector, "nodeSelectorTerms").length === 0) {
     return [required(`${at}.nodeSelectorTerms`, "must have at least one node selector term")];
   }
-  return itemFaults(selector, `${at}.nodeSelectorTerms`, termFaults);
+  return itemErrors(selector, `${at}.nodeSelectorTerms`, termErrors);
 }
 
 /** @see https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/ */
-export function tolerationFaults(spec: JsonObject, at: string): readonly Fault[] {
-  return itemFaults(spec, `${at}.tolerations`, (toleration, path) => {
+export function tolerationErrors(spec: JsonObject, at: string): readonly FieldError[] {
+  return itemErrors(spec, `${at}.tolerations`, (toleration, path) => {
     const key = textAt(toleration, "key") ?? "";
     const operator = textAt(toleration, "operator") ?? "";
     const effect = textAt(toleration, "effect") ?? "";
     const isTimed = numberAt(toleration, "tolerationSeconds") !== undefined;
     return [
-      ...optionalFaults(toleration, `${path}.key`, labelKeyFaults),
+      ...optionalErrors(toleration, `${path}.key`, labelKeyErrors),
       ...(key === "" && operator !== "Exists"
         ? [invalid(`${path}.operator`, operator, MATCH_ALL)]
         : []),
@@ -59,49 +59,49 @@ export function tolerationFaults(spec: JsonObject, at: string): readonly Fault[]
             ),
           ]
         : []),
-      ...tolerationOperatorFaults(toleration, path),
-      ...(effect === "" ? [] : choiceFaults(toleration, `${path}.effect`, EFFECTS)),
+      ...tolerationOperatorErrors(toleration, path),
+      ...(effect === "" ? [] : enumErrors(toleration, `${path}.effect`, EFFECTS)),
     ];
   });
 }
 
 /** @see https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
-export function spreadFaults(spec: JsonObject, at: string): readonly Fault[] {
+export function spreadErrors(spec: JsonObject, at: string): readonly FieldError[] {
   const seen: string[] = [];
   const all = listAt(spec, "topologySpreadConstraints").map(
     (each) => `{${textAt(each, "topologyKey") ?? ""}, ${textAt(each, "whenUnsatisfiable") ?? ""}}`,
   );
-  return itemFaults(spec, `${at}.topologySpreadConstraints`, (constraint, path, index) => {
+  return itemErrors(spec, `${at}.topologySpreadConstraints`, (constraint, path, index) => {
     const key = textAt(constraint, "topologyKey") ?? "";
     const domains = numberAt(constraint, "minDomains");
     const pair = all[index] ?? "";
     const isRepeated = all.slice(index + 1).includes(pair) && !seen.includes(pair);
     seen.push(pair);
     return [
-      ...positiveFaults(constraint["maxSkew"] ?? 0, `${path}.maxSkew`),
+      ...positiveErrors(constraint["maxSkew"] ?? 0, `${path}.maxSkew`),
       ...(key === "" ? [required(`${path}.topologyKey`, "can not be empty")] : []),
-      ...choiceFaults(constraint, `${path}.whenUnsatisfiable`, WHEN_UNSATISFIABLE),
+      ...enumErrors(constraint, `${path}.whenUnsatisfiable`, WHEN_UNSATISFIABLE),
       ...(isRepeated ? [duplicate(`${path}.{topologyKey, whenUnsatisfiable}`, pair)] : []),
-      ...(domains === undefined ? [] : positiveFaults(domains, `${path}.minDomains`)),
-      ...objectFaults(constraint, `${path}.labelSelector`, selectorFaults),
+      ...(domains === undefined ? [] : positiveErrors(domains, `${path}.minDomains`)),
+      ...objectErrors(constraint, `${path}.labelSelector`, selectorErrors),
     ];
   });
 }
 
-function positiveFaults(value: JsonObject[string], at: string): readonly Fault[] {
+function positiveErrors(value: JsonObject[string], at: string): readonly FieldError[] {
   return typeof value === "number" && value > 0
     ? []
     : [invalid(at, value, "must be greater than zero")];
 }
 
-function tolerationOperatorFaults(toleration: JsonObject, at: string): readonly Fault[] {
+function tolerationOperatorErrors(toleration: JsonObject, at: string): readonly FieldError[] {
   const operator = textAt(toleration, "operator") ?? "";
   const value = textAt(toleration, "value") ?? "";
   const field = `${at}.operator`;
   switch (operator) {
     case "Equal":
     case "":
-      return labelValueFaults(value).map((each) => invalid(field, value, each));
+      return labelValueErrors(value).map((each) => invalid(field, value, each));
     case "Exists":
       return value === ""
         ? []
@@ -111,64 +111,64 @@ function tolerationOperatorFaults(toleration: JsonObject, at: string): readonly 
   }
 }
 
-function nodeAffinityFaults(affinity: JsonObject, at: string): readonly Fault[] {
+function nodeAffinityErrors(affinity: JsonObject, at: string): readonly FieldError[] {
   const field = "requiredDuringSchedulingIgnoredDuringExecution";
   const needed = objectAt(affinity, field);
   return [
-    ...(needed === undefined ? [] : nodeSelectorFaults(needed, `${at}.${field}`)),
-    ...itemFaults(
+    ...(needed === undefined ? [] : nodeSelectorErrors(needed, `${at}.${field}`)),
+    ...itemErrors(
       affinity,
       `${at}.preferredDuringSchedulingIgnoredDuringExecution`,
       (term, path) => [
-        ...weightFaults(term, path),
-        ...termFaults(objectAt(term, "preference") ?? {}, `${path}.preference`),
+        ...weightErrors(term, path),
+        ...termErrors(objectAt(term, "preference") ?? {}, `${path}.preference`),
       ],
     ),
   ];
 }
 
-function termFaults(term: JsonObject, at: string): readonly Fault[] {
-  return itemFaults(term, `${at}.matchExpressions`, (expression, path) => {
+function termErrors(term: JsonObject, at: string): readonly FieldError[] {
+  return itemErrors(term, `${at}.matchExpressions`, (expression, path) => {
     const key = textAt(expression, "key") ?? "";
     return [
-      ...nodeOperatorFaults(expression, path),
-      ...labelKeyFaults(key).map((each) => invalid(`${path}.key`, key, each)),
+      ...nodeOperatorErrors(expression, path),
+      ...labelKeyErrors(key).map((each) => invalid(`${path}.key`, key, each)),
     ];
   });
 }
 
-function nodeOperatorFaults(expression: JsonObject, at: string): readonly Fault[] {
+function nodeOperatorErrors(expression: JsonObject, at: string): readonly FieldError[] {
   const operator = textAt(expression, "operator");
-  if (operator !== "Gt" && operator !== "Lt") return operatorFaults(expression, at);
+  if (operator !== "Gt" && operator !== "Lt") return operatorErrors(expression, at);
   const text = "must be specified single value when `operator` is 'Lt' or 'Gt'";
   return listAt(expression, "values").length === 1 ? [] : [required(`${at}.values`, text)];
 }
 
-function podAffinityFaults(affinity: JsonObject, at: string): readonly Fault[] {
+function podAffinityErrors(affinity: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...itemFaults(affinity, `${at}.requiredDuringSchedulingIgnoredDuringExecution`, podTermFaults),
-    ...itemFaults(
+    ...itemErrors(affinity, `${at}.requiredDuringSchedulingIgnoredDuringExecution`, podTermErrors),
+    ...itemErrors(
       affinity,
       `${at}.preferredDuringSchedulingIgnoredDuringExecution`,
       (term, path) => [
-        ...weightFaults(term, path),
-        ...podTermFaults(objectAt(term, "podAffinityTerm") ?? {}, `${path}.podAffinityTerm`),
+        ...weightErrors(term, path),
+        ...podTermErrors(objectAt(term, "podAffinityTerm") ?? {}, `${path}.podAffinityTerm`),
       ],
     ),
   ];
 }
 
-function podTermFaults(term: JsonObject, at: string): readonly Fault[] {
+function podTermErrors(term: JsonObject, at: string): readonly FieldError[] {
   const key = textAt(term, "topologyKey") ?? "";
   return [
-    ...objectFaults(term, `${at}.labelSelector`, selectorFaults),
-    ...objectFaults(term, `${at}.namespaceSelector`, selectorFaults),
+    ...objectErrors(term, `${at}.labelSelector`, selectorErrors),
+    ...objectErrors(term, `${at}.namespaceSelector`, selectorErrors),
     ...(key === "" ? [required(`${at}.topologyKey`, "can not be empty")] : []),
-    ...labelKeyFaults(key).map((each) => invalid(`${at}.topologyKey`, key, each)),
+    ...labelKeyErrors(key).map((each) => invalid(`${at}.topologyKey`, key, each)),
   ];
 }
 
-function weightFaults(term: JsonObject, at: string): readonly Fault[] {
+function weightErrors(term: JsonObject, at: string): readonly FieldError[] {
   const weight = numberAt(term, "weight") ?? 0;
   return weight >= 1 && weight <= WEIGHT_MAX
     ? []

@@ -1,40 +1,40 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden, invalid, required } from "../../base/fault.ts";
-import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
-import { itemFaults, textFaults } from "./field-checks.ts";
+import { type FieldError, forbidden, invalid, required } from "../../base/fault.ts";
+import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
+import { itemErrors, textErrors } from "./field-checks.ts";
 
 /**
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
  */
-export function selectorFaults(selector: JsonObject, at: string): readonly Fault[] {
+export function selectorErrors(selector: JsonObject, at: string): readonly FieldError[] {
   return [
-    ...labelFaults(objectAt(selector, "matchLabels") ?? {}, `${at}.matchLabels`),
-    ...itemFaults(selector, `${at}.matchExpressions`, expressionFaults),
+    ...labelErrors(objectAt(selector, "matchLabels") ?? {}, `${at}.matchLabels`),
+    ...itemErrors(selector, `${at}.matchExpressions`, expressionErrors),
   ];
 }
 
 /** Validates labels, or a selector that is a plain map of labels. */
-export function labelFaults(labels: JsonObject, at: string): readonly Fault[] {
+export function labelErrors(labels: JsonObject, at: string): readonly FieldError[] {
   return Object.entries(labels).flatMap(([key, written]) => {
     const value = typeof written === "string" ? written : "";
     return [
-      ...labelKeyFaults(key).map((detail) => invalid(at, key, detail)),
-      ...labelValueFaults(value).map((detail) => invalid(at, value, detail)),
+      ...labelKeyErrors(key).map((detail) => invalid(at, key, detail)),
+      ...labelValueErrors(value).map((detail) => invalid(at, value, detail)),
     ];
   });
 }
 
-function expressionFaults(expression: JsonObject, at: string): readonly Fault[] {
+function expressionErrors(expression: JsonObject, at: string): readonly FieldError[] {
   const key = textAt(expression, "key") ?? "";
   return [
-    ...operatorFaults(expression, at),
-    ...labelKeyFaults(key).map((detail) => invalid(`${at}.key`, key, detail)),
-    ...textFaults(expression, `${at}.values`, labelValueFaults),
+    ...operatorErrors(expression, at),
+    ...labelKeyErrors(key).map((detail) => invalid(`${at}.key`, key, detail)),
+    ...textErrors(expression, `${at}.values`, labelValueErrors),
   ];
 }
 
 /** Validates that an operator has the values that it needs. */
-export function operatorFaults(expression: JsonObject, at: string): readonly Fault[] {
+export function operatorErrors(expression: JsonObject, at: string): readonly FieldError[] {
   const operator = textAt(expression, "operator") ?? "";
   const hasValues = listAt(expression, "values").length > 0;
   switch (operator) {

@@ -27,7 +27,7 @@ export interface Manager {
 /** Keyed by `managerIdentity`. */
 export type Managers = ReadonlyMap<string, Manager>;
 
-export const NOBODY: Managers = new Map();
+export const NO_MANAGERS: Managers = new Map();
 
 export type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
 
@@ -51,15 +51,20 @@ export const UNKNOWN_MANAGER = "before-first-apply";
  * Removes the fields that a write touched from all managers except `self`. Managers left without
  * fields are dropped.
  */
-export function giveWay(managers: Managers, changes: Comparison, self: string): Managers {
+export function removeChangedFields(
+  managers: Managers,
+  changes: Comparison,
+  self: string,
+): Managers {
   const touched = unionSets(unionSets(changes.added, changes.modified), changes.removed);
-  const left = new Map<string, Manager>();
+  const remaining = new Map<string, Manager>();
   for (const [identity, manager] of managers) {
     const isUntouched = identity === self || isEmptySet(intersectSets(touched, manager.fields));
     const fields = isUntouched ? manager.fields : differenceSets(manager.fields, touched);
-    if (!isEmptySet(fields)) left.set(identity, isUntouched ? manager : { ...manager, fields });
+    if (!isEmptySet(fields))
+      remaining.set(identity, isUntouched ? manager : { ...manager, fields });
   }
-  return left;
+  return remaining;
 }
 
 const UPDATERS_MAX = 10;

@@ -11,7 +11,7 @@ import {
 import { EMPTY_SET, type FieldSet } from "../../../../src/core/ownership/fields/field-set.ts";
 import { formatFieldSet, parseFieldSet } from "../../../../src/core/ownership/fields/fields-v1.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
-import { type Manager, type Managers, managerIdentity, NOBODY } from "./field-manager.ts";
+import { type Manager, type Managers, managerIdentity, NO_MANAGERS } from "./field-manager.ts";
 
 /**
  * Parses `metadata.managedFields`. Of two entries with the same identity, the later one wins.
@@ -32,7 +32,7 @@ export function readManagers(managedFields: Json | undefined): Managers | undefi
  * The managers of a stored object. There are none if the object is missing or has an invalid entry.
  */
 export function managersOf(object: JsonObject | undefined): Managers {
-  return readManagers(valueAt(object, "metadata", "managedFields")) ?? NOBODY;
+  return readManagers(valueAt(object, "metadata", "managedFields")) ?? NO_MANAGERS;
 }
 
 function readManager(entry: Json): Manager | undefined {

@@ -13,14 +13,14 @@ import type { PathElement } from "../../../../src/core/ownership/fields/path.ts"
 import type { Schema } from "../../schema/schema.ts";
 import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-value.ts";
 
-type Fate = "added" | "modified" | "removed";
+type ChangeKind = "added" | "modified" | "removed";
 
 /** The paths at which two values differ. Added and removed containers are members too. */
-export type Comparison = Readonly<Record<Fate, FieldSet>>;
+export type Comparison = Readonly<Record<ChangeKind, FieldSet>>;
 
 /** The changes to one value (`own`) and to its descendants. */
 interface Difference extends Comparison {
-  readonly own: readonly Fate[];
+  readonly own: readonly ChangeKind[];
 }
 
 /** A child element with its changes. */
@@ -37,45 +37,46 @@ const MODIFIED: Difference = { ...NOTHING, own: ["modified"] };
 
 /** Compares two objects of one type. Duplicate list items count as one atomic value. */
 export function compareValues(live: JsonObject, next: JsonObject, schema: Schema): Comparison {
-  const { added, modified, removed } = differ(live, next, schema);
+  const { added, modified, removed } = diffValues(live, next, schema);
   return { added, modified, removed };
 }
 
-function differ(
+function diffValues(
   live: Json | undefined,
   next: Json | undefined,
   schema: Schema | undefined,
 ): Difference {
   if (live === next) return SAME;
-  if (live === undefined) return arrive(next, schema);
-  if (next === undefined) return leave(live, schema);
+  if (live === undefined) return addedValue(next, schema);
+  if (next === undefined) return removedValue(live, schema);
   const before = typeValue(live, schema);
   const after = typeValue(next, schema);
-  if (isHollow(before) && isHollow(after)) return isJsonEqual(live, next) ? SAME : MODIFIED;
-  const children = below(before, after);
+  if (hasNoChildren(before) && hasNoChildren(after))
+    return isJsonEqual(live, next) ? SAME : MODIFIED;
+  const children = diffChildren(before, after);
   return before.kind === after.kind ? children : { ...children, own: ["modified"] };
 }
 
 /** A value without children is compared directly, so null differs from empty. */
-function isHollow(typed: TypedValue): boolean {
+function hasNoChildren(typed: TypedValue): boolean {
   if (typed.kind === "leaf") return true;
   return typed.kind === "list" ? typed.items.length === 0 : Object.keys(typed.fields).length === 0;
 }
 
-function arrive(next: Json | undefined, schema: Schema | undefined): Difference {
+function addedValue(next: Json | undefined, schema: Schema | undefined): Difference {
   return next === undefined ? SAME : { ...NOTHING, added: everyPath(next, schema), own: ["added"] };
 }
 
-function leave(live: Json, schema: Schema | undefined): Difference {
+function removedValue(live: Json, schema: Schema | undefined): Difference {
   return { ...NOTHING, removed: everyPath(live, schema), own: ["removed"] };
 }
 
-function below(before: TypedValue, after: TypedValue): Difference {
+function diffChildren(before: TypedValue, after: TypedValue): Difference {
   const isOfMaps = before.kind === "map" || after.kind === "map";
-  return gather(isOfMaps ? differFields(before, after) : differItems(before, after));
+  return gather(isOfMaps ? diffFields(before, after) : diffItems(before, after));
 }
 
-function differFields(before: TypedValue, after: TypedValue): readonly Changed[] {
+function diffFields(before: TypedValue, after: TypedValue): readonly Changed[] {
   const live = before.kind === "map" ? before.fields : NO_FIELDS;
   const next = after.kind === "map" ? after.fields : NO_FIELDS;
   const schema = schemaOf(before) ?? schemaOf(after);
@@ -84,7 +85,7 @@ function differFields(before: TypedValue, after: TypedValue): readonly Changed[]
   return [...Object.keys(next), ...gone].flatMap((name) => {
     const [was, is] = [valueAt(live, name), valueAt(next, name)];
     if (was === is) return [];
-    const difference = differ(was, is, fieldTypeOf(schema, name).schema);
+    const difference = diffValues(was, is, fieldTypeOf(schema, name).schema);
     return difference === SAME
       ? []
       : [{ element: { kind: "field", name }, text: `f:${name}`, difference }];
@@ -95,29 +96,29 @@ function schemaOf(typed: TypedValue): Schema | undefined {
   return typed.kind === "leaf" ? undefined : typed.schema;
 }
 
-interface Sames {
+interface ItemGroup {
   readonly element: PathElement;
   readonly live: Json[];
   readonly next: Json[];
 }
 
-function differItems(before: TypedValue, after: TypedValue): readonly Changed[] {
+function diffItems(before: TypedValue, after: TypedValue): readonly Changed[] {
   const live = before.kind === "list" ? before.items : [];
   const next = after.kind === "list" ? after.items : [];
   const list = schemaOf(before) ?? schemaOf(after);
   if (list === undefined || isJsonEqual(live, next)) return [];
-  return [...groupItems({ live, next }, list)].map(([text, sames]) => ({
-    element: sames.element,
+  return [...groupItems({ live, next }, list)].map(([text, itemGroup]) => ({
+    element: itemGroup.element,
     text,
-    difference: differSames(sames, list.items),
+    difference: diffItemGroup(itemGroup, list.items),
   }));
 }
 
 function groupItems(
   lists: { readonly live: readonly Json[]; readonly next: readonly Json[] },
   schema: Schema,
-): ReadonlyMap<string, Sames> {
-  const groups = new Map<string, Sames>();
+): ReadonlyMap<string, ItemGroup> {
+  const groups = new Map<string, ItemGroup>();
   for (const side of ["live", "next"] as const) {
     for (const item of lists[side]) {
       const found = itemElement(item, schema);
@@ -130,12 +131,12 @@ function groupItems(
   return groups;
 }
 
-function differSames({ live, next }: Sames, items: Schema | undefined): Difference {
-  if (live.length < 2 && next.length < 2) return differ(live[0], next[0], items);
+function diffItemGroup({ live, next }: ItemGroup, items: Schema | undefined): Difference {
+  if (live.length < 2 && next.length < 2) return diffValues(live[0], next[0], items);
   if (live.length > 1 && next.length > 1) return isJsonEqual(live, next) ? SAME : MODIFIED;
   // An item became duplicated or stopped being so. That counts as a removal plus an addition.
   const single =
-    live.length > 1 ? differ(undefined, next[0], items) : differ(live[0], undefined, items);
+    live.length > 1 ? diffValues(undefined, next[0], items) : diffValues(live[0], undefined, items);
   return { ...single, own: [...single.own, live.length > 1 ? "removed" : "added"] };
 }
 
@@ -143,18 +144,18 @@ function gather(children: readonly Changed[]): Difference {
   if (children.every(({ difference }) => difference === SAME)) return SAME;
   return {
     own: [],
-    added: gatherFate(children, "added"),
-    modified: gatherFate(children, "modified"),
-    removed: gatherFate(children, "removed"),
+    added: gatherChanges(children, "added"),
+    modified: gatherChanges(children, "modified"),
+    removed: gatherChanges(children, "removed"),
   };
 }
 
-function gatherFate(children: readonly Changed[], fate: Fate): FieldSet {
+function gatherChanges(children: readonly Changed[], changeKind: ChangeKind): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const { element, text, difference } of children) {
-    const isMember = difference.own.includes(fate);
-    if (isMember || difference[fate].nodes.size > 0) {
-      nodes.set(text, { element, isMember, children: difference[fate] });
+    const isMember = difference.own.includes(changeKind);
+    if (isMember || difference[changeKind].nodes.size > 0) {
+      nodes.set(text, { element, isMember, children: difference[changeKind] });
     }
   }
   return nodes.size === 0 ? EMPTY_SET : { nodes };

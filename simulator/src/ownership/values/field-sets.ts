@@ -34,7 +34,7 @@ function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
   for (const [name, value] of Object.entries(fields)) {
     const type = fieldTypeOf(schema, name);
     const isLeaf = typeValue(value, type.schema).kind === "leaf";
-    const isMember = isLeaf || !type.isDeclared || isNothing(value);
+    const isMember = isLeaf || !type.isDeclared || isNullOrEmpty(value);
     const children = isLeaf ? EMPTY_SET : ownedSet(value, type.schema);
     // An empty list has no owner.
     if (!isMember && isEmptySet(children)) continue;
@@ -54,7 +54,7 @@ function itemsSet(items: readonly Json[], list: Schema): FieldSet {
   return { nodes };
 }
 
-function isNothing(value: Json): boolean {
+function isNullOrEmpty(value: Json): boolean {
   return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
 }
 
@@ -75,12 +75,12 @@ export function fitSet(set: FieldSet, schema: Schema): FieldSet {
 
 function fitNode(node: FieldNode, schema: Schema | undefined): FieldNode {
   if (schema === undefined || node.children.nodes.size === 0) return node;
-  if (isWhole(schema)) return { element: node.element, isMember: true, children: EMPTY_SET };
+  if (isAtomicType(schema)) return { element: node.element, isMember: true, children: EMPTY_SET };
   const children = fitSet(node.children, schema);
   return children === node.children ? node : { ...node, children };
 }
 
-function isWhole(schema: Schema): boolean {
+function isAtomicType(schema: Schema): boolean {
   if (schema.type === "array") return schema.listType === "atomic";
   return schema.type === "object" && schema.isAtomic;
 }

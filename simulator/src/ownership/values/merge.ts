@@ -20,10 +20,10 @@ export function mergeValues(live: JsonObject, config: JsonObject, schema: Schema
 function merge(live: Json, config: Json, schema: Schema | undefined): Json {
   const before = typeValue(live, schema);
   const after = typeValue(config, schema);
-  if (before.kind === "map" && after.kind === "map" && holds(before)) {
+  if (before.kind === "map" && after.kind === "map" && hasChildren(before)) {
     return mergeFields(before.fields, after.fields, before.schema);
   }
-  if (before.kind === "list" && after.kind === "list" && holds(before)) {
+  if (before.kind === "list" && after.kind === "list" && hasChildren(before)) {
     const list = before.schema;
     return mergeLists(
       { live: before.items, config: after.items },
@@ -33,7 +33,7 @@ function merge(live: Json, config: Json, schema: Schema | undefined): Json {
   return config;
 }
 
-function holds(typed: TypedValue): boolean {
+function hasChildren(typed: TypedValue): boolean {
   if (typed.kind === "list") return typed.items.length > 0;
   return typed.kind === "map" && Object.keys(typed.fields).length > 0;
 }
@@ -73,10 +73,12 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
   let taken = 0;
   function takeUntil(end: number): void {
     for (const { item, text } of wanted.slice(taken, end)) {
-      const sames = before.get(text) ?? [];
-      const [only] = sames;
+      const liveItems = before.get(text) ?? [];
+      const [only] = liveItems;
       // Duplicate live items are ambiguous, so they are replaced instead of merged.
-      merged.push(only !== undefined && sames.length === 1 ? options.mergeItem(only, item) : item);
+      merged.push(
+        only !== undefined && liveItems.length === 1 ? options.mergeItem(only, item) : item,
+      );
     }
     taken = end;
   }

@@ -23,7 +23,7 @@ interface CheckOptions {
  * Checks an object against its schema, with the server's messages, such as `.spec.foo: field not
  * declared in schema`. Fields are checked in name order. The real server's order is arbitrary.
  */
-export function findTypeFaults(
+export function findTypeErrors(
   object: JsonObject,
   schema: Schema,
   options: CheckOptions,
@@ -31,30 +31,30 @@ export function findTypeFaults(
   return checkValue({ value: object, schema, path: [] }, options);
 }
 
-interface Place {
+interface TypedNode {
   readonly value: Json;
   readonly schema: Schema;
   readonly path: FieldPath;
 }
 
-function checkValue(place: Place, options: CheckOptions): readonly string[] {
-  const { value, schema } = place;
+function checkValue(node: TypedNode, options: CheckOptions): readonly string[] {
+  const { value, schema } = node;
   if (value === null) return [];
   if (schema.type === "object") {
     return isJsonObject(value)
-      ? checkFields(value, place, options)
-      : [fault(place, `expected map, got &{${goText(value)}}`)];
+      ? checkFields(value, node, options)
+      : [errorAt(node, `expected map, got &{${goText(value)}}`)];
   }
   if (schema.type === "array") {
     return isJsonList(value)
-      ? checkItems(value, place, options)
-      : [fault(place, `expected list, got &{${goText(value)}}`)];
+      ? checkItems(value, node, options)
+      : [errorAt(node, `expected list, got &{${goText(value)}}`)];
   }
-  const wanted = wrongScalar(place);
-  return wanted === undefined ? [] : [fault(place, wanted)];
+  const wanted = wrongScalar(node);
+  return wanted === undefined ? [] : [errorAt(node, wanted)];
 }
 
-function wrongScalar({ value, schema }: Place): string | undefined {
+function wrongScalar({ value, schema }: TypedNode): string | undefined {
   const { type, format } = schema;
   if (type === "string" && format !== "quantity" && typeof value !== "string") {
     return `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`;
@@ -70,50 +70,51 @@ function wrongScalar({ value, schema }: Place): string | undefined {
 
 function checkFields(
   fields: JsonObject,
-  { schema, path }: Place,
+  { schema, path }: TypedNode,
   options: CheckOptions,
 ): readonly string[] {
-  const faults: string[] = [];
+  const errors: string[] = [];
   for (const name of Object.keys(fields).toSorted(compareText)) {
     const below: FieldPath = [...path, { kind: "field", name }];
     const type = fieldTypeOf(schema, name).schema;
     const value = fields[name] ?? null;
     if (type === undefined) {
       if (options.isLive) continue;
-      return [...faults, `${fieldPathText(below)}: field not declared in schema`];
+      return [...errors, `${fieldPathText(below)}: field not declared in schema`];
     }
-    faults.push(...checkValue({ value, schema: type, path: below }, options));
+    errors.push(...checkValue({ value, schema: type, path: below }, options));
   }
-  return faults;
+  return errors;
 }
 
 function checkItems(
   items: readonly Json[],
-  place: Place,
+  node: TypedNode,
   options: CheckOptions,
 ): readonly string[] {
-  const { schema, path } = place;
+  const { schema, path } = node;
   const itemSchema = schema.items;
   const seen = new Set<string>();
-  const faults: string[] = [];
+  const errors: string[] = [];
   for (const [index, value] of items.entries()) {
     const found: ReturnType<typeof itemElement> =
       schema.listType === "atomic"
         ? { kind: "element", element: { kind: "index", index }, text: String(index) }
         : itemElement(value, schema);
-    if (found.kind === "fault") return [...faults, fault(place, `element ${index}: ${found.what}`)];
+    if (found.kind === "fault")
+      return [...errors, errorAt(node, `element ${index}: ${found.what}`)];
     if (seen.has(found.text) && !options.isLive) {
-      faults.push(fault(place, `duplicate entries for key ${fieldPathText([found.element])}`));
+      errors.push(errorAt(node, `duplicate entries for key ${fieldPathText([found.element])}`));
     }
     seen.add(found.text);
     if (itemSchema === undefined) continue;
-    faults.push(
+    errors.push(
       ...checkValue({ value, schema: itemSchema, path: [...path, found.element] }, options),
     );
   }
-  return faults;
+  return errors;
 }
 
-function fault({ path }: Place, what: string): string {
+function errorAt({ path }: TypedNode, what: string): string {
   return path.length === 0 ? what : `${fieldPathText(path)}: ${what}`;
 }

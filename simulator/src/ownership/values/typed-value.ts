@@ -84,9 +84,9 @@ export function itemElement(item: Json, list: Schema): ItemElement {
 }
 
 function keyedElement(item: Json, list: Schema): ItemElement {
-  if (item === null) return fault("associative list with keys may not have a null element");
+  if (item === null) return invalidItem("associative list with keys may not have a null element");
   if (!isJsonObject(item)) {
-    return fault("associative list with keys may not have non-map elements");
+    return invalidItem("associative list with keys may not have non-map elements");
   }
   const keys = new Map<string, Json>();
   for (const name of list.mapKeys.toSorted(compareText)) {
@@ -95,7 +95,7 @@ function keyedElement(item: Json, list: Schema): ItemElement {
   }
   if (keys.size > 0) return elementOf({ kind: "key", keys });
   const names = list.mapKeys.map((name) => JSON.stringify(name)).join(" ");
-  return fault(
+  return invalidItem(
     `associative list with keys has an element that omits all key fields [${names}] (and doesn't have default values for any key fields)`,
   );
 }
@@ -107,13 +107,13 @@ function keyOf(item: JsonObject, name: string, list: Schema): Json | undefined {
 
 function setElement(item: Json): ItemElement {
   if (item === null) {
-    return fault("associative list without keys has an element that's an explicit null");
+    return invalidItem("associative list without keys has an element that's an explicit null");
   }
   if (isJsonList(item)) {
-    return fault("not supported: associative list with lists as elements");
+    return invalidItem("not supported: associative list with lists as elements");
   }
   if (isJsonObject(item)) {
-    return fault("associative list without keys has an element that's a map type");
+    return invalidItem("associative list without keys has an element that's a map type");
   }
   return elementOf({ kind: "value", value: item });
 }
@@ -122,6 +122,6 @@ function elementOf(element: PathElement): ItemElement {
   return { kind: "element", element, text: elementText(element) };
 }
 
-function fault(what: string): ItemElement {
+function invalidItem(what: string): ItemElement {
   return { kind: "fault", what };
 }

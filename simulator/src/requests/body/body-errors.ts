@@ -11,20 +11,20 @@ import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import { scanJson } from "./json-scan.ts";
 import type { BodyType } from "./object-body.ts";
-import { objectOf, wrongShape } from "./parsed-body.ts";
+import { nonObjectType, objectOf } from "./parsed-body.ts";
 
 const VERSION_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;
 
 /** The error if apiVersion and kind cannot be read, or `undefined`. */
-export function unreadableType(value: Json): string | undefined {
-  const shape = wrongShape(value);
+export function typeMetaDecodeError(value: Json): string | undefined {
+  const shape = nonObjectType(value);
   if (shape !== undefined) {
     return typeMetaError(`json: cannot unmarshal ${shape} into Go value of type ${VERSION_STRUCT}`);
   }
   for (const field of ["apiVersion", "kind"]) {
     const written = objectOf(value)[field];
     if (written === undefined || written === null || typeof written === "string") continue;
-    const what = isJsonObject(written) ? "object" : (wrongShape(written) ?? "");
+    const what = isJsonObject(written) ? "object" : (nonObjectType(written) ?? "");
     return typeMetaError(
       `json: cannot unmarshal ${what} into Go struct field .${field} of type string`,
     );
@@ -36,12 +36,12 @@ export function unreadableType(value: Json): string | undefined {
 }
 
 /** The real server's message for invalid JSON whose kind is not known yet. */
-export function typeMetaError(why: string): string {
-  return `couldn't get version/kind; json parse error: ${why}`;
+export function typeMetaError(reason: string): string {
+  return `couldn't get version/kind; json parse error: ${reason}`;
 }
 
 /** The error if an object declares another type than the expected built-in one, or `undefined`. */
-export function foreignType(
+export function typeMismatchError(
   written: JsonObject,
   { type, catalogue }: { type: BodyType; catalogue: Catalogue },
 ): string | undefined {
@@ -55,8 +55,8 @@ export function foreignType(
     return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:110"`;
   }
   // The real server decodes it as its declared type before it notices the mismatch.
-  const { wrong } = decodeObject(written, known.schema);
-  return wrong ?? unknown;
+  const { wrong: error } = decodeObject(written, known.schema);
+  return error ?? unknown;
 }
 
 /** Whether it is `List`, or the list kind of a built-in kind. */
@@ -99,7 +99,7 @@ function internalName({ group, kind }: BodyType): string {
 }
 
 /** The unknown and duplicate fields of a body. */
-interface Leftovers {
+interface StrictFindings {
   /** The JSON body, for ordering the errors. Empty for YAML. */
   readonly text: string;
   readonly unknownFields: readonly string[];
@@ -109,16 +109,18 @@ interface Leftovers {
 }
 
 /** `unknown field …` and `duplicate field …`, in the order in which the server finds them. */
-export function strictErrors(leftovers: Leftovers): readonly string[] {
-  const { unknownFields } = leftovers;
-  const duplicates = leftovers.isCustom ? leftovers.duplicates : knownOnes(leftovers);
+export function strictErrors(strictFindings: StrictFindings): readonly string[] {
+  const { unknownFields } = strictFindings;
+  const duplicates = strictFindings.isCustom
+    ? strictFindings.duplicates
+    : duplicatesInKnownFields(strictFindings);
   const unknown = unknownFields.map((field) => `unknown field "${field}"`);
   const duplicate = duplicateErrors(duplicates);
   if (unknown.length === 0) return duplicate;
-  if (leftovers.isCustom) return [...duplicate, ...unknown];
-  return duplicate.length + unknown.length === 1 || leftovers.text === ""
+  if (strictFindings.isCustom) return [...duplicate, ...unknown];
+  return duplicate.length + unknown.length === 1 || strictFindings.text === ""
     ? [...unknown, ...duplicate]
-    : inOrderOfText({ ...leftovers, duplicates });
+    : inOrderOfText({ ...strictFindings, duplicates });
 }
 
 /** `duplicate field …` for each repeated key. */
@@ -127,7 +129,10 @@ export function duplicateErrors(duplicates: ReadonlyMap<string, number>): readon
 }
 
 /** The decoder for built-in kinds does not descend into unknown fields. */
-function knownOnes({ unknownFields, duplicates }: Leftovers): ReadonlyMap<string, number> {
+function duplicatesInKnownFields({
+  unknownFields,
+  duplicates,
+}: StrictFindings): ReadonlyMap<string, number> {
   if (duplicates.size === 0) return duplicates;
   return new Map(
     [...duplicates].filter(
@@ -140,7 +145,7 @@ function knownOnes({ unknownFields, duplicates }: Leftovers): ReadonlyMap<string
 }
 
 /** Sorts the errors by their position in the body. */
-function inOrderOfText({ text, unknownFields, duplicates }: Leftovers): readonly string[] {
+function inOrderOfText({ text, unknownFields, duplicates }: StrictFindings): readonly string[] {
   const { offsets } = scanJson(text, { withOffsets: true });
   const found = [
     ...unknownFields.map((field) => ({

@@ -25,7 +25,7 @@ const SPACE = /[ \t\n\r]*/y;
 const PLAIN = /[^"\\\u0000-\u001f]*/y;
 const DIGITS = /[0-9]*/y;
 /** Matches the error locations that are inside a token. */
-const INSIDE = /numeric literal|in literal|escape/;
+const INSIDE_TOKEN = /numeric literal|in literal|escape/;
 const LITERALS: ReadonlyMap<string, string> = new Map([
   ["t", "true"],
   ["f", "false"],
@@ -53,7 +53,7 @@ export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }
   const scan: Scan = { text, path: [], duplicates, offsets, at: 0, wrong: undefined };
   if (scanValue(scan)) {
     skip(scan, SPACE);
-    if (scan.at < text.length) refuse(scan, "after top-level value");
+    if (scan.at < text.length) fail(scan, "after top-level value");
   }
   return { wrong: scan.wrong, duplicates, offsets: offsets ?? new Map() };
 }
@@ -68,7 +68,7 @@ function scanValue(scan: Scan): boolean {
   if (first === "-" || isDigit(first)) return scanNumber(scan);
   const literal = LITERALS.get(first);
   return literal === undefined
-    ? refuse(scan, "looking for beginning of value")
+    ? fail(scan, "looking for beginning of value")
     : scanLiteral(scan, literal);
 }
 
@@ -76,25 +76,25 @@ function scanObject(scan: Scan): boolean {
   if (isTooDeep(scan)) return false;
   scan.at += 1;
   skip(scan, SPACE);
-  if (take(scan, "}")) return true;
+  if (consume(scan, "}")) return true;
   const keys = new Set<string>();
   for (;;) {
     skip(scan, SPACE);
     if (scan.text[scan.at] !== '"') {
-      return refuse(scan, "looking for beginning of object key string");
+      return fail(scan, "looking for beginning of object key string");
     }
     const key = scanText(scan);
     if (key === undefined) return false;
     skip(scan, SPACE);
-    if (!take(scan, ":")) return refuse(scan, "after object key");
+    if (!consume(scan, ":")) return fail(scan, "after object key");
     scan.path.push(key);
     noteKey(scan, keys.has(key));
     keys.add(key);
     if (!scanValue(scan)) return false;
     scan.path.pop();
     skip(scan, SPACE);
-    if (take(scan, "}")) return true;
-    if (!take(scan, ",")) return refuse(scan, "after object key:value pair");
+    if (consume(scan, "}")) return true;
+    if (!consume(scan, ",")) return fail(scan, "after object key:value pair");
   }
 }
 
@@ -109,14 +109,14 @@ function scanList(scan: Scan): boolean {
   if (isTooDeep(scan)) return false;
   scan.at += 1;
   skip(scan, SPACE);
-  if (take(scan, "]")) return true;
+  if (consume(scan, "]")) return true;
   for (let index = 0; ; index += 1) {
     scan.path.push(index);
     if (!scanValue(scan)) return false;
     scan.path.pop();
     skip(scan, SPACE);
-    if (take(scan, "]")) return true;
-    if (!take(scan, ",")) return refuse(scan, "after array element");
+    if (consume(scan, "]")) return true;
+    if (!consume(scan, ",")) return fail(scan, "after array element");
   }
 }
 
@@ -126,9 +126,9 @@ function scanText(scan: Scan): string | undefined {
   scan.at += 1;
   for (;;) {
     skip(scan, PLAIN);
-    if (take(scan, '"')) break;
-    if (!take(scan, "\\")) {
-      refuse(scan, "in string literal");
+    if (consume(scan, '"')) break;
+    if (!consume(scan, "\\")) {
+      fail(scan, "in string literal");
       return undefined;
     }
     if (!scanEscape(scan)) return undefined;
@@ -139,12 +139,12 @@ function scanText(scan: Scan): string | undefined {
 
 function scanEscape(scan: Scan): boolean {
   const escape = scan.text[scan.at] ?? "";
-  if (escape === "" || !'"\\/bfnrtu'.includes(escape)) return refuse(scan, "in string escape code");
+  if (escape === "" || !'"\\/bfnrtu'.includes(escape)) return fail(scan, "in string escape code");
   scan.at += 1;
   if (escape !== "u") return true;
   for (let count = 0; count < 4; count += 1) {
     if (!/^[0-9a-fA-F]$/.test(scan.text[scan.at] ?? "")) {
-      return refuse(scan, "in \\u hexadecimal character escape");
+      return fail(scan, "in \\u hexadecimal character escape");
     }
     scan.at += 1;
   }
@@ -152,25 +152,26 @@ function scanEscape(scan: Scan): boolean {
 }
 
 function scanNumber(scan: Scan): boolean {
-  take(scan, "-");
-  if (!isDigit(scan.text[scan.at])) return refuse(scan, "in numeric literal");
-  if (!take(scan, "0")) skip(scan, DIGITS);
-  if (take(scan, ".") && !scanDigits(scan, "after decimal point in numeric literal")) return false;
-  if (!take(scan, "e") && !take(scan, "E")) return true;
-  if (!take(scan, "+")) take(scan, "-");
+  consume(scan, "-");
+  if (!isDigit(scan.text[scan.at])) return fail(scan, "in numeric literal");
+  if (!consume(scan, "0")) skip(scan, DIGITS);
+  if (consume(scan, ".") && !scanDigits(scan, "after decimal point in numeric literal"))
+    return false;
+  if (!consume(scan, "e") && !consume(scan, "E")) return true;
+  if (!consume(scan, "+")) consume(scan, "-");
   return scanDigits(scan, "in exponent of numeric literal");
 }
 
 function scanDigits(scan: Scan, where: string): boolean {
-  if (!isDigit(scan.text[scan.at])) return refuse(scan, where);
+  if (!isDigit(scan.text[scan.at])) return fail(scan, where);
   skip(scan, DIGITS);
   return true;
 }
 
 function scanLiteral(scan: Scan, literal: string): boolean {
   for (const expected of literal) {
-    if (!take(scan, expected)) {
-      return refuse(scan, `in literal ${literal} (expecting '${expected}')`);
+    if (!consume(scan, expected)) {
+      return fail(scan, `in literal ${literal} (expecting '${expected}')`);
     }
   }
   return true;
@@ -182,10 +183,10 @@ function isTooDeep(scan: Scan): boolean {
   return true;
 }
 
-function refuse(scan: Scan, where: string): false {
+function fail(scan: Scan, where: string): false {
   // At the end of the input, Go's decoder feeds itself a space, which is invalid only inside a
   // token.
-  const isSpaceBad = INSIDE.test(where);
+  const isSpaceBad = INSIDE_TOKEN.test(where);
   const character = scan.text.codePointAt(scan.at) ?? (isSpaceBad ? 0x20 : undefined);
   scan.wrong =
     character === undefined ? END : `invalid character ${characterText(character)} ${where}`;
@@ -206,7 +207,7 @@ function skip(scan: Scan, pattern: RegExp): void {
   scan.at += (pattern.exec(scan.text)?.[0] ?? "").length;
 }
 
-function take(scan: Scan, character: string): boolean {
+function consume(scan: Scan, character: string): boolean {
   if (scan.text[scan.at] !== character) return false;
   scan.at += 1;
   return true;

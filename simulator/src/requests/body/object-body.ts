@@ -8,29 +8,29 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
 import { badRequest, type StatusError, unknownFormat } from "../../base/status-error.ts";
-import { type Catalogue, typeMetaOf, type World } from "../../kinds/model/resource.ts";
+import { type Catalogue, type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../schema/kubernetes-types.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import { readOptions, type WriteOptions } from "../call/options.ts";
 import {
-  foreignType,
   missingKind,
   strictErrors,
+  typeMetaDecodeError,
   typeMetaError,
-  unreadableType,
+  typeMismatchError,
   wrongKind,
 } from "./body-errors.ts";
 import {
+  nonObjectType,
   objectOf,
   type ParsedBody,
   parseJsonBody,
   parseYamlBody,
-  wrongShape,
 } from "./parsed-body.ts";
 
-interface Reading {
+interface DecodeOptions {
   readonly type: BodyType;
   readonly validation: WriteOptions["fieldValidation"];
   readonly catalogue: Catalogue;
@@ -51,23 +51,23 @@ const SHOWN_MAX = 30;
  * @throws {StatusError} 400 if it is not an object of the type, 415 for an unsupported content
  * type.
  */
-function decodeObjectBody(call: ObjectCall, reading: Reading): DecodedBody {
-  const { type, validation } = reading;
+function decodeObjectBody(call: ObjectCall, decodeOptions: DecodeOptions): DecodedBody {
+  const { type, validation } = decodeOptions;
   const parsed = parsedBody(call);
   if (!parsed.ok) throw unrecognized(call, { type, why: parsed.wrong });
-  const mistyped = unreadableType(parsed.value);
+  const mistyped = typeMetaDecodeError(parsed.value);
   if (mistyped !== undefined) throw unrecognized(call, { type, why: mistyped });
   const written = type.isCustom
     ? customObject(parsed.value, { call, type })
-    : builtInObject(parsed.value, reading);
-  const { object, unknownFields, wrong } = decodeFields(written, type.schema);
-  if (wrong !== undefined) throw cannotBeHandled(type, { written, why: wrong });
+    : builtInObject(parsed.value, decodeOptions);
+  const { object, unknownFields, wrong: error } = decodeFields(written, type.schema);
+  if (error !== undefined) throw cannotBeHandled(type, { written, why: error });
   const { duplicates, repeats } = parsed;
   const text = call.contentType === "application/yaml" ? "" : call.body;
   const strict = strictErrors({ text, unknownFields, duplicates, isCustom: type.isCustom });
   if (validation === "Strict" && strict.length + repeats.length > 0) {
-    const why = [...yamlErrors(repeats), ...strict].join(", ");
-    throw cannotBeHandled(type, { written, why: `strict decoding error: ${why}` });
+    const reason = [...yamlErrors(repeats), ...strict].join(", ");
+    throw cannotBeHandled(type, { written, why: `strict decoding error: ${reason}` });
   }
   return { object, warnings: validation === "Warn" ? [...repeats, ...strict] : [] };
 }
@@ -112,10 +112,10 @@ export function parsedBody({ contentType, body }: ObjectCall): ParsedBody {
 
 function unrecognized(
   { body }: ObjectCall,
-  { type, why }: { type: BodyType; why: string },
+  { type, why: reason }: { type: BodyType; why: string },
 ): StatusError {
   return badRequest(
-    `the object provided is unrecognized (must be of type ${type.kind}): ${why} (${excerpt(body)})`,
+    `the object provided is unrecognized (must be of type ${type.kind}): ${reason} (${excerpt(body)})`,
   );
 }
 
@@ -129,13 +129,13 @@ function excerpt(body: string): string {
 }
 
 /** A missing apiVersion or kind defaults to that of the request's path. */
-function builtInObject(value: Json, { type, catalogue }: Reading): JsonObject {
+function builtInObject(value: Json, { type, catalogue }: DecodeOptions): JsonObject {
   const { kind: _kind, apiVersion: _version, ...rest } = objectOf(value);
   const kind = writtenText(value, "kind") ?? type.kind;
   const apiVersion = writtenText(value, "apiVersion") ?? apiVersionOf(type);
   const written = { kind, apiVersion, ...rest };
-  const why = foreignType(written, { type, catalogue });
-  if (why !== undefined) throw cannotBeHandled(type, { written, why });
+  const reason = typeMismatchError(written, { type, catalogue });
+  if (reason !== undefined) throw cannotBeHandled(type, { written, why: reason });
   return written;
 }
 
@@ -166,11 +166,11 @@ function writtenText(value: Json, field: string): string | undefined {
 
 function cannotBeHandled(
   type: BodyType,
-  { written, why }: { written: JsonObject; why: string },
+  { written, why: reason }: { written: JsonObject; why: string },
 ): StatusError {
   const [version = ""] = (textAt(written, "apiVersion") ?? "").split("/").slice(-1);
   return badRequest(
-    `${textAt(written, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${why}`,
+    `${textAt(written, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${reason}`,
   );
 }
 
@@ -195,10 +195,10 @@ export function readApplied(
   }
   const { repeats } = parsed;
   if (validation === "Strict" && repeats.length > 0) {
-    const [why = ""] = yamlErrors(repeats);
-    throw badRequest(`error strict decoding YAML: error converting YAML to JSON: ${why}`);
+    const [reason = ""] = yamlErrors(repeats);
+    throw badRequest(`error strict decoding YAML: error converting YAML to JSON: ${reason}`);
   }
-  const shape = wrongShape(parsed.value);
+  const shape = nonObjectType(parsed.value);
   if (shape !== undefined) {
     throw badRequest(
       `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${shape} into Go value of type map[string]interface {}`,
@@ -224,11 +224,11 @@ function checkType(object: JsonObject, expected: { apiVersion: string; kind: str
 export function readWrite(
   call: ObjectCall,
   type: BodyType,
-  world: World,
+  context: ClusterContext,
 ): DecodedBody & { readonly options: WriteOptions } {
   const options = readOptions(call, call.verb === "create" ? "CreateOptions" : "UpdateOptions");
-  const reading = { type, validation: options.fieldValidation, catalogue: world.catalogue };
-  return { ...decodeObjectBody(call, reading), options };
+  const decodeOptions = { type, validation: options.fieldValidation, catalogue: context.catalogue };
+  return { ...decodeObjectBody(call, decodeOptions), options };
 }
 
 /** The expected type of a body: the resource's own, or a subresource's. */

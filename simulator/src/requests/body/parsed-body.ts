@@ -28,8 +28,8 @@ const LONG_NUMBER = /[0-9]{16}/;
 
 /** Parses JSON, with the error messages of Go's decoder. Integers beyond 2^53 lose precision. */
 export function parseJsonBody(text: string): ParsedBody {
-  const { wrong, duplicates } = scanJson(text, { withOffsets: false });
-  if (wrong !== undefined) return { ok: false, wrong };
+  const { wrong: error, duplicates } = scanJson(text, { withOffsets: false });
+  if (error !== undefined) return { ok: false, wrong: error };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
   return { ok: true, value: JSON.parse(text) as Json, duplicates, repeats: [] };
 }
@@ -69,7 +69,7 @@ function parseAsJson(text: string): ParsedBody | undefined {
  * Go's name for a JSON value that is not an object. `undefined` for an object, and for null, which
  * counts as an empty one.
  */
-export function wrongShape(value: Json): string | undefined {
+export function nonObjectType(value: Json): string | undefined {
   if (value === null || isJsonObject(value)) return undefined;
   if (Array.isArray(value)) return "array";
   return typeof value === "boolean" ? "bool" : typeof value;

@@ -7,13 +7,13 @@ import {
   notFound,
   type StatusError,
 } from "../../base/status-error.ts";
-import type { Resource, World } from "../../kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
-import type { Place } from "../../store/object-store.ts";
+import type { ObjectLocation } from "../../store/object-store.ts";
 import type { ObjectCall } from "./object-call.ts";
 
 /** The store key of the request's object. */
-export function placeOf({ resource, namespace, name }: ObjectCall): Place {
+export function locationOf({ resource, namespace, name }: ObjectCall): ObjectLocation {
   const { group, plural, isNamespaced } = resource;
   return { group, plural, namespace: isNamespaced ? namespace : "", name };
 }
@@ -31,14 +31,14 @@ export function inVersion(object: JsonObject, resource: Resource): JsonObject {
 }
 
 /** The request's stored object in the request's version, or `undefined`. */
-export function findLive(call: ObjectCall, world: World): JsonObject | undefined {
-  const stored = world.store.get(placeOf(call));
+export function findLive(call: ObjectCall, context: ClusterContext): JsonObject | undefined {
+  const stored = context.store.get(locationOf(call));
   return stored === undefined ? undefined : inVersion(stored, call.resource);
 }
 
 /** As `findLive`. @throws {StatusError} 404 when there is none. */
-export function requireLive(call: ObjectCall, world: World): JsonObject {
-  const live = findLive(call, world);
+export function requireLive(call: ObjectCall, context: ClusterContext): JsonObject {
+  const live = findLive(call, context);
   if (live === undefined) throw notFound(call.resource, call.name);
   return live;
 }

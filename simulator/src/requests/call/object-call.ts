@@ -22,7 +22,7 @@ export interface ObjectCall {
 }
 
 /** The result of a successful request. A failed one throws `StatusError`. */
-export interface ObjectAnswer {
+export interface CallResult {
   /** 200, 201 or 202. */
   readonly code: number;
   readonly body: JsonObject;
@@ -35,13 +35,13 @@ export interface ObjectAnswer {
 /**
  * Runs the rest of a request, and prepends the warnings so far to its result or its `StatusError`.
  */
-export function carryWarnings<T extends { readonly warnings: readonly string[] }>(
+export function withWarnings<T extends { readonly warnings: readonly string[] }>(
   warnings: readonly string[],
-  carryOut: () => T,
+  run: () => T,
 ): T {
   try {
-    const answer = carryOut();
-    return { ...answer, warnings: [...warnings, ...answer.warnings] };
+    const result = run();
+    return { ...result, warnings: [...warnings, ...result.warnings] };
   } catch (error) {
     if (!(error instanceof StatusError) || warnings.length === 0) throw error;
     throw error.withWarnings(warnings);

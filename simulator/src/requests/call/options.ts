@@ -1,6 +1,6 @@
 import { utf8Size } from "../../../../src/core/base/encoding.ts";
 import {
-  type Fault,
+  type FieldError,
   forbidden,
   invalid,
   invalidObject,
@@ -10,7 +10,7 @@ import {
 } from "../../base/fault.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { badRequest } from "../../base/status-error.ts";
-import type { World } from "../../kinds/model/resource.ts";
+import type { ClusterContext } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "./object-call.ts";
 import { APPLY_PATCH } from "./patch-types.ts";
 
@@ -36,13 +36,13 @@ const APPLY_TYPES: ReadonlySet<string> = new Set([APPLY_PATCH, "application/appl
  */
 export function readOptions(call: ObjectCall, kind: OptionsKind): WriteOptions {
   const { query } = call;
-  const faults = [
-    ...(kind === "PatchOptions" ? faultsOfPatch(call) : []),
-    ...faultsOfManager(query.get("fieldManager") ?? ""),
-    ...faultsOfDryRun(query.getAll("dryRun")),
-    ...faultsOfValidation(query.get("fieldValidation") ?? ""),
+  const errors = [
+    ...(kind === "PatchOptions" ? errorsOfPatch(call) : []),
+    ...errorsOfManager(query.get("fieldManager") ?? ""),
+    ...errorsOfDryRun(query.getAll("dryRun")),
+    ...errorsOfValidation(query.get("fieldValidation") ?? ""),
   ];
-  if (faults.length > 0) throw invalidObject({ group: "meta.k8s.io", kind, name: "" }, faults);
+  if (errors.length > 0) throw invalidObject({ group: "meta.k8s.io", kind, name: "" }, errors);
   return {
     isDryRun: query.has("dryRun"),
     manager: managerOf(call),
@@ -52,12 +52,12 @@ export function readOptions(call: ObjectCall, kind: OptionsKind): WriteOptions {
 }
 
 /** Validates `dryRun`, which deletes also accept. */
-export function faultsOfDryRun(values: readonly string[]): readonly Fault[] {
+export function errorsOfDryRun(values: readonly string[]): readonly FieldError[] {
   if (values.every((value) => value === "All")) return [];
   return [notSupported("dryRun", values, ["All"])];
 }
 
-function faultsOfPatch({ query, contentType }: ObjectCall): readonly Fault[] {
+function errorsOfPatch({ query, contentType }: ObjectCall): readonly FieldError[] {
   if (!APPLY_TYPES.has(contentType)) {
     return query.has("force")
       ? [forbidden("force", "may not be specified for non-apply patch")]
@@ -67,7 +67,7 @@ function faultsOfPatch({ query, contentType }: ObjectCall): readonly Fault[] {
   return [required("fieldManager", "is required for apply patch")];
 }
 
-function faultsOfManager(manager: string): readonly Fault[] {
+function errorsOfManager(manager: string): readonly FieldError[] {
   if (utf8Size(manager) > MANAGER_SIZE_MAX) return [tooManyBytes("fieldManager", MANAGER_SIZE_MAX)];
   let position = 0;
   for (const character of manager) {
@@ -80,7 +80,7 @@ function faultsOfManager(manager: string): readonly Fault[] {
 function unprintable(
   manager: string,
   { character, position }: { character: string; position: number },
-): Fault {
+): FieldError {
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   const detail = `invalid character U+${code} (at position ${String(position)})`;
   return invalid("fieldManager", manager, detail);
@@ -90,7 +90,7 @@ function isPrintable(character: string): boolean {
   return character === " " || !/[\p{C}\p{Z}]/u.test(character);
 }
 
-function faultsOfValidation(value: string): readonly Fault[] {
+function errorsOfValidation(value: string): readonly FieldError[] {
   if (VALIDATIONS.includes(value)) return [];
   return [notSupported("fieldValidation", value, VALIDATIONS)];
 }
@@ -112,13 +112,13 @@ export function isTrue(value: string | null): boolean {
 }
 
 /** Parses an integer query parameter. @throws {StatusError} 400. */
-export function wholeNumber(text: string): number {
+export function parseInteger(text: string): number {
   if (/^[-+]?[0-9]+$/.test(text)) return Number(text);
   throw badRequest(`strconv.ParseInt: parsing ${quotedText(text)}: invalid syntax`);
 }
 
-export interface Writing {
+export interface WriteRequest {
   readonly call: ObjectCall;
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly options: WriteOptions;
 }

@@ -1,12 +1,12 @@
 import { quotedText } from "../../base/quoted-text.ts";
 import { internalError, StatusError } from "../../base/status-error.ts";
-import type { World } from "../../kinds/model/resource.ts";
+import type { ClusterContext } from "../../kinds/model/resource.ts";
 
 /** Digits of a 64-bit number. */
 const VERSION = /^[0-9]{1,20}$/;
 
 /** Go's error message for an invalid resourceVersion. `undefined` if it is valid or empty. */
-export function versionFault(resourceVersion: string): string | undefined {
+export function versionError(resourceVersion: string): string | undefined {
   return resourceVersion === "" || VERSION.test(resourceVersion)
     ? undefined
     : `strconv.ParseUint: parsing ${quotedText(resourceVersion)}: invalid syntax`;
@@ -14,9 +14,9 @@ export function versionFault(resourceVersion: string): string | undefined {
 
 /** Parses a resourceVersion. An empty one is 0. @throws {StatusError} 500 if it is invalid. */
 export function readVersion(resourceVersion: string): number {
-  const fault = versionFault(resourceVersion);
-  if (fault === undefined) return Number(resourceVersion);
-  throw internalError(`resourceVersion: Invalid value: ${quotedText(resourceVersion)}: ${fault}`);
+  const error = versionError(resourceVersion);
+  if (error === undefined) return Number(resourceVersion);
+  throw internalError(`resourceVersion: Invalid value: ${quotedText(resourceVersion)}: ${error}`);
 }
 
 /**
@@ -24,16 +24,19 @@ export function readVersion(resourceVersion: string): number {
  *
  * @throws {StatusError} 500 for an invalid resourceVersion, 504 for a future one.
  */
-export function checkAge(resourceVersion: string, { store }: Pick<World, "store">): void {
-  const asked = readVersion(resourceVersion);
-  if (asked > store.revision) throw futureVersion(asked, store.revision);
+export function checkNotInFuture(
+  resourceVersion: string,
+  { store }: Pick<ClusterContext, "store">,
+): void {
+  const requested = readVersion(resourceVersion);
+  if (requested > store.revision) throw futureVersion(requested, store.revision);
 }
 
 /** The error for a resourceVersion that the store has not reached. */
-export function futureVersion(asked: number, current: number): StatusError {
+export function futureVersion(requested: number, current: number): StatusError {
   return new StatusError(504, {
     reason: "Timeout",
-    message: `Timeout: Too large resource version: ${asked}, current: ${current}`,
+    message: `Timeout: Too large resource version: ${requested}, current: ${current}`,
     details: {
       causes: [{ reason: "ResourceVersionTooLarge", message: "Too large resource version" }],
       retryAfterSeconds: 1,

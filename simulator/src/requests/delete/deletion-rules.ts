@@ -14,7 +14,7 @@ import { timeText } from "../../base/time-text.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import type { DeleteOptions, Propagation } from "./deletion.ts";
 
-interface Marking {
+interface DeletionContext {
   readonly resource: Resource;
   readonly options: DeleteOptions;
   /** Epoch milliseconds. */
@@ -30,19 +30,19 @@ const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 export const CRD_CLEANUP = "customresourcecleanup.apiextensions.k8s.io";
 
 /** Sets the deletion timestamp and finalizers. Returns `live` itself if nothing changes. */
-export function markForDeletion(live: JsonObject, marking: Marking): JsonObject {
-  switch (groupKind(marking.resource)) {
+export function markForDeletion(live: JsonObject, deletion: DeletionContext): JsonObject {
+  switch (groupKind(deletion.resource)) {
     case "Namespace":
-      return markNamespace(live, marking);
+      return markNamespace(live, deletion);
     case CRD:
-      return isTerminating(live) ? markFinalizers(live, marking) : markDefinition(live, marking);
+      return isTerminating(live) ? markFinalizers(live, deletion) : markDefinition(live, deletion);
     default:
-      return markObject(live, marking);
+      return markObject(live, deletion);
   }
 }
 
 /** Whether no finalizer or grace period remains. */
-export function mayGo(object: JsonObject): boolean {
+export function canBeRemoved(object: JsonObject): boolean {
   return (
     listAt(object, "metadata", "finalizers").length === 0 &&
     listAt(object, "spec", "finalizers").length === 0 &&
@@ -50,10 +50,10 @@ export function mayGo(object: JsonObject): boolean {
   );
 }
 
-function markObject(live: JsonObject, marking: Marking): JsonObject {
-  const { resource, options, now } = marking;
-  const held = markFinalizers(live, marking);
-  if (isTerminating(live)) return shortenGrace(held, marking);
+function markObject(live: JsonObject, deletion: DeletionContext): JsonObject {
+  const { resource, options, now } = deletion;
+  const held = markFinalizers(live, deletion);
+  if (isTerminating(live)) return shortenGrace(held, deletion);
   const grace = graceOf({ object: live, resource }, options.graceSeconds);
   const end = { deletionTimestamp: timeText(now + grace * 1_000) };
   const generation = numberAt(held, "metadata", "generation") ?? 0;
@@ -62,30 +62,30 @@ function markObject(live: JsonObject, marking: Marking): JsonObject {
 }
 
 /** A second delete can only shorten the grace period, which still counts from the first delete. */
-function shortenGrace(object: JsonObject, { options, now }: Marking): JsonObject {
-  const was = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
-  const asked = options.graceSeconds ?? was;
-  const grace = asked < 0 ? 1 : asked;
-  if (grace >= was) return object;
+function shortenGrace(object: JsonObject, { options, now }: DeletionContext): JsonObject {
+  const previous = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
+  const requested = options.graceSeconds ?? previous;
+  const grace = requested < 0 ? 1 : requested;
+  if (grace >= previous) return object;
   const end = textAt(object, "metadata", "deletionTimestamp") ?? "";
-  const nextEndMs = Date.parse(end) + (grace - was) * 1_000;
-  const isOver = nextEndMs < now;
+  const nextEndMs = Date.parse(end) + (grace - previous) * 1_000;
+  const isExpired = nextEndMs < now;
   return withMetadata(object, {
-    deletionTimestamp: timeText(isOver ? now : nextEndMs),
-    deletionGracePeriodSeconds: isOver ? Math.min(grace, 1) : grace,
+    deletionTimestamp: timeText(isExpired ? now : nextEndMs),
+    deletionGracePeriodSeconds: isExpired ? Math.min(grace, 1) : grace,
   });
 }
 
 /** A namespace's own finalizer keeps it until it is empty. */
-function markNamespace(live: JsonObject, marking: Marking): JsonObject {
-  const held = markFinalizers(live, marking);
+function markNamespace(live: JsonObject, deletion: DeletionContext): JsonObject {
+  const held = markFinalizers(live, deletion);
   if (isTerminating(live)) return held;
-  const marked = withMetadata(held, { deletionTimestamp: timeText(marking.now) });
+  const marked = withMetadata(held, { deletionTimestamp: timeText(deletion.now) });
   return { ...marked, status: { ...objectAt(marked, "status"), phase: "Terminating" } };
 }
 
 /** A cleanup finalizer keeps a CRD until its custom resources are deleted. */
-function markDefinition(live: JsonObject, { now }: Marking): JsonObject {
+function markDefinition(live: JsonObject, { now }: DeletionContext): JsonObject {
   const finalizers = textsAt(live, "metadata", "finalizers");
   const condition: JsonObject = {
     type: "Terminating",
@@ -107,7 +107,7 @@ function markDefinition(live: JsonObject, { now }: Marking): JsonObject {
 }
 
 /** Sets the garbage collector's finalizer for the requested propagation policy. */
-function markFinalizers(live: JsonObject, { resource, options }: Marking): JsonObject {
+function markFinalizers(live: JsonObject, { resource, options }: DeletionContext): JsonObject {
   const propagation = options.propagation ?? defaultPropagation(resource);
   const held = textsAt(live, "metadata", "finalizers");
   const others = held.filter((each) => each !== "orphan" && each !== "foregroundDeletion");
@@ -118,7 +118,7 @@ function markFinalizers(live: JsonObject, { resource, options }: Marking): JsonO
 }
 
 /** The kinds whose delete returns the object instead of a `Status`. */
-const SHOWN: ReadonlySet<string> = new Set([
+const RETURNS_OBJECT: ReadonlySet<string> = new Set([
   "Pod",
   "Service",
   "ServiceAccount",
@@ -138,8 +138,8 @@ const ORPHANING: ReadonlySet<string> = new Set(["ReplicationController", "Job.ba
 const ORPHANED_PODS =
   "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
-export function isShownWhenDeleted(resource: Resource): boolean {
-  return SHOWN.has(groupKind(resource));
+export function returnsDeletedObject(resource: Resource): boolean {
+  return RETURNS_OBJECT.has(groupKind(resource));
 }
 
 function defaultPropagation(resource: Resource): Propagation {
@@ -165,13 +165,13 @@ export function isGraceful(resource: Resource): boolean {
  */
 function graceOf(
   { object, resource }: { object: JsonObject; resource: Resource },
-  asked: number | undefined,
+  requested: number | undefined,
 ): number {
   if (!isGraceful(resource)) return 0;
-  const isIdle =
+  const isNotRunning =
     (textAt(object, "spec", "nodeName") ?? "") === "" ||
     ["Succeeded", "Failed"].includes(textAt(object, "status", "phase") ?? "");
-  if (isIdle) return 0;
-  const wanted = asked ?? numberAt(object, "spec", "terminationGracePeriodSeconds") ?? 30;
+  if (isNotRunning) return 0;
+  const wanted = requested ?? numberAt(object, "spec", "terminationGracePeriodSeconds") ?? 30;
   return wanted < 0 ? 1 : wanted;
 }

@@ -5,7 +5,7 @@ import {
   numberAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, invalidObject, notSupported } from "../../base/fault.ts";
+import { type FieldError, invalid, invalidObject, notSupported } from "../../base/fault.ts";
 import {
   conflict,
   detailsOf,
@@ -13,41 +13,45 @@ import {
   groupKind,
   internalError,
 } from "../../base/status-error.ts";
-import type { World } from "../../kinds/model/resource.ts";
+import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
-import { unreadableType } from "../body/body-errors.ts";
+import { typeMetaDecodeError } from "../body/body-errors.ts";
 import { bodyTypeOf, parsedBody } from "../body/object-body.ts";
 import { objectOf } from "../body/parsed-body.ts";
-import { findLive, inVersion, placeOf, requireLive } from "../call/identity.ts";
-import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
-import { faultsOfDryRun, isTrue, wholeNumber } from "../call/options.ts";
+import { findLive, inVersion, locationOf, requireLive } from "../call/identity.ts";
+import type { CallResult, ObjectCall } from "../call/object-call.ts";
+import { errorsOfDryRun, isTrue, parseInteger } from "../call/options.ts";
 import { listObjects } from "../read/reads.ts";
 import {
+  canBeRemoved,
   deletionWarnings,
   isGraceful,
-  isShownWhenDeleted,
   markForDeletion,
-  mayGo,
+  returnsDeletedObject,
 } from "./deletion-rules.ts";
 
 /** Namespaces that cannot be deleted. */
-const LASTING: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
+const IMMORTAL_NAMESPACES: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
 
 /**
  * Handles a `DELETE` of one object. @throws {StatusError} 404, or 409 for a failed precondition.
  */
-export function deleteObject(call: ObjectCall, world: World): ObjectAnswer {
+export function deleteObject(call: ObjectCall, context: ClusterContext): CallResult {
   const { resource } = call;
   const options = readDeleteOptions(call);
-  if (resource.group === "" && resource.kind === "Namespace" && LASTING.has(call.name)) {
+  if (
+    resource.group === "" &&
+    resource.kind === "Namespace" &&
+    IMMORTAL_NAMESPACES.has(call.name)
+  ) {
     throw forbidden(resource, { name: call.name, why: "this namespace may not be deleted" });
   }
-  const live = requireLive(call, world);
-  const { object, isGone } = removeObject({ call, world, options, live });
-  const isShown = !isGone || isShownWhenDeleted(resource);
+  const live = requireLive(call, context);
+  const { object, isGone: isRemoved } = removeObject({ call, context, options, live });
+  const returnsObject = !isRemoved || returnsDeletedObject(resource);
   return {
-    code: !isGone && options.isDependentDelete ? 202 : 200,
-    body: isShown ? object : successOf(call, live),
+    code: !isRemoved && options.hasOrphanDependentsFalse ? 202 : 200,
+    body: returnsObject ? object : successOf(call, live),
     warnings: deletionWarnings(resource, options.propagation),
   };
 }
@@ -65,22 +69,22 @@ function successOf({ resource, name }: ObjectCall, live: JsonObject): JsonObject
 }
 
 /** Handles a `DELETE` of a collection, by deleting each selected object. @throws {StatusError} */
-export function deleteCollection(call: ObjectCall, world: World): ObjectAnswer {
+export function deleteCollection(call: ObjectCall, context: ClusterContext): CallResult {
   const options = readDeleteOptions(call);
-  const { items, answer } = listObjects(call, world);
+  const { items, answer: result } = listObjects(call, context);
   for (const item of items) {
     const name = textAt(item, "metadata", "name") ?? "";
     const namespace = textAt(item, "metadata", "namespace") ?? "";
     const one: ObjectCall = { ...call, name, namespace };
-    const live = findLive(one, world);
-    if (live !== undefined) removeObject({ call: one, world, options, live });
+    const live = findLive(one, context);
+    if (live !== undefined) removeObject({ call: one, context, options, live });
   }
-  return answer;
+  return result;
 }
 
 interface Removal {
   readonly call: ObjectCall;
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly options: DeleteOptions;
   readonly live: JsonObject;
 }
@@ -98,19 +102,19 @@ const COMPARED_IN_STORE: ReadonlySet<string> = new Set([
  * @throws {StatusError} 409 for a failed precondition.
  */
 export function removeObject(removal: Removal): { object: JsonObject; isGone: boolean } {
-  const { call, world, options, live } = removal;
+  const { call, context, options, live } = removal;
   const { resource } = call;
   checkPreconditions(removal);
-  const marked = markForDeletion(live, { resource, options, now: world.now() });
-  const isGone = mayGo(marked);
+  const marked = markForDeletion(live, { resource, options, now: context.now() });
+  const isRemoved = canBeRemoved(marked);
   // An object that is removed at once is not marked first, unless its kind supports graceful
   // deletion.
-  const isMarked = marked !== live && (!isGone || isGraceful(resource));
+  const isMarked = marked !== live && (!isRemoved || isGraceful(resource));
   const last = isMarked ? marked : live;
-  if (options.isDryRun) return { object: last, isGone };
-  const stored = isMarked ? world.store.put(placeOf(call), marked) : live;
-  const removed = isGone ? (world.store.remove(placeOf(call)) ?? stored) : stored;
-  return { object: inVersion(removed, resource), isGone };
+  if (options.isDryRun) return { object: last, isGone: isRemoved };
+  const stored = isMarked ? context.store.put(locationOf(call), marked) : live;
+  const removed = isRemoved ? (context.store.remove(locationOf(call)) ?? stored) : stored;
+  return { object: inVersion(removed, resource), isGone: isRemoved };
 }
 
 function checkPreconditions(removal: Removal): void {
@@ -124,13 +128,13 @@ function checkPreconditions(removal: Removal): void {
   const named = { group: resource.group, plural: resource.kind };
   const uid = textAt(live, "metadata", "uid") ?? "";
   if (options.uid !== "" && options.uid !== uid) {
-    const why = `the UID in the precondition (${options.uid}) does not match the UID in record (${uid}). The object might have been deleted and then recreated`;
-    throw conflict(named, { name, why });
+    const reason = `the UID in the precondition (${options.uid}) does not match the UID in record (${uid}). The object might have been deleted and then recreated`;
+    throw conflict(named, { name, why: reason });
   }
   const version = textAt(live, "metadata", "resourceVersion") ?? "";
   if (options.resourceVersion !== "" && options.resourceVersion !== version) {
-    const why = `the ResourceVersion in the precondition (${options.resourceVersion}) does not match the ResourceVersion in record (${version}). The object might have been modified`;
-    throw conflict(named, { name, why });
+    const reason = `the ResourceVersion in the precondition (${options.resourceVersion}) does not match the ResourceVersion in record (${version}). The object might have been modified`;
+    throw conflict(named, { name, why: reason });
   }
 }
 
@@ -163,7 +167,7 @@ export interface DeleteOptions {
   /** `undefined` selects the kind's default. */
   readonly propagation: Propagation | undefined;
   /** The deprecated way to request `Background`, which changes the response's status code. */
-  readonly isDependentDelete: boolean;
+  readonly hasOrphanDependentsFalse: boolean;
 }
 
 const DELETE_OPTIONS = { group: "", version: "v1", kind: "DeleteOptions" };
@@ -177,9 +181,9 @@ const PROPAGATIONS: readonly Propagation[] = ["Foreground", "Background", "Orpha
  */
 export function readDeleteOptions(call: ObjectCall): DeleteOptions {
   const written = call.body === "" ? fromQuery(call.query) : fromBody(call);
-  const faults = faultsOf(written);
-  if (faults.length > 0) {
-    throw invalidObject({ group: "meta.k8s.io", kind: "DeleteOptions", name: "" }, faults);
+  const errors = faultsOf(written);
+  if (errors.length > 0) {
+    throw invalidObject({ group: "meta.k8s.io", kind: "DeleteOptions", name: "" }, errors);
   }
   const policy = textAt(written, "propagationPolicy");
   return {
@@ -188,7 +192,7 @@ export function readDeleteOptions(call: ObjectCall): DeleteOptions {
     uid: textAt(written, "preconditions", "uid") ?? "",
     resourceVersion: textAt(written, "preconditions", "resourceVersion") ?? "",
     propagation: propagationOf(written["orphanDependents"], policy),
-    isDependentDelete: written["orphanDependents"] === false,
+    hasOrphanDependentsFalse: written["orphanDependents"] === false,
   };
 }
 
@@ -206,7 +210,7 @@ function fromQuery(query: URLSearchParams): JsonObject {
   const policy = query.get("propagationPolicy");
   return {
     dryRun: query.getAll("dryRun"),
-    ...(seconds === null ? {} : { gracePeriodSeconds: wholeNumber(seconds) }),
+    ...(seconds === null ? {} : { gracePeriodSeconds: parseInteger(seconds) }),
     ...(orphans === null ? {} : { orphanDependents: isTrue(orphans) }),
     ...(policy === null ? {} : { propagationPolicy: policy }),
   };
@@ -215,7 +219,7 @@ function fromQuery(query: URLSearchParams): JsonObject {
 function fromBody(call: ObjectCall): JsonObject {
   const parsed = parsedBody(call);
   if (!parsed.ok) throw internalError(parsed.wrong);
-  const mistyped = unreadableType(parsed.value);
+  const mistyped = typeMetaDecodeError(parsed.value);
   if (mistyped !== undefined) throw internalError(mistyped);
   const value = objectOf(parsed.value);
   const kind = textAt(value, "kind") ?? "";
@@ -225,21 +229,21 @@ function fromBody(call: ObjectCall): JsonObject {
       `no kind "${kind}" is registered for version "${version}" in scheme "pkg/runtime/scheme.go:110"`,
     );
   }
-  const { object, wrong } = decodeObject(value, bodyTypeOf(DELETE_OPTIONS).schema);
-  if (wrong !== undefined) throw internalError(wrong);
+  const { object, wrong: error } = decodeObject(value, bodyTypeOf(DELETE_OPTIONS).schema);
+  if (error !== undefined) throw internalError(error);
   return object;
 }
 
-function faultsOf(written: JsonObject): readonly Fault[] {
+function faultsOf(written: JsonObject): readonly FieldError[] {
   const policy = textAt(written, "propagationPolicy");
   const hasOrphans = typeof written["orphanDependents"] === "boolean";
   return [
-    ...(policy === undefined ? [] : faultsOfPolicy(policy, hasOrphans)),
-    ...faultsOfDryRun(listAt(written, "dryRun").map(String)),
+    ...(policy === undefined ? [] : errorsOfPolicy(policy, hasOrphans)),
+    ...errorsOfDryRun(listAt(written, "dryRun").map(String)),
   ];
 }
 
-function faultsOfPolicy(policy: string, hasOrphans: boolean): readonly Fault[] {
+function errorsOfPolicy(policy: string, hasOrphans: boolean): readonly FieldError[] {
   const field = "propagationPolicy";
   if (hasOrphans) {
     const detail = "orphanDependents and deletionPropagation cannot be both set";

@@ -6,19 +6,19 @@ import {
   textAt,
   textsAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
+import { type FieldError, invalid, required, tooManyBytes } from "../../base/fault.ts";
 import { onlyFields } from "../../base/fields.ts";
 import {
-  labelKeyFaults,
+  dns1035LabelName,
+  labelKeyErrors,
   labelName,
-  oldLabelName,
   pathSegment,
   subdomainName,
 } from "../../base/name-syntax.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
-import { negativeFaults } from "../../kinds/syntax/field-checks.ts";
-import { labelFaults } from "../../kinds/syntax/selector.ts";
+import { negativeErrors } from "../../kinds/syntax/field-checks.ts";
+import { labelErrors } from "../../kinds/syntax/selector.ts";
 
 /** The total size of an object's annotations, in bytes. */
 const ANNOTATIONS_SIZE_MAX = 262_144;
@@ -29,7 +29,7 @@ const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
 ]);
 
 /** The built-in groups that accept finalizers without a domain. */
-const TAKING_SHORT: ReadonlySet<string> = new Set([
+const ALLOWS_UNQUALIFIED_FINALIZERS: ReadonlySet<string> = new Set([
   "admissionregistration.k8s.io",
   "apiextensions.k8s.io",
   "apiregistration.k8s.io",
@@ -38,18 +38,18 @@ const TAKING_SHORT: ReadonlySet<string> = new Set([
 ]);
 
 /** Validates a new object's metadata, in the real server's order. */
-export function checkMetadata(object: JsonObject, resource: Resource): readonly Fault[] {
+export function checkMetadata(object: JsonObject, resource: Resource): readonly FieldError[] {
   const metadata = objectAt(object, "metadata") ?? {};
   return [
-    ...nameFaults(metadata, nameRuleOf(resource)),
-    ...commonFaults(metadata),
-    ...finalizerFaults(metadata),
-    ...shortFinalizerFaults(metadata, resource),
+    ...nameErrors(metadata, nameRuleOf(resource)),
+    ...commonErrors(metadata),
+    ...finalizerErrors(metadata),
+    ...unqualifiedFinalizerErrors(metadata, resource),
   ];
 }
 
 /** Validates `name` and `generateName` by the kind's rule, and `generation`. */
-export function nameFaults(metadata: JsonObject, rule: NameRule): readonly Fault[] {
+export function nameErrors(metadata: JsonObject, rule: NameRule): readonly FieldError[] {
   const prefix = textAt(metadata, "generateName") ?? "";
   const name = textAt(metadata, "name") ?? "";
   // A prefix may end in a dash, because a suffix follows.
@@ -59,26 +59,26 @@ export function nameFaults(metadata: JsonObject, rule: NameRule): readonly Fault
     ...(name === ""
       ? [required("metadata.name", "name or generateName is required")]
       : rule(name).map((detail) => invalid("metadata.name", name, detail))),
-    ...negativeFaults(metadata, "metadata.generation"),
+    ...negativeErrors(metadata, "metadata.generation"),
   ];
 }
 
 /** Validates labels, annotations and owner references. */
-export function commonFaults(metadata: JsonObject): readonly Fault[] {
+export function commonErrors(metadata: JsonObject): readonly FieldError[] {
   return [
-    ...labelFaults(objectAt(metadata, "labels") ?? {}, "metadata.labels"),
-    ...annotationFaults(objectAt(metadata, "annotations") ?? {}),
-    ...ownerFaults(listAt(metadata, "ownerReferences").filter(isJsonObject)),
+    ...labelErrors(objectAt(metadata, "labels") ?? {}, "metadata.labels"),
+    ...annotationErrors(objectAt(metadata, "annotations") ?? {}),
+    ...ownerErrors(listAt(metadata, "ownerReferences").filter(isJsonObject)),
   ];
 }
 
 /** The finalizer rules for all kinds. */
-export function finalizerFaults(metadata: JsonObject): readonly Fault[] {
+export function finalizerErrors(metadata: JsonObject): readonly FieldError[] {
   const finalizers = textsAt(metadata, "finalizers");
   const isContrary = finalizers.includes("orphan") && finalizers.includes("foregroundDeletion");
   return [
     ...finalizers.flatMap((name) =>
-      labelKeyFaults(name).map((detail) => invalid("metadata.finalizers", name, detail)),
+      labelKeyErrors(name).map((detail) => invalid("metadata.finalizers", name, detail)),
     ),
     ...(isContrary
       ? [
@@ -93,8 +93,11 @@ export function finalizerFaults(metadata: JsonObject): readonly Fault[] {
 }
 
 /** Most built-in kinds require a domain in non-standard finalizers. */
-export function shortFinalizerFaults(metadata: JsonObject, resource: Resource): readonly Fault[] {
-  if (resource.isCustom || TAKING_SHORT.has(resource.group)) return [];
+export function unqualifiedFinalizerErrors(
+  metadata: JsonObject,
+  resource: Resource,
+): readonly FieldError[] {
+  if (resource.isCustom || ALLOWS_UNQUALIFIED_FINALIZERS.has(resource.group)) return [];
   return textsAt(metadata, "finalizers").flatMap((name, index) => {
     if (name.includes("/") || STANDARD_FINALIZERS.has(name)) return [];
     const field = `metadata.finalizers[${String(index)}]`;
@@ -104,13 +107,13 @@ export function shortFinalizerFaults(metadata: JsonObject, resource: Resource): 
   });
 }
 
-function annotationFaults(annotations: JsonObject): readonly Fault[] {
+function annotationErrors(annotations: JsonObject): readonly FieldError[] {
   const size = Object.keys(annotations)
     .map((key) => Buffer.byteLength(key) + Buffer.byteLength(textAt(annotations, key) ?? ""))
     .reduce((sum, each) => sum + each, 0);
   return [
     ...Object.keys(annotations).flatMap((key) =>
-      labelKeyFaults(key.toLowerCase()).map((detail) =>
+      labelKeyErrors(key.toLowerCase()).map((detail) =>
         invalid("metadata.annotations", key, detail),
       ),
     ),
@@ -126,7 +129,7 @@ type NameRule = (name: string) => readonly string[];
 const RULES: ReadonlyMap<string, NameRule> = new Map<string, NameRule>([
   ["Namespace", labelName],
   ["StatefulSet.apps", labelName],
-  ["Service", oldLabelName],
+  ["Service", dns1035LabelName],
   ["Role.rbac.authorization.k8s.io", pathSegment],
   ["ClusterRole.rbac.authorization.k8s.io", pathSegment],
   ["RoleBinding.rbac.authorization.k8s.io", pathSegment],
@@ -147,27 +150,27 @@ const FIELDS = ["apiVersion", "kind", "name", "uid", "controller", "blockOwnerDe
 const NO_OWNERS: ReadonlySet<string> = new Set(["v1/Event"]);
 
 /** Validates owner references. At most one may be the controller. */
-function ownerFaults(owners: readonly JsonObject[]): readonly Fault[] {
+function ownerErrors(owners: readonly JsonObject[]): readonly FieldError[] {
   const controllers = owners
     .filter((owner) => owner["controller"] === true)
     .map((owner) => `${textAt(owner, "kind") ?? ""}/${textAt(owner, "name") ?? ""}`);
-  const extra = controllers.slice(1).map((name, index): Fault => {
+  const extra = controllers.slice(1).map((name, index): FieldError => {
     const detail = `Only one reference can have Controller set to true. Found "true" in references for ${controllers[index] ?? ""} and ${name}`;
     return invalid(FIELD, owners.map(inOrder), detail);
   });
-  return [...owners.flatMap(faultsOfOwner), ...extra];
+  return [...owners.flatMap(errorsOfOwner), ...extra];
 }
 
-function faultsOfOwner(owner: JsonObject): readonly Fault[] {
+function errorsOfOwner(owner: JsonObject): readonly FieldError[] {
   const apiVersion = textAt(owner, "apiVersion") ?? "";
   const kind = textAt(owner, "kind") ?? "";
   const isVersion = apiVersion !== "" && apiVersion.split("/").length <= 2;
   const isBanned = NO_OWNERS.has(`${apiVersion}/${kind}`);
   const banned = `/${apiVersion}, Kind=${kind} is disallowed from being an owner`;
   return [
-    ...(isVersion ? [] : [fault("apiVersion", apiVersion, "version must not be empty")]),
+    ...(isVersion ? [] : [ownerError("apiVersion", apiVersion, "version must not be empty")]),
     ...["kind", "name", "uid"].flatMap((field) =>
-      (textAt(owner, field) ?? "") === "" ? [fault(field, "", "must not be empty")] : [],
+      (textAt(owner, field) ?? "") === "" ? [ownerError(field, "", "must not be empty")] : [],
     ),
     ...(isBanned ? [invalid(FIELD, inOrder(owner), banned)] : []),
   ];
@@ -178,6 +181,6 @@ function inOrder(owner: JsonObject): JsonObject {
   return onlyFields(owner, FIELDS);
 }
 
-function fault(field: string, value: string, detail: string): Fault {
+function ownerError(field: string, value: string, detail: string): FieldError {
   return invalid(`${FIELD}.${field}`, value, detail);
 }

@@ -5,7 +5,7 @@ import {
   objectAt,
   textsAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, forbidden } from "../../base/fault.ts";
+import { type FieldError, forbidden } from "../../base/fault.ts";
 import { pathSegment } from "../../base/name-syntax.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { groupKind } from "../../base/status-error.ts";
@@ -13,10 +13,10 @@ import type { Resource } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import {
   checkMetadata,
-  commonFaults,
-  finalizerFaults,
-  nameFaults,
-  shortFinalizerFaults,
+  commonErrors,
+  finalizerErrors,
+  nameErrors,
+  unqualifiedFinalizerErrors,
 } from "./metadata-checks.ts";
 
 const IMMUTABLE = [
@@ -36,40 +36,40 @@ export function checkMetadataUpdate(
   next: JsonObject,
   live: JsonObject,
   call: ObjectCall,
-): readonly Fault[] {
+): readonly FieldError[] {
   const { resource } = call;
   const metadata = objectAt(next, "metadata") ?? {};
   const changes = [
-    ...changeFaults(metadata, objectAt(live, "metadata") ?? {}),
-    ...commonFaults(metadata),
+    ...changeErrors(metadata, objectAt(live, "metadata") ?? {}),
+    ...commonErrors(metadata),
   ];
   const forAll = [
-    ...nameFaults(metadata, pathSegment),
-    ...commonFaults(metadata),
-    ...finalizerFaults(metadata),
+    ...nameErrors(metadata, pathSegment),
+    ...commonErrors(metadata),
+    ...finalizerErrors(metadata),
     ...changes,
   ];
-  if (forAll.length === 0 && (resource.isCustom || isFine(next, resource))) return [];
-  const short = shortFinalizerFaults(metadata, resource);
+  if (forAll.length === 0 && (resource.isCustom || isValid(next, resource))) return [];
+  const short = unqualifiedFinalizerErrors(metadata, resource);
   const { asUpdate, asNew } = metadataChecksOf(call);
-  const newFaults = checkMetadata(next, resource);
+  const newErrors = checkMetadata(next, resource);
   return [
     ...forAll,
     ...Array.from({ length: asUpdate }, () => [...changes, ...short]).flat(),
-    ...Array.from({ length: asNew }, () => newFaults).flat(),
+    ...Array.from({ length: asNew }, () => newErrors).flat(),
   ];
 }
 
-function isFine(object: JsonObject, resource: Resource): boolean {
+function isValid(object: JsonObject, resource: Resource): boolean {
   return checkMetadata(object, resource).length === 0;
 }
 
-function changeFaults(metadata: JsonObject, was: JsonObject): readonly Fault[] {
+function changeErrors(metadata: JsonObject, previous: JsonObject): readonly FieldError[] {
   return [
-    ...newFinalizerFaults(metadata, was),
-    ...IMMUTABLE.flatMap((field): readonly Fault[] => {
+    ...newFinalizerErrors(metadata, previous),
+    ...IMMUTABLE.flatMap((field): readonly FieldError[] => {
       const value: Json | undefined = metadata[field];
-      if (isJsonEqual(value, was[field])) return [];
+      if (isJsonEqual(value, previous[field])) return [];
       return [
         {
           kind: "immutable",
@@ -83,9 +83,9 @@ function changeFaults(metadata: JsonObject, was: JsonObject): readonly Fault[] {
 }
 
 /** A terminating object cannot get new finalizers. */
-function newFinalizerFaults(metadata: JsonObject, was: JsonObject): readonly Fault[] {
-  if (was["deletionTimestamp"] === undefined) return [];
-  const held = textsAt(was, "finalizers");
+function newFinalizerErrors(metadata: JsonObject, previous: JsonObject): readonly FieldError[] {
+  if (previous["deletionTimestamp"] === undefined) return [];
+  const held = textsAt(previous, "finalizers");
   const added = textsAt(metadata, "finalizers").filter((each) => !held.includes(each));
   if (added.length === 0) return [];
   const names = added.map((each) => quotedText(each)).join(", ");
@@ -106,7 +106,7 @@ interface MetadataChecks {
 }
 
 /** The kinds whose updates also run their create validation, and how often. */
-const AS_NEW: ReadonlyMap<string, number> = new Map([
+const CREATE_CHECK_COUNTS: ReadonlyMap<string, number> = new Map([
   ...[
     "ConfigMap",
     "Secret",
@@ -137,10 +137,10 @@ const AS_NEW: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** The kinds that do not validate metadata themselves. */
-const NOT_AT_ALL: ReadonlySet<string> = new Set(["Event", "PodDisruptionBudget.policy"]);
+const SKIPS_METADATA: ReadonlySet<string> = new Set(["Event", "PodDisruptionBudget.policy"]);
 
 /** The kinds that do not validate metadata in a status update. */
-const NOT_WITH_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
+const SKIPS_METADATA_ON_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
 
 /**
  * How often kube-apiserver 1.34 validates the metadata of a write, counted from the causes in its
@@ -149,9 +149,9 @@ const NOT_WITH_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
 function metadataChecksOf({ resource, subresource }: ObjectCall): MetadataChecks {
   const kind = groupKind(resource);
   const isStatus = subresource === "status";
-  const isUnchecked = NOT_AT_ALL.has(kind) || (isStatus && NOT_WITH_STATUS.has(kind));
+  const isUnchecked = SKIPS_METADATA.has(kind) || (isStatus && SKIPS_METADATA_ON_STATUS.has(kind));
   return {
     asUpdate: isUnchecked ? 0 : 1,
-    asNew: isStatus || resource.isCustom ? 0 : (AS_NEW.get(kind) ?? 0),
+    asNew: isStatus || resource.isCustom ? 0 : (CREATE_CHECK_COUNTS.get(kind) ?? 0),
   };
 }

@@ -6,7 +6,7 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { badRequest, StatusError } from "../../base/status-error.ts";
 import { strictErrors } from "../body/body-errors.ts";
-import { parseJsonBody, wrongShape } from "../body/parsed-body.ts";
+import { nonObjectType, parseJsonBody } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import { PatchDocument, PatchFailure } from "./patch-document.ts";
 
@@ -32,20 +32,20 @@ export function runJsonPatch(
     });
   }
   const patched = patchedBy(live, operations);
-  if (!isJsonObject(patched)) throw unfit();
-  return { object: patched, leftovers: leftoversOf(parsed, body) };
+  if (!isJsonObject(patched)) throw inapplicablePatchError();
+  return { object: patched, leftovers: strictFindingsOf(parsed, body) };
 }
 
 function patchedBy(live: JsonObject, operations: readonly PatchOperation[]): Json {
   try {
     return jsonPatch(live, operations);
   } catch (error) {
-    if (error instanceof PatchFailure) throw unfit();
+    if (error instanceof PatchFailure) throw inapplicablePatchError();
     throw error;
   }
 }
 
-function unfit(): StatusError {
+function inapplicablePatchError(): StatusError {
   return new StatusError(422, {
     reason: "Invalid",
     message: "the server rejected our request due to an error in our request",
@@ -56,13 +56,13 @@ function unfit(): StatusError {
 function operationsOf(value: Json): readonly PatchOperation[] {
   if (value === null) return [];
   if (!isJsonList(value)) {
-    throw mistyped(wrongShape(value) ?? "object", "Go value of type []handlers.jsonPatchOp");
+    throw mistyped(nonObjectType(value) ?? "object", "Go value of type []handlers.jsonPatchOp");
   }
   return value.map(operationOf);
 }
 
 /** Reports unknown and duplicate fields in the operations. */
-function leftoversOf(
+function strictFindingsOf(
   { value, duplicates }: { value: Json; duplicates: ReadonlyMap<string, number> },
   text: string,
 ): readonly string[] {
@@ -77,7 +77,7 @@ function leftoversOf(
 
 function operationOf(written: Json): PatchOperation {
   if (written !== null && !isJsonObject(written)) {
-    throw mistyped(wrongShape(written) ?? "object", "Go value of type handlers.jsonPatchOp");
+    throw mistyped(nonObjectType(written) ?? "object", "Go value of type handlers.jsonPatchOp");
   }
   return {
     op: fieldOf(written, "op") ?? "",
@@ -90,7 +90,7 @@ function operationOf(written: Json): PatchOperation {
 function fieldOf(written: JsonObject | null, field: string): string | undefined {
   const value = written?.[field] ?? undefined;
   if (value === undefined || typeof value === "string") return value;
-  const shape = wrongShape(value) ?? "object";
+  const shape = nonObjectType(value) ?? "object";
   throw mistyped(shape, `Go struct field jsonPatchOp.${field} of type string`);
 }
 

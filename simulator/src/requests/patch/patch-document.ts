@@ -6,7 +6,7 @@ export class PatchFailure extends Error {
 }
 
 /** A list or object that this patch has copied, and may therefore modify in place. */
-type Own =
+type MutableNode =
   | { readonly kind: "list"; readonly value: Json[] }
   | { readonly kind: "object"; readonly value: Record<string, Json> };
 
@@ -29,7 +29,7 @@ const BLOCK_ITEMS = 128;
  */
 export class PatchDocument {
   #root: Json;
-  readonly #own = new Map<Json, Own>();
+  readonly #mutable = new Map<Json, MutableNode>();
   #work = 0;
   #copiedValues = 0;
   #copiedSize = 0;
@@ -69,7 +69,7 @@ export class PatchDocument {
 
   /** Sets an object's key, or inserts into a list. */
   add(steps: readonly string[], value: Json): void {
-    const { parent, key } = this.#ownAt(steps);
+    const { parent, key } = this.#mutableParentAt(steps);
     if (parent.kind === "object") {
       setMember(parent.value, key, value);
       return;
@@ -82,12 +82,12 @@ export class PatchDocument {
 
   /** Replaces a value. A missing key of an object is added. */
   replace(steps: readonly string[], value: Json): void {
-    const { parent, key } = this.#ownAt(steps);
+    const { parent, key } = this.#mutableParentAt(steps);
     setChild(parent, key, value);
   }
 
   remove(steps: readonly string[]): void {
-    const { parent, key } = this.#ownAt(steps);
+    const { parent, key } = this.#mutableParentAt(steps);
     if (parent.kind === "list") {
       const { length } = parent.value;
       const index = indexOf(key, length);
@@ -109,7 +109,7 @@ export class PatchDocument {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
       this.#copiedValues += 1;
       if (this.#copiedValues > COPIED_VALUES_MAX) throw new PatchFailure();
-      this.#own.delete(next);
+      this.#mutable.delete(next);
       this.#copiedSize += sizeOf(next);
       if (this.#copiedSize > COPIED_SIZE_MAX) throw new PatchFailure();
       for (const child of childrenOf(next)) waiting.push(child);
@@ -138,24 +138,27 @@ export class PatchDocument {
   }
 
   /** The parent of the path's last segment, after making it and its ancestors mutable. */
-  #ownAt(steps: readonly string[]): { readonly parent: Own; readonly key: string } {
-    let parent = this.#made(this.#root);
+  #mutableParentAt(steps: readonly string[]): {
+    readonly parent: MutableNode;
+    readonly key: string;
+  } {
+    let parent = this.#toMutable(this.#root);
     this.#root = parent.value;
     for (const step of steps.slice(0, -1)) {
       const child = childOf(parent.value, step);
       if (child === undefined) throw new PatchFailure();
-      const own = this.#made(child);
+      const own = this.#toMutable(child);
       if (own.value !== child) setChild(parent, step, own.value);
       parent = own;
     }
     return { parent, key: steps.at(-1) ?? "" };
   }
 
-  #made(value: Json): Own {
-    const known = this.#own.get(value);
+  #toMutable(value: Json): MutableNode {
+    const known = this.#mutable.get(value);
     if (known !== undefined) return known;
     const own = copyOf(value);
-    this.#own.set(own.value, own);
+    this.#mutable.set(own.value, own);
     return own;
   }
 
@@ -165,7 +168,7 @@ export class PatchDocument {
   }
 }
 
-function copyOf(value: Json): Own {
+function copyOf(value: Json): MutableNode {
   if (isJsonList(value)) return { kind: "list", value: [...value] };
   if (!isJsonObject(value)) throw new PatchFailure();
   return { kind: "object", value: Object.fromEntries(Object.entries(value)) };
@@ -177,7 +180,7 @@ function childOf(parent: Json, key: string): Json | undefined {
   return Object.hasOwn(parent, key) ? parent[key] : undefined;
 }
 
-function setChild(parent: Own, key: string, value: Json): void {
+function setChild(parent: MutableNode, key: string, value: Json): void {
   if (parent.kind === "object") setMember(parent.value, key, value);
   else parent.value[indexOf(key, parent.value.length)] = value;
 }

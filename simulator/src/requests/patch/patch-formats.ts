@@ -8,12 +8,12 @@ import {
 import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
 import { invalid, invalidObject } from "../../base/fault.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
-import { typeMetaOf, type World } from "../../kinds/model/resource.ts";
+import { type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
 import { goText } from "../../schema/scalars/go-text.ts";
 import { strategicMerge } from "../../schema/strategic-merge/strategic-merge.ts";
-import { duplicateErrors, foreignType, missingKind, wrongKind } from "../body/body-errors.ts";
+import { duplicateErrors, missingKind, typeMismatchError, wrongKind } from "../body/body-errors.ts";
 import { type BodyType, decodeFields } from "../body/object-body.ts";
-import { objectOf, parseJsonBody, wrongShape } from "../body/parsed-body.ts";
+import { nonObjectType, objectOf, parseJsonBody } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import type { WriteOptions } from "../call/options.ts";
 import {
@@ -25,9 +25,9 @@ import {
 } from "../call/patch-types.ts";
 import { runJsonPatch } from "./json-patch.ts";
 
-interface Patching {
+interface PatchContext {
   readonly call: ObjectCall;
-  readonly world: World;
+  readonly context: ClusterContext;
   readonly type: BodyType;
   readonly validation: WriteOptions["fieldValidation"];
 }
@@ -36,12 +36,12 @@ interface Patching {
 interface Patched {
   readonly object: JsonObject;
   /** Builds the error for a result that does not match its type. */
-  readonly refuse: (why: string) => StatusError;
+  readonly refuse: (reason: string) => StatusError;
   /** Strict decoding errors of the patch itself, such as duplicate keys. */
   readonly leftovers: readonly string[];
 }
 
-type Patch = (live: JsonObject, patching: Pick<Patching, "call" | "type">) => Patched;
+type Patch = (live: JsonObject, patchContext: Pick<PatchContext, "call" | "type">) => Patched;
 
 const PATCHES: ReadonlyMap<string, Patch> = new Map<string, Patch>([
   [JSON_PATCH, runJson],
@@ -57,20 +57,24 @@ const PATCHES: ReadonlyMap<string, Patch> = new Map<string, Patch>([
  */
 export function runPatch(
   live: JsonObject,
-  patching: Patching,
+  patchContext: PatchContext,
 ): { next: JsonObject; warnings: readonly string[] } {
-  const { call, world, type, validation } = patching;
-  const { object: patched, leftovers, refuse } = patchOf(patching)(live, patching);
+  const { call, context, type, validation } = patchContext;
+  const {
+    object: patched,
+    leftovers: strictFindings,
+    refuse,
+  } = patchOf(patchContext)(live, patchContext);
   const object = type.isCustom ? patched : withType(patched, type);
   const wrongType = type.isCustom
     ? kindError(object, live)
-    : foreignType(object, { type, catalogue: world.catalogue });
+    : typeMismatchError(object, { type, catalogue: context.catalogue });
   const decoded = decodeFields(object, type.schema);
-  const why =
-    wrongType ?? (call.contentType === STRATEGIC_PATCH ? decoded.wrongInPatch : decoded.wrong);
-  if (why !== undefined) throw refuse(why);
+  const reason =
+    wrongType ?? (call.contentType === STRATEGIC_PATCH ? decoded.patchDecodeError : decoded.wrong);
+  if (reason !== undefined) throw refuse(reason);
   const unknown = decoded.unknownFields.map((field) => `unknown field "${field}"`);
-  const strict = [...leftovers, ...unknown];
+  const strict = [...strictFindings, ...unknown];
   if (validation === "Strict" && strict.length > 0) {
     throw refuse(`strict decoding error: ${strict.join(", ")}`);
   }
@@ -78,7 +82,7 @@ export function runPatch(
   return { next: decoded.object, warnings: validation === "Warn" ? strict : [] };
 }
 
-function patchOf({ call }: Patching): Patch {
+function patchOf({ call }: PatchContext): Patch {
   const { contentType, resource } = call;
   const patch = PATCHES.get(contentType);
   if (patch === undefined || !patchTypesOf(resource).includes(contentType)) {
@@ -87,31 +91,31 @@ function patchOf({ call }: Patching): Patch {
   return patch;
 }
 
-function runJson(live: JsonObject, { call }: Pick<Patching, "call">): Patched {
-  const { object: changed, leftovers } = runJsonPatch(live, call);
+function runJson(live: JsonObject, { call }: Pick<PatchContext, "call">): Patched {
+  const { object: changed, leftovers: strictFindings } = runJsonPatch(live, call);
   // The key order determines which error is reported first.
   const object = sortedWhereTouched(changed, live);
-  return { object, leftovers, refuse: (why) => badResult(object, why) };
+  return { object, leftovers: strictFindings, refuse: (reason) => badResult(object, reason) };
 }
 
-function runMergePatch(live: JsonObject, { call }: Pick<Patching, "call">): Patched {
+function runMergePatch(live: JsonObject, { call }: Pick<PatchContext, "call">): Patched {
   const parsed = parseJsonBody(call.body);
   if (!parsed.ok) throw badRequest(`error decoding patch: ${parsed.wrong}`);
-  const shape = wrongShape(parsed.value);
+  const shape = nonObjectType(parsed.value);
   if (shape !== undefined) throw badRequest(`error decoding patch: ${notMap(shape)}`);
   if (parsed.value === null) throw badRequest("Invalid JSON Patch");
   const object = sortedWhereTouched(objectOf(mergePatch(live, parsed.value)), live);
-  const leftovers = duplicateErrors(parsed.duplicates);
-  return { object, leftovers, refuse: (why) => badResult(object, why) };
+  const strictFindings = duplicateErrors(parsed.duplicates);
+  return { object, leftovers: strictFindings, refuse: (reason) => badResult(object, reason) };
 }
 
 function runStrategicPatch(
   live: JsonObject,
-  { call, type }: Pick<Patching, "call" | "type">,
+  { call, type }: Pick<PatchContext, "call" | "type">,
 ): Patched {
   const parsed = parseJsonBody(call.body);
   if (!parsed.ok) throw badRequest(parsed.wrong);
-  const shape = wrongShape(parsed.value);
+  const shape = nonObjectType(parsed.value);
   if (shape !== undefined) throw badRequest(notMap(shape));
   const patch = objectOf(parsed.value);
   // A patch cannot change apiVersion or kind.
@@ -120,7 +124,7 @@ function runStrategicPatch(
   return {
     object,
     leftovers: duplicateErrors(parsed.duplicates),
-    refuse: (why) => badPatch(goText(patch), why),
+    refuse: (reason) => badPatch(goText(patch), reason),
   };
 }
 
@@ -157,12 +161,12 @@ function withType(object: JsonObject, type: BodyType): JsonObject {
 }
 
 /** The 422 error that quotes the patched object. */
-function badResult(object: JsonObject, why: string): StatusError {
-  return badPatch(JSON.stringify(object), why);
+function badResult(object: JsonObject, reason: string): StatusError {
+  return badPatch(JSON.stringify(object), reason);
 }
 
-function badPatch(value: string, why: string): StatusError {
-  return invalidObject({ group: "", kind: "", name: "" }, [invalid("patch", value, why)]);
+function badPatch(value: string, reason: string): StatusError {
+  return invalidObject({ group: "", kind: "", name: "" }, [invalid("patch", value, reason)]);
 }
 
 /** The server's patch libraries write objects that they touched with sorted keys, and leave the others as they were. */

@@ -1,8 +1,8 @@
 import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
 import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
-import { type Fault, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
+import { type FieldError, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
 import { badRequest, StatusError } from "../../base/status-error.ts";
-import type { Resource, World } from "../../kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import {
   decodeContinueToken,
   encodeContinueToken,
@@ -15,21 +15,21 @@ import type { Listing } from "../../store/object-store.ts";
 import { matchesFields, parseFieldSelector } from "../../store/selectors/field-selector.ts";
 import { matchesLabels, parseLabelSelector } from "../../store/selectors/label-selector.ts";
 import { inVersion, requireLive } from "../call/identity.ts";
-import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
-import { wholeNumber } from "../call/options.ts";
-import { checkAge, versionFault } from "../call/resource-version.ts";
+import type { CallResult, ObjectCall } from "../call/object-call.ts";
+import { parseInteger } from "../call/options.ts";
+import { checkNotInFuture, versionError } from "../call/resource-version.ts";
 
 /**
  * Handles a `GET` of one object. @throws {StatusError} 404, or 504 for a future resourceVersion.
  */
-export function readObject(call: ObjectCall, world: World): ObjectAnswer {
-  checkAge(call.query.get("resourceVersion") ?? "", world);
-  return { code: 200, body: requireLive(call, world), warnings: [] };
+export function readObject(call: ObjectCall, context: ClusterContext): CallResult {
+  checkNotInFuture(call.query.get("resourceVersion") ?? "", context);
+  return { code: 200, body: requireLive(call, context), warnings: [] };
 }
 
 /** A list response, and its items with apiVersion and kind. */
 interface ObjectList {
-  readonly answer: ObjectAnswer;
+  readonly answer: CallResult;
   readonly items: readonly JsonObject[];
 }
 
@@ -38,14 +38,14 @@ interface ObjectList {
  *
  * @throws {StatusError} 400 for an invalid selector or token, 410 for an expired version.
  */
-export function listObjects(call: ObjectCall, world: World): ObjectList {
+export function listObjects(call: ObjectCall, context: ClusterContext): ObjectList {
   const { resource } = call;
   const within = resource.isNamespaced ? call.namespace : "";
-  const options = readListOptions(call, world);
+  const options = readListOptions(call, context);
   const isWanted = readSelection(call.query, resource);
-  const { revision, items } = listingOf(call, { world, options });
+  const { revision, items } = listingOf(call, { context, options });
   const wanted = items
-    .filter((item) => options.from === undefined || isFrom(options.from, placeIn(item, within)))
+    .filter((item) => options.from === undefined || isFrom(options.from, locationIn(item, within)))
     .filter(isWanted);
   const page = options.limit === 0 ? wanted : wanted.slice(0, options.limit);
   const last = page.at(-1);
@@ -57,7 +57,7 @@ export function listObjects(call: ObjectCall, world: World): ObjectList {
     left === 0 || last === undefined
       ? {}
       : {
-          continue: encodeContinueToken(positionAfter(revision, placeIn(last, within))),
+          continue: encodeContinueToken(positionAfter(revision, locationIn(last, within))),
           ...(hasSelector ? {} : { remainingItemCount: left }),
         };
   const shown = page.map((item) => inVersion(item, resource));
@@ -69,9 +69,9 @@ export function listObjects(call: ObjectCall, world: World): ObjectList {
 
 function listingOf(
   { resource, namespace }: ObjectCall,
-  { world, options }: { world: World; options: ListOptions },
+  { context, options }: { context: ClusterContext; options: ListOptions },
 ): Listing {
-  const { store } = world;
+  const { store } = context;
   const { group, plural, isNamespaced } = resource;
   const within = isNamespaced ? namespace : "";
   const revision = options.from?.revision ?? options.exactRevision;
@@ -83,7 +83,7 @@ function listingOf(
   throw options.from === undefined ? options.expired : expiredToken(options.from);
 }
 
-function placeIn(
+function locationIn(
   object: JsonObject,
   within: string,
 ): { within: string; namespace: string; name: string } {
@@ -144,17 +144,17 @@ const MATCHES = ["Exact", "NotOlderThan", ""];
  * @throws {StatusError} 400, 422, or 504 for a resourceVersion of the future.
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
  */
-function readListOptions({ query }: ObjectCall, world: World): ListOptions {
-  const limit = Math.max(0, wholeNumber(query.get("limit") ?? "0"));
-  wholeNumber(query.get("timeoutSeconds") ?? "0");
-  const faults = faultsOf(query);
-  if (faults.length > 0) {
-    throw invalidObject({ group: "meta.k8s.io", kind: "ListOptions", name: "" }, faults);
+function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOptions {
+  const limit = Math.max(0, parseInteger(query.get("limit") ?? "0"));
+  parseInteger(query.get("timeoutSeconds") ?? "0");
+  const errors = faultsOf(query);
+  if (errors.length > 0) {
+    throw invalidObject({ group: "meta.k8s.io", kind: "ListOptions", name: "" }, errors);
   }
   const version = query.get("resourceVersion") ?? "";
   const from = positionOf(query.get("continue") ?? "", version);
   checkVersion(version);
-  checkAge(version, world);
+  checkNotInFuture(version, context);
   return {
     // The real server serves version 0 from its watch cache, which ignores `limit`.
     limit: version === "0" ? 0 : limit,
@@ -175,10 +175,10 @@ function positionOf(token: string, version: string): ListPosition | undefined {
 }
 
 function checkVersion(version: string): void {
-  const wrong = versionFault(version);
-  if (wrong === undefined) return;
+  const error = versionError(version);
+  if (error === undefined) return;
   throw badRequest(
-    `invalid resource version: resourceVersion: Invalid value: "${version}": ${wrong}`,
+    `invalid resource version: resourceVersion: Invalid value: "${version}": ${error}`,
   );
 }
 
@@ -191,28 +191,28 @@ function isExact(query: URLSearchParams, limit: number): boolean {
   return match === "Exact" || (match === "" && limit > 0 && version !== "" && version !== "0");
 }
 
-function faultsOf(query: URLSearchParams): readonly Fault[] {
+function faultsOf(query: URLSearchParams): readonly FieldError[] {
   if (query.has("sendInitialEvents")) {
     const field = "sendInitialEvents";
     return [forbidden(field, "sendInitialEvents is forbidden for list")];
   }
   const match = query.get("resourceVersionMatch") ?? "";
-  return match === "" ? [] : faultsOfMatch(match, query);
+  return match === "" ? [] : errorsOfMatch(match, query);
 }
 
-function faultsOfMatch(match: string, query: URLSearchParams): readonly Fault[] {
+function errorsOfMatch(match: string, query: URLSearchParams): readonly FieldError[] {
   const field = "resourceVersionMatch";
   const version = query.get("resourceVersion") ?? "";
-  const isGoingOn = (query.get("continue") ?? "") !== "";
+  const isContinued = (query.get("continue") ?? "") !== "";
   const rules = [
     [version === "", "resourceVersionMatch is forbidden unless resourceVersion is provided"],
-    [isGoingOn, "resourceVersionMatch is forbidden when continue is provided"],
+    [isContinued, "resourceVersionMatch is forbidden when continue is provided"],
   ] as const;
-  const faults = rules.flatMap(([isSo, detail]): Fault[] =>
-    isSo ? [forbidden(field, detail)] : [],
+  const errors = rules.flatMap(([applies, detail]): FieldError[] =>
+    applies ? [forbidden(field, detail)] : [],
   );
-  if (!MATCHES.includes(match)) return [...faults, notSupported(field, match, MATCHES)];
-  if (match !== "Exact" || version !== "0") return faults;
+  if (!MATCHES.includes(match)) return [...errors, notSupported(field, match, MATCHES)];
+  if (match !== "Exact" || version !== "0") return errors;
   const detail = 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"';
-  return [...faults, forbidden(field, detail)];
+  return [...errors, forbidden(field, detail)];
 }

@@ -10,11 +10,11 @@ import { conditionsOf } from "../../base/conditions.ts";
 import { badRequest, conflict, internalError, StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { DISRUPTION_BUDGETS, PODS } from "../../kinds/model/collections.ts";
-import type { World } from "../../kinds/model/resource.ts";
+import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import { bodyTypeOf, readWrite } from "../body/object-body.ts";
-import { placeOf, requireLive } from "../call/identity.ts";
-import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
+import { locationOf, requireLive } from "../call/identity.ts";
+import type { CallResult, ObjectCall } from "../call/object-call.ts";
 import { readDeleteOptions, removeObject } from "../delete/deletion.ts";
 
 const BINDING = { group: "", version: "v1", kind: "Binding" };
@@ -32,24 +32,25 @@ const CREATED: JsonObject = {
  * Handles a `POST` to `binding`, which assigns the pod to a node. @throws {StatusError} 409 if it
  * already has one.
  */
-export function bindPod(call: ObjectCall, world: World): ObjectAnswer {
-  const { object: binding, warnings, options } = readWrite(call, bodyTypeOf(BINDING), world);
+export function bindPod(call: ObjectCall, context: ClusterContext): CallResult {
+  const { object: binding, warnings, options } = readWrite(call, bodyTypeOf(BINDING), context);
   if (textAt(binding, "metadata", "name") !== call.name) {
     throw badRequest("name in URL does not match name in Binding object");
   }
   const node = textAt(binding, "target", "name") ?? "";
   if (node === "") throw internalError("target.name: Required value");
-  const pod = requireLive(call, world);
-  checkFree(pod, call);
-  if (!options.isDryRun) world.store.put(placeOf(call), bound(pod, { node, now: world.now() }));
+  const pod = requireLive(call, context);
+  checkUnbound(pod, call);
+  if (!options.isDryRun)
+    context.store.put(locationOf(call), bound(pod, { node, now: context.now() }));
   return { code: 201, body: CREATED, warnings };
 }
 
-function checkFree(pod: JsonObject, { name }: ObjectCall): void {
+function checkUnbound(pod: JsonObject, { name }: ObjectCall): void {
   const resource = { group: "", plural: "pods/binding" };
   if (isTerminating(pod)) {
-    const why = `pod ${name} is being deleted, cannot be assigned to a host`;
-    throw conflict(resource, { name, why });
+    const reason = `pod ${name} is being deleted, cannot be assigned to a host`;
+    throw conflict(resource, { name, why: reason });
   }
   const node = textAt(pod, "spec", "nodeName") ?? "";
   if (node === "") return;
@@ -77,20 +78,20 @@ const EVICTION = { group: "policy", version: "v1", kind: "Eviction" };
  * Handles a `POST` to `eviction`, which deletes the pod unless a disruption budget forbids it.
  * @throws {StatusError}
  */
-export function evictPod(call: ObjectCall, world: World): ObjectAnswer {
-  const { object: eviction, warnings, options } = readWrite(call, bodyTypeOf(EVICTION), world);
+export function evictPod(call: ObjectCall, context: ClusterContext): CallResult {
+  const { object: eviction, warnings, options } = readWrite(call, bodyTypeOf(EVICTION), context);
   if (textAt(eviction, "metadata", "name") !== call.name) {
     throw badRequest("name in URL does not match name in Eviction object");
   }
-  const live = requireLive(call, world);
-  const asked = readDeleteOptions({
+  const live = requireLive(call, context);
+  const requested = readDeleteOptions({
     ...call,
     contentType: "application/json",
     body: JSON.stringify(valueAt(eviction, "deleteOptions") ?? {}),
   });
-  checkBudget(live, world);
-  const isDryRun = options.isDryRun || asked.isDryRun;
-  removeObject({ call, world, options: { ...asked, isDryRun }, live });
+  checkBudget(live, context);
+  const isDryRun = options.isDryRun || requested.isDryRun;
+  removeObject({ call, context, options: { ...requested, isDryRun }, live });
   return { code: 201, body: CREATED, warnings };
 }
 
@@ -101,34 +102,34 @@ export function evictPod(call: ObjectCall, world: World): ObjectAnswer {
  * @throws {StatusError} 429, or 500 if several budgets select the pod.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/
  */
-export function checkBudget(pod: JsonObject, world: World): void {
-  if (isSpare(pod)) return;
+export function checkBudget(pod: JsonObject, context: ClusterContext): void {
+  if (isExemptFromBudget(pod)) return;
   const { namespace } = idOf(pod);
-  const budgets = world.store
+  const budgets = context.store
     .list(DISRUPTION_BUDGETS, namespace)
-    .items.filter((each) => isGuarded(pod, each));
+    .items.filter((each) => isCoveredBy(pod, each));
   if (budgets.length > 1) {
     throw internalError(
       "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
     );
   }
-  for (const budget of budgets) checkOne(pod, budget, world);
+  for (const budget of budgets) checkOne(pod, budget, context);
 }
 
 /** Pending, finished and terminating pods can always be evicted. */
-function isSpare(pod: JsonObject): boolean {
+function isExemptFromBudget(pod: JsonObject): boolean {
   const phase = textAt(pod, "status", "phase") ?? "";
   return isTerminating(pod) || ["Succeeded", "Failed", "Pending"].includes(phase);
 }
 
-function checkOne(pod: JsonObject, budget: JsonObject, world: World): void {
+function checkOne(pod: JsonObject, budget: JsonObject, context: ClusterContext): void {
   const { name } = idOf(budget);
-  if (!isReady(pod) && takesUnready(budget)) return;
+  if (!isReady(pod) && allowsUnreadyEviction(budget)) return;
   if (countAt(budget, "observedGeneration") < (generationOf(budget) ?? 0)) {
     throw tooMany(`The disruption budget ${name} is still being processed by the server.`);
   }
   const wanted = countAt(budget, "desiredHealthy");
-  const healthy = Math.min(countAt(budget, "currentHealthy"), healthyNow(budget, world));
+  const healthy = Math.min(countAt(budget, "currentHealthy"), healthyNow(budget, context));
   if (countAt(budget, "disruptionsAllowed") > 0 && healthy > wanted) return;
   throw tooMany(
     `The disruption budget ${name} needs ${String(wanted)} healthy pods and has ${String(healthy)} currently`,
@@ -136,7 +137,7 @@ function checkOne(pod: JsonObject, budget: JsonObject, world: World): void {
 }
 
 /** An unready pod may be evicted with `AlwaysAllow`, or while enough others are healthy. */
-function takesUnready(budget: JsonObject): boolean {
+function allowsUnreadyEviction(budget: JsonObject): boolean {
   if (textAt(budget, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow") return true;
   const wanted = countAt(budget, "desiredHealthy");
   return wanted > 0 && countAt(budget, "currentHealthy") >= wanted;
@@ -146,12 +147,13 @@ function countAt(budget: JsonObject, field: string): number {
   return numberAt(budget, "status", field) ?? 0;
 }
 
-function healthyNow(budget: JsonObject, { store }: World): number {
+function healthyNow(budget: JsonObject, { store }: ClusterContext): number {
   const pods = store.list(PODS, idOf(budget).namespace).items;
-  return pods.filter((pod) => isGuarded(pod, budget) && isReady(pod) && !isTerminating(pod)).length;
+  return pods.filter((pod) => isCoveredBy(pod, budget) && isReady(pod) && !isTerminating(pod))
+    .length;
 }
 
-function isGuarded(pod: JsonObject, budget: JsonObject): boolean {
+function isCoveredBy(pod: JsonObject, budget: JsonObject): boolean {
   return isSelected(pod, objectAt(budget, "spec", "selector"));
 }
 

@@ -8,30 +8,32 @@ import {
 import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
 import { invalid, invalidObject } from "../../base/fault.ts";
 import { onlyFields, withMetadata } from "../../base/fields.ts";
-import { internalError, methodNotAllowed, serverFault } from "../../base/status-error.ts";
-import type { Resource, World } from "../../kinds/model/resource.ts";
+import { internalError, internalServerError, methodNotAllowed } from "../../base/status-error.ts";
+import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { withReplicas } from "../../ownership/scale-tracking.ts";
 import { trackApply, trackUpdate } from "../../ownership/tracking.ts";
 import { labelsText, selectorText } from "../../tables/cells/labels-text.ts";
 import { bodyTypeOf, decodeFields, readApplied, readWrite } from "../body/object-body.ts";
 import { checkUid, matchIdentity, requireLive } from "../call/identity.ts";
-import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
-import { readOptions, type Writing } from "../call/options.ts";
+import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
+import { readOptions, type WriteRequest } from "../call/options.ts";
 import { APPLY_PATCH } from "../call/patch-types.ts";
 import { runPatch } from "../patch/patch-formats.ts";
-import type { Written } from "../write/creation.ts";
+import type { WriteResult } from "../write/creation.ts";
 import { checkVersion, storeReplacement } from "../write/replacement.ts";
 import { writerOf } from "../write/write-rules.ts";
 
 /** Handles the `scale` subresource. @throws {StatusError} */
-export function answerScale(call: ObjectCall, world: World): ObjectAnswer {
+export function handleScale(call: ObjectCall, context: ClusterContext): CallResult {
   switch (call.verb) {
     case "get":
-      return readScale(call, world);
+      return readScale(call, context);
     case "update":
-      return updateScale(call, world);
+      return updateScale(call, context);
     case "patch":
-      return call.contentType === APPLY_PATCH ? applyScale(call, world) : patchScale(call, world);
+      return call.contentType === APPLY_PATCH
+        ? applyScale(call, context)
+        : patchScale(call, context);
     case "list":
     case "create":
     case "delete":
@@ -40,51 +42,51 @@ export function answerScale(call: ObjectCall, world: World): ObjectAnswer {
   }
 }
 
-function readScale(call: ObjectCall, world: World): ObjectAnswer {
-  const live = requireLive(call, world);
+function readScale(call: ObjectCall, context: ClusterContext): CallResult {
+  const live = requireLive(call, context);
   const path = call.resource.scale?.specReplicas ?? [];
   if (call.resource.isCustom && valueAt(live, ...path) === undefined) {
-    throw serverFault(`the spec replicas field ".${path.join(".")}" does not exist`);
+    throw internalServerError(`the spec replicas field ".${path.join(".")}" does not exist`);
   }
   return { code: 200, body: scaleOf(live, call.resource), warnings: [] };
 }
 
-function updateScale(call: ObjectCall, world: World): ObjectAnswer {
-  const { object, warnings, options } = readWrite(call, bodyTypeOf(SCALE), world);
+function updateScale(call: ObjectCall, context: ClusterContext): CallResult {
+  const { object, warnings, options } = readWrite(call, bodyTypeOf(SCALE), context);
   const scale = matchIdentity(object, call);
-  const live = requireLive(call, world);
+  const live = requireLive(call, context);
   checkUid(call, { uid: textAt(scale, "metadata", "uid") ?? "", live });
-  return carryWarnings(warnings, () =>
-    answerWith(writeScale(scale, { call, world, options, live }), call),
+  return withWarnings(warnings, () =>
+    scaleResult(writeScale(scale, { call, context, options, live }), call),
   );
 }
 
-function patchScale(call: ObjectCall, world: World): ObjectAnswer {
+function patchScale(call: ObjectCall, context: ClusterContext): CallResult {
   const options = readOptions(call, "PatchOptions");
-  const live = requireLive(call, world);
+  const live = requireLive(call, context);
   const { next, warnings } = runPatch(scaleOf(live, call.resource), {
     call,
-    world,
+    context,
     type: bodyTypeOf(SCALE),
     validation: options.fieldValidation,
   });
   const scale = matchIdentity(next, call);
-  return carryWarnings(warnings, () =>
-    answerWith(writeScale(scale, { call, world, options, live }), call),
+  return withWarnings(warnings, () =>
+    scaleResult(writeScale(scale, { call, context, options, live }), call),
   );
 }
 
-function applyScale(call: ObjectCall, world: World): ObjectAnswer {
+function applyScale(call: ObjectCall, context: ClusterContext): CallResult {
   const options = readOptions(call, "PatchOptions");
   const { config, warnings } = readApplied(call, {
     apiVersion: apiVersionOf(SCALE),
     kind: SCALE.kind,
     validation: options.fieldValidation,
   });
-  const live = requireLive(call, world);
+  const live = requireLive(call, context);
   checkApplied(config, call);
-  return carryWarnings(warnings, () =>
-    answerWith(applyToScale(config, { call, world, options, live }), call),
+  return withWarnings(warnings, () =>
+    scaleResult(applyToScale(config, { call, context, options, live }), call),
   );
 }
 
@@ -92,13 +94,13 @@ function checkApplied(config: JsonObject, { name }: ObjectCall): void {
   const { unknownFields } = decodeFields(config, bodyTypeOf(SCALE).schema);
   if (unknownFields.length === 0) return;
   const namespace = textAt(config, "metadata", "namespace") ?? "";
-  const faults = unknownFields.map((field) => `.${field}: field not declared in schema`);
+  const errors = unknownFields.map((field) => `.${field}: field not declared in schema`);
   throw internalError(
-    `failed to create typed patch object (${namespace}/${name}; autoscaling/v1, Kind=Scale): ${faults.join("\n")}`,
+    `failed to create typed patch object (${namespace}/${name}; autoscaling/v1, Kind=Scale): ${errors.join("\n")}`,
   );
 }
 
-function answerWith({ object, warnings }: Written, { resource }: ObjectCall): ObjectAnswer {
+function scaleResult({ object, warnings }: WriteResult, { resource }: ObjectCall): CallResult {
   return { code: 200, body: scaleOf(object, resource), warnings };
 }
 
@@ -127,7 +129,7 @@ function selectorOf(object: JsonObject, { scale, kind }: Resource): string {
   return kind === "ReplicationController" ? labelsText(selector, "") : selectorText(selector, "");
 }
 
-interface Scaling extends Writing {
+interface ScaleRequest extends WriteRequest {
   /** The object that is scaled. */
   readonly live: JsonObject;
 }
@@ -135,30 +137,30 @@ interface Scaling extends Writing {
 const SCALE = { group: "autoscaling", version: "v1", kind: "Scale" };
 
 /** Sets an object's replicas from an updated or patched `Scale`, and returns the object. */
-function writeScale(scale: JsonObject, scaling: Scaling): Written {
-  const { call, live } = scaling;
+function writeScale(scale: JsonObject, scaleRequest: ScaleRequest): WriteResult {
+  const { call, live } = scaleRequest;
   const { resource } = call;
   const replicas = numberAt(scale, "spec", "replicas") ?? 0;
   checkReplicas(replicas, call);
   const based = basedOn(live, textAt(scale, "metadata", "resourceVersion") ?? "");
-  checkVersion({ ...scaling, next: based });
+  checkVersion({ ...scaleRequest, next: based });
   const next = trackUpdate({
-    ...writerOf(scaling),
+    ...writerOf(scaleRequest),
     live,
     next: withReplicas(live, resource, replicas),
   });
-  return storeReplacement({ ...scaling, next });
+  return storeReplacement({ ...scaleRequest, next });
 }
 
 /** Turns an applied `Scale` into an apply of only the replicas field. */
-function applyToScale(config: JsonObject, scaling: Scaling): Written {
-  const { call, live } = scaling;
+function applyToScale(config: JsonObject, scaleRequest: ScaleRequest): WriteResult {
+  const { call, live } = scaleRequest;
   const { resource } = call;
   const replicas = numberAt(config, "spec", "replicas");
   checkReplicas(replicas ?? 0, call);
   matchIdentity(config, call);
   checkVersion({
-    ...scaling,
+    ...scaleRequest,
     next: basedOn(live, textAt(config, "metadata", "resourceVersion") ?? ""),
   });
   const bare = {
@@ -167,8 +169,8 @@ function applyToScale(config: JsonObject, scaling: Scaling): Written {
     metadata: config["metadata"] ?? {},
   };
   const applied = replicas === undefined ? bare : withReplicas(bare, resource, replicas);
-  const next = trackApply({ ...writerOf(scaling), live, config: applied });
-  return storeReplacement({ ...scaling, next });
+  const next = trackApply({ ...writerOf(scaleRequest), live, config: applied });
+  return storeReplacement({ ...scaleRequest, next });
 }
 
 /** @throws {StatusError} 422 for a negative number. */

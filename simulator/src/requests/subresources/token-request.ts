@@ -7,10 +7,10 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { invalid, invalidObject } from "../../base/fault.ts";
 import { timeText } from "../../base/time-text.ts";
-import type { World } from "../../kinds/model/resource.ts";
+import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { bodyTypeOf, readWrite } from "../body/object-body.ts";
 import { requireLive } from "../call/identity.ts";
-import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
+import type { CallResult, ObjectCall } from "../call/object-call.ts";
 
 const TOKEN_REQUEST = { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest" };
 const AUDIENCE = "https://kubernetes.default.svc";
@@ -22,9 +22,9 @@ const SECONDS = 3_600;
  * Handles a `POST` to a service account's `token`. The token is a dummy that authenticates nothing.
  * @throws {StatusError}
  */
-export function requestToken(call: ObjectCall, world: World): ObjectAnswer {
-  const { object, warnings } = readWrite(call, bodyTypeOf(TOKEN_REQUEST), world);
-  const account = requireLive(call, world);
+export function requestToken(call: ObjectCall, context: ClusterContext): CallResult {
+  const { object, warnings } = readWrite(call, bodyTypeOf(TOKEN_REQUEST), context);
+  const account = requireLive(call, context);
   const seconds = numberAt(object, "spec", "expirationSeconds") ?? SECONDS;
   checkSeconds(seconds);
   const audiences = listAt(object, "spec", "audiences");
@@ -34,7 +34,7 @@ export function requestToken(call: ObjectCall, world: World): ObjectAnswer {
       name: call.name,
       namespace: call.namespace,
       uid: textAt(account, "metadata", "uid") ?? "",
-      creationTimestamp: timeText(world.now()),
+      creationTimestamp: timeText(context.now()),
     },
     spec: {
       ...objectAt(object, "spec"),
@@ -43,8 +43,8 @@ export function requestToken(call: ObjectCall, world: World): ObjectAnswer {
       boundObjectRef: objectAt(object, "spec", "boundObjectRef") ?? null,
     },
     status: {
-      token: `embedded-${world.randomText(32)}`,
-      expirationTimestamp: timeText(world.now() + seconds * 1_000),
+      token: `embedded-${context.randomText(32)}`,
+      expirationTimestamp: timeText(context.now() + seconds * 1_000),
     },
   };
   return { code: 201, body, warnings };

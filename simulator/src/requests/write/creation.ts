@@ -5,39 +5,39 @@ import { withMetadata } from "../../base/fields.ts";
 import { alreadyExists, forbidden, internalError, notFound } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { NAMESPACES } from "../../kinds/model/collections.ts";
-import type { Resource, World } from "../../kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
 import { readWrite } from "../body/object-body.ts";
-import { matchNamespace, placeOf } from "../call/identity.ts";
-import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
-import type { Writing } from "../call/options.ts";
+import { locationOf, matchNamespace } from "../call/identity.ts";
+import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
+import type { WriteRequest } from "../call/options.ts";
 import { checkMetadata } from "../metadata/metadata-checks.ts";
 import { dedupeOwners, trackWithinLimits, writerOf, writeWarnings } from "./write-rules.ts";
 
 /** Handles a `POST` to a collection. @throws {StatusError} */
-export function createObject(call: ObjectCall, world: World): ObjectAnswer {
+export function createObject(call: ObjectCall, context: ClusterContext): CallResult {
   const { resource } = call;
-  const { object, warnings, options } = readWrite(call, resource, world);
-  return carryWarnings(warnings, () => createRead(object, { call, world, options }));
+  const { object, warnings, options } = readWrite(call, resource, context);
+  return withWarnings(warnings, () => createDecoded(object, { call, context, options }));
 }
 
-function createRead(object: JsonObject, writing: Writing): ObjectAnswer {
-  const { call, world } = writing;
+function createDecoded(object: JsonObject, write: WriteRequest): CallResult {
+  const { call, context } = write;
   const { resource } = call;
   const matched = matchNamespace(object, call);
   const next = resource.strategy.setDefaults(asNew(matched));
   const tracked = trackWithinLimits(next, () =>
-    trackUpdate({ ...writerOf(writing), live: undefined, next }),
+    trackUpdate({ ...writerOf(write), live: undefined, next }),
   );
   if (resource.answer !== undefined) {
-    return { code: 201, body: resource.answer(tracked, world), warnings: [] };
+    return { code: 201, body: resource.answer(tracked, context), warnings: [] };
   }
-  const created = insertObject(tracked, writing);
+  const created = insertObject(tracked, write);
   return { code: 201, body: created.object, warnings: created.warnings };
 }
 
 /** An object that was stored or, in a dry run, would have been. */
-export interface Written {
+export interface WriteResult {
   readonly object: JsonObject;
   readonly warnings: readonly string[];
 }
@@ -55,41 +55,48 @@ const NAMES_MAX = 8;
  * @param tracked Already has defaults and managedFields.
  * @throws {StatusError} 404 if its namespace is missing, 422 if it is invalid, 409 if it exists.
  */
-export function insertObject(tracked: JsonObject, { call, world, options }: Writing): Written {
+export function insertObject(
+  tracked: JsonObject,
+  { call, context, options }: WriteRequest,
+): WriteResult {
   const { resource } = call;
   const { strategy } = resource;
-  checkNamespace(call, { name: textAt(tracked, "metadata", "name") ?? "", world });
+  checkNamespace(call, { name: textAt(tracked, "metadata", "name") ?? "", context });
   const { object, warnings: ownerWarnings } = dedupeOwners(tracked);
-  const named = withSystemFields(object, call, world);
-  const prepared = withGeneration(strategy.prepareCreate(named, world), resource);
+  const named = withSystemFields(object, call, context);
+  const prepared = withGeneration(strategy.prepareCreate(named, context), resource);
   const next = strategy.setDefaults(prepared);
   const name = textAt(next, "metadata", "name") ?? "";
-  const faults = [
+  const errors = [
     ...checkMetadata(next, resource),
     ...(strategy.validateCreate?.(next) ?? []),
-    ...strategy.validate(next, world),
+    ...strategy.validate(next, context),
   ];
-  if (faults.length > 0) {
-    throw invalidObject({ group: resource.group, kind: resource.kind, name }, faults);
+  if (errors.length > 0) {
+    throw invalidObject({ group: resource.group, kind: resource.kind, name }, errors);
   }
   const warnings = [...ownerWarnings, ...writeWarnings(next, undefined, call)];
-  const place = { ...placeOf(call), name };
-  const other = world.store.get(place);
+  const location = { ...locationOf(call), name };
+  const other = context.store.get(location);
   if (other !== undefined) throw alreadyExists(resource, other).withWarnings(warnings);
   if (options.isDryRun) return { object: next, warnings };
   if ((textAt(next, "metadata", "resourceVersion") ?? "") !== "") {
     throw internalError("resourceVersion should not be set on objects to be created");
   }
-  return { object: world.store.put(place, next), warnings };
+  return { object: context.store.put(location, next), warnings };
 }
 
 /** Sets the generated name, uid and creation time. */
-function withSystemFields(object: JsonObject, call: ObjectCall, world: World): JsonObject {
+function withSystemFields(
+  object: JsonObject,
+  call: ObjectCall,
+  context: ClusterContext,
+): JsonObject {
   const metadata = objectAt(object, "metadata") ?? {};
   return withMetadata(object, {
-    ...generatedName(metadata, call, world),
-    uid: world.newUid(),
-    creationTimestamp: timeText(world.now()),
+    ...generatedName(metadata, call, context),
+    uid: context.newUid(),
+    creationTimestamp: timeText(context.now()),
   });
 }
 
@@ -110,14 +117,18 @@ export function withoutVersion(object: JsonObject): JsonObject {
   return { ...object, metadata };
 }
 
-function generatedName(metadata: JsonObject, call: ObjectCall, world: World): JsonObject {
+function generatedName(
+  metadata: JsonObject,
+  call: ObjectCall,
+  context: ClusterContext,
+): JsonObject {
   const prefix = textAt(metadata, "generateName") ?? "";
   if (prefix === "" || (textAt(metadata, "name") ?? "") !== "") return {};
-  const place = placeOf(call);
+  const location = locationOf(call);
   let name = "";
   for (let attempt = 0; attempt < NAMES_MAX; attempt += 1) {
-    name = prefix.slice(0, PREFIX_MAX) + world.randomText(SUFFIX_LENGTH);
-    if (world.store.get({ ...place, name }) === undefined) break;
+    name = prefix.slice(0, PREFIX_MAX) + context.randomText(SUFFIX_LENGTH);
+    if (context.store.get({ ...location, name }) === undefined) break;
   }
   return { name };
 }
@@ -130,10 +141,10 @@ function withGeneration(object: JsonObject, { strategy }: Resource): JsonObject 
 /** @throws {StatusError} 404 if the namespace is missing, 403 if it is terminating. */
 function checkNamespace(
   { resource, namespace }: ObjectCall,
-  { name, world }: { name: string; world: World },
+  { name, context }: { name: string; context: ClusterContext },
 ): void {
   if (!resource.isNamespaced) return;
-  const found = world.store.get({ ...NAMESPACES, namespace: "", name: namespace });
+  const found = context.store.get({ ...NAMESPACES, namespace: "", name: namespace });
   if (found === undefined) throw notFound(NAMESPACES, namespace);
   if (!isTerminating(found)) return;
   throw forbidden(resource, {

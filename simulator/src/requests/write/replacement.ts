@@ -10,18 +10,18 @@ import {
   valueAt,
 } from "../../../../src/core/object/json.ts";
 import { isTerminating } from "../../../../src/core/object/live-object.ts";
-import { type Fault, invalid, invalidObject } from "../../base/fault.ts";
+import { type FieldError, invalid, invalidObject } from "../../base/fault.ts";
 import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
 import { groupKind, internalError, outdated } from "../../base/status-error.ts";
 import type { Resource, Strategy } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
-import { placeOf } from "../call/identity.ts";
+import { locationOf } from "../call/identity.ts";
 import type { ObjectCall } from "../call/object-call.ts";
-import type { Writing } from "../call/options.ts";
-import { versionFault } from "../call/resource-version.ts";
-import { mayGo } from "../delete/deletion-rules.ts";
+import type { WriteRequest } from "../call/options.ts";
+import { versionError } from "../call/resource-version.ts";
+import { canBeRemoved } from "../delete/deletion-rules.ts";
 import { checkMetadataUpdate } from "../metadata/metadata-update-checks.ts";
-import type { Written } from "./creation.ts";
+import type { WriteResult } from "./creation.ts";
 import {
   dedupeOwners,
   isUnconditional,
@@ -31,7 +31,7 @@ import {
 } from "./write-rules.ts";
 
 /** An update of the live object. */
-interface Replacement extends Writing {
+interface Replacement extends WriteRequest {
   readonly live: JsonObject;
   readonly next: JsonObject;
   /**
@@ -45,7 +45,7 @@ interface Replacement extends Writing {
  *
  * @throws {StatusError} 409 for a stale resourceVersion, 422 if `next` is invalid.
  */
-export function replaceObject(replacement: Replacement): Written {
+export function replaceObject(replacement: Replacement): WriteResult {
   const { call, live } = replacement;
   const { resource } = call;
   checkVersion(replacement);
@@ -63,8 +63,8 @@ export function replaceObject(replacement: Replacement): Written {
  * Like `replaceObject`, for an object whose managedFields are already computed. Returns the stored
  * object, or in a dry run what would be stored.
  */
-export function storeReplacement(replacement: Replacement): Written {
-  const { call, world, options, live } = replacement;
+export function storeReplacement(replacement: Replacement): WriteResult {
+  const { call, context, options, live } = replacement;
   const { resource } = call;
   const { strategy } = resource;
   const isCustomStatus = resource.isCustom && call.subresource === "status";
@@ -72,36 +72,39 @@ export function storeReplacement(replacement: Replacement): Written {
   const reset = isCustomStatus ? resetStatusMetadata(own, live) : own;
   const prepare = replacement.prepare ?? strategy.prepareUpdate;
   const whole = withSystemFields(reset, live);
-  const prepared = prepare(whole, live, world);
+  const prepared = prepare(whole, live, context);
   const settled = prepared === whole ? whole : strategy.setDefaults(prepared);
   const next = nextGeneration(settled, { live, call });
-  const faults = updateFaults(next, replacement);
-  if (faults.length > 0) throw invalidObject({ ...resource, name: call.name }, faults);
+  const errors = updateErrors(next, replacement);
+  if (errors.length > 0) throw invalidObject({ ...resource, name: call.name }, errors);
   const warnings = writeWarnings(next, live, call);
-  if (isSameButTimes(next, live)) return { object: live, warnings };
+  if (isEqualIgnoringTimes(next, live)) return { object: live, warnings };
   if (options.isDryRun) return { object: next, warnings };
-  if (isTerminating(next) && mayGo(next)) {
-    world.store.remove(placeOf(call));
+  if (isTerminating(next) && canBeRemoved(next)) {
+    context.store.remove(locationOf(call));
     return { object: next, warnings };
   }
-  return { object: world.store.put(placeOf(call), next), warnings };
+  return { object: context.store.put(locationOf(call), next), warnings };
 }
 
-function updateFaults(next: JsonObject, { call, world, live }: Replacement): readonly Fault[] {
+function updateErrors(
+  next: JsonObject,
+  { call, context, live }: Replacement,
+): readonly FieldError[] {
   const { resource, subresource } = call;
   const { strategy } = resource;
-  const faults = strategy.validate(next, world);
+  const errors = strategy.validate(next, context);
   const isCustomStatus = resource.isCustom && subresource === "status";
   return [
     ...checkMetadataUpdate(next, live, call),
-    ...(isCustomStatus ? faults.map(asOfStatus) : faults),
+    ...(isCustomStatus ? errors.map(asOfStatus) : errors),
     ...strategy.validateUpdate(next, live),
   ];
 }
 
 /** A custom object's status is validated on its own, so the messages use paths relative to it. */
-function asOfStatus(fault: Fault): Fault {
-  return { ...fault, detail: fault.detail.replace(/^status\.?(?=\S* in body )/, "") };
+function asOfStatus(error: FieldError): FieldError {
+  return { ...error, detail: error.detail.replace(/^status\.?(?=\S* in body )/, "") };
 }
 
 /**
@@ -118,8 +121,8 @@ function withManagers(filled: JsonObject, { metadata }: JsonObject): JsonObject 
 export function checkVersion({ call, live, next }: Replacement): void {
   const { resource, name } = call;
   const based = textAt(next, "metadata", "resourceVersion") ?? "";
-  const wrong = versionFault(based);
-  if (wrong !== undefined) throw internalError(wrong);
+  const error = versionError(based);
+  if (error !== undefined) throw internalError(error);
   if (based === "" || based === "0") {
     if (isUnconditional(resource)) return;
     throw invalidObject({ group: resource.group, kind: resource.plural, name }, [
@@ -133,14 +136,14 @@ export function checkVersion({ call, live, next }: Replacement): void {
  * Keeps the metadata that the server manages. Validation later rejects changes to immutable fields.
  */
 function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
-  const was = objectAt(live, "metadata") ?? {};
+  const previous = objectAt(live, "metadata") ?? {};
   const metadata = objectAt(next, "metadata") ?? {};
   const kept = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
-    (field) => Object.hasOwn(was, field) && isAbsent(metadata[field]),
+    (field) => Object.hasOwn(previous, field) && isAbsent(metadata[field]),
   );
   const forced = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
   const { generation: _generation, ...rest } = metadata;
-  const own = onlyFields(was, [...kept, ...forced]);
+  const own = onlyFields(previous, [...kept, ...forced]);
   return { ...next, metadata: { ...rest, ...own } };
 }
 
@@ -172,10 +175,10 @@ function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): Json
 }
 
 function statusMetadata(next: JsonObject, live: JsonObject, { resource }: ObjectCall): JsonObject {
-  const was = objectAt(live, "metadata") ?? {};
+  const previous = objectAt(live, "metadata") ?? {};
   const kept = resource.isCustom ? [] : (KEPT_BY_STATUS.get(groupKind(resource)) ?? []);
   return kept.reduce<JsonObject>(
-    (metadata, field) => withField(metadata, field, was[field]),
+    (metadata, field) => withField(metadata, field, previous[field]),
     objectAt(next, "metadata") ?? {},
   );
 }
@@ -185,9 +188,9 @@ function statusMetadata(next: JsonObject, live: JsonObject, { resource }: Object
  * stored.
  */
 function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
-  const was = objectAt(live, "metadata") ?? {};
+  const previous = objectAt(live, "metadata") ?? {};
   const metadata = ALL_METADATA.reduce<JsonObject>(
-    (done, field) => withField(done, field, was[field]),
+    (done, field) => withField(done, field, previous[field]),
     objectAt(next, "metadata") ?? {},
   );
   return { ...next, metadata };
@@ -205,22 +208,23 @@ function nextGeneration(
   next: JsonObject,
   { live, call }: { live: JsonObject; call: ObjectCall },
 ): JsonObject {
-  if (call.subresource === "status" || !isNewState(next, live, call.resource)) return next;
+  if (call.subresource === "status" || !isDesiredStateChanged(next, live, call.resource))
+    return next;
   const generation = (numberAt(live, "metadata", "generation") ?? 0) + 1;
   return withMetadata(next, { generation });
 }
 
-function isNewState(next: JsonObject, live: JsonObject, resource: Resource): boolean {
+function isDesiredStateChanged(next: JsonObject, live: JsonObject, resource: Resource): boolean {
   const { generation } = resource.strategy;
   if (generation === "none") return false;
   const hasStatus = resource.subresources.some(({ name }) => name === "status");
-  if (!isJsonEqual(wantedState(next, hasStatus), wantedState(live, hasStatus))) return true;
+  if (!isJsonEqual(desiredState(next, hasStatus), desiredState(live, hasStatus))) return true;
   return (
     generation === "spec-and-annotations" && !isJsonEqual(annotationsOf(next), annotationsOf(live))
   );
 }
 
-function wantedState(object: JsonObject, hasStatus: boolean): JsonObject {
+function desiredState(object: JsonObject, hasStatus: boolean): JsonObject {
   const { apiVersion: _version, kind: _kind, metadata: _metadata, ...state } = object;
   return hasStatus ? withoutStatus(state) : state;
 }
@@ -230,7 +234,7 @@ function annotationsOf(object: JsonObject): JsonObject {
 }
 
 /** A change of only the timestamps in managedFields is not stored. */
-function isSameButTimes(a: JsonObject, b: JsonObject): boolean {
+function isEqualIgnoringTimes(a: JsonObject, b: JsonObject): boolean {
   const { metadata: aMetadata, ...aRest } = a;
   const { metadata: bMetadata, ...bRest } = b;
   if (!isJsonEqual(aRest, bRest)) return false;

@@ -9,12 +9,12 @@ import {
 import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
-import { withinTime } from "../../kinds/model/time-limit.ts";
+import { withTimeLimit } from "../../kinds/model/time-limit.ts";
 import type { Writer } from "../../ownership/tracked-resource.ts";
 import { checkSize } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
-import type { Writing } from "../call/options.ts";
-import type { Written } from "./creation.ts";
+import type { WriteRequest } from "../call/options.ts";
+import type { WriteResult } from "./creation.ts";
 
 /** The kinds that a `PUT` creates if the object does not exist. */
 const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
@@ -32,7 +32,7 @@ const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
 ]);
 
 /** The built-in kinds whose updates require a resourceVersion, as all custom resources do. */
-const GUARDED: ReadonlySet<string> = new Set([
+const REQUIRES_RESOURCE_VERSION: ReadonlySet<string> = new Set([
   "APIService.apiregistration.k8s.io",
   "CustomResourceDefinition.apiextensions.k8s.io",
   "Lease.coordination.k8s.io",
@@ -47,11 +47,11 @@ export function isCreatedByUpdate(resource: Resource): boolean {
 
 /** Whether an update may omit the resourceVersion. */
 export function isUnconditional(resource: Resource): boolean {
-  return !resource.isCustom && !GUARDED.has(groupKind(resource));
+  return !resource.isCustom && !REQUIRES_RESOURCE_VERSION.has(groupKind(resource));
 }
 
 /** Drops owner references that are written twice, with the warning that the server gives. */
-export function dedupeOwners(object: JsonObject): Written {
+export function dedupeOwners(object: JsonObject): WriteResult {
   const owners = listAt(object, "metadata", "ownerReferences").filter(isJsonObject);
   if (owners.length < 2) return { object, warnings: [] };
   const seen = new Set<string>();
@@ -112,12 +112,16 @@ function finalizerWarnings(
  */
 export function trackWithinLimits(object: JsonObject, track: () => JsonObject): JsonObject {
   checkSize(object);
-  return withinTime(track);
+  return withTimeLimit(track);
 }
 
 /** Who writes, when and through which endpoint, as `managedFields` records it. */
-export function writerOf({ call, world, options }: Writing): Writer & { readonly force: boolean } {
+export function writerOf({
+  call,
+  context,
+  options,
+}: WriteRequest): Writer & { readonly force: boolean } {
   const { resource, subresource } = call;
   const { manager, force } = options;
-  return { manager, force, subresource, resource, now: world.now() };
+  return { manager, force, subresource, resource, now: context.now() };
 }

@@ -3,7 +3,7 @@ import { goScalarOf } from "../kubernetes-types.ts";
 import type { Schema } from "../schema.ts";
 
 /** The decoder's position in an object. */
-export interface Place {
+export interface DecodePosition {
   /** Go's name of the innermost struct. */
   readonly struct: string;
   /** The path in Go's error messages: field names only, without indices or map keys. */
@@ -12,32 +12,32 @@ export interface Place {
   readonly path: string;
 }
 
-export interface Fault {
+export interface DecodeError {
   readonly message: string;
   /**
    * The message after a strategic merge patch, whose result the real server decodes with other
    * code.
    */
-  readonly inPatch: string;
+  readonly patchMessage: string;
   /** Whether it aborts decoding, and so takes precedence over earlier errors. */
   readonly isFinal: boolean;
 }
 
 /** A type mismatch, in the words of Go's JSON decoder. */
-export function typeFault(value: Json, schema: Schema, place: Place): Fault {
+export function typeError(value: Json, schema: Schema, position: DecodePosition): DecodeError {
   const goType = schema.go?.type ?? schema.type;
   const isFraction = typeof value === "number" && schema.type === "integer";
   const found = isFraction ? `number ${value}` : kindOf(value);
   return {
-    message: cannotUnmarshal(found, goType, place),
-    inPatch: cannotConvert(value, schema, goType),
+    message: cannotUnmarshal(found, goType, position),
+    patchMessage: cannotConvert(value, schema, goType),
     isFinal: false,
   };
 }
 
 /** An error from a Go type with its own `UnmarshalJSON`, which aborts decoding. */
-export function finalFault(message: string, inPatch = message): Fault {
-  return { message, inPatch, isFinal: true };
+export function fatalError(message: string, inPatch = message): DecodeError {
+  return { message, patchMessage: inPatch, isFinal: true };
 }
 
 function cannotConvert(value: Json, schema: Schema, goType: string): string {
@@ -65,8 +65,9 @@ function reflectKindOf(value: Json): string {
 }
 
 /** `found` is such as `string` or `number 1.5`. */
-export function cannotUnmarshal(found: string, goType: string, place: Place): string {
-  const where = place.goPath === "" ? "value" : `struct field ${place.struct}.${place.goPath}`;
+export function cannotUnmarshal(found: string, goType: string, position: DecodePosition): string {
+  const where =
+    position.goPath === "" ? "value" : `struct field ${position.struct}.${position.goPath}`;
   return `json: cannot unmarshal ${found} into Go ${where} of type ${goType}`;
 }
 

@@ -5,7 +5,7 @@ import {
   type JsonObject,
 } from "../../../../src/core/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
-import { isNothing } from "../default-values.ts";
+import { isPrunableNull } from "../default-values.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { cannotUnmarshal, kindOf } from "./decoding-fault.ts";
 import { decodeTyped } from "./typed-decoder.ts";
@@ -21,7 +21,7 @@ export interface DecodedObject {
   /** The first type error, in the real server's words. If it is set, `object` is unusable. */
   readonly wrong: string | undefined;
   /** The same error as reported after a strategic merge patch. Only for built-in kinds. */
-  readonly wrongInPatch: string | undefined;
+  readonly patchDecodeError: string | undefined;
 }
 
 /** Decodes an object as the real server does, before defaulting. Idempotent. */
@@ -56,7 +56,7 @@ export function decodeCustom(object: JsonObject, schema: Schema): DecodedObject 
     object: decoded,
     unknownFields: [...metadata, ...pruned.toSorted(), ...embedded],
     wrong: findings.wrong[0],
-    wrongInPatch: undefined,
+    patchDecodeError: undefined,
   };
 }
 
@@ -74,13 +74,13 @@ function pruneObject(object: JsonObject, walk: Walk): JsonObject {
 
 /** @returns `undefined` for a pruned field. */
 function pruneField(name: string, value: Json, walk: Walk): Json | undefined {
-  const { schema, findings, isWhole } = walk;
+  const { schema, findings, isWhole: isResource } = walk;
   const path = childPath(walk.path, name);
-  if (isWhole && name === "metadata") return decodeMetadata(value, walk);
-  if (isWhole && TYPE_FIELDS.has(name)) return checkTypeField(value, path, findings);
+  if (isResource && name === "metadata") return decodeMetadata(value, walk);
+  if (isResource && TYPE_FIELDS.has(name)) return checkTypeField(value, path, findings);
   const inner = schema.properties.get(name) ?? schema.values;
   if (inner !== undefined) {
-    const isGone = isNothing(value, inner) && inner.defaultValue === undefined;
+    const isGone = isPrunableNull(value, inner) && inner.defaultValue === undefined;
     return isGone ? undefined : pruneValue(value, { ...walk, schema: inner, path });
   }
   if (schema.isOpen) return value;
@@ -103,7 +103,11 @@ function decodeMetadata(value: Json, { schema, path, findings }: Walk): Json | u
   const type = schema.properties.get("metadata");
   if (type === undefined || value === null) return undefined;
   const own = childPath(path, "metadata");
-  const { object, unknownFields, wrong } = isJsonObject(value)
+  const {
+    object,
+    unknownFields,
+    wrong: decodeError,
+  } = isJsonObject(value)
     ? decodeTyped(value, type, own)
     : {
         object: {},
@@ -111,9 +115,9 @@ function decodeMetadata(value: Json, { schema, path, findings }: Walk): Json | u
         wrong: cannotUnmarshal(kindOf(value), "v1.ObjectMeta", { struct: "", goPath: "", path }),
       };
   (path === "" ? findings.metadata : findings.embedded).push(...unknownFields);
-  if (wrong !== undefined) {
+  if (decodeError !== undefined) {
     findings.wrong.push(
-      path === "" ? wrong : `${own}: Invalid value: ${JSON.stringify(value)}: ${wrong}`,
+      path === "" ? decodeError : `${own}: Invalid value: ${JSON.stringify(value)}: ${decodeError}`,
     );
   }
   return object;

@@ -4,29 +4,29 @@ import { parseTime } from "../scalars/time.ts";
 import type { Schema } from "../schema.ts";
 import {
   cannotUnmarshal,
-  type Fault,
-  finalFault,
+  type DecodeError,
+  type DecodePosition,
+  fatalError,
   kindOf,
-  type Place,
-  typeFault,
+  typeError,
 } from "./decoding-fault.ts";
 
 type Scalar =
   | { readonly kind: "read"; readonly value: Json | undefined }
-  | { readonly kind: "wrong"; readonly fault: Fault };
+  | { readonly kind: "wrong"; readonly fault: DecodeError };
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT64_MAX = 2 ** 63;
 const ZERO_TIME = "0001-01-01T00:00:00";
 
 /** A Go type with its own `UnmarshalJSON` reports no position. */
-const NOWHERE: Place = { struct: "", goPath: "", path: "" };
+const NO_POSITION: DecodePosition = { struct: "", goPath: "", path: "" };
 
-type Decode = (value: Json, schema: Schema, place: Place) => Scalar;
+type Decode = (value: Json, schema: Schema, position: DecodePosition) => Scalar;
 
 const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
-  boolean: (value, schema, place) => decodeAs("boolean", value, { schema, place }),
-  number: (value, schema, place) => decodeAs("number", value, { schema, place }),
+  boolean: (value, schema, position) => decodeAs("boolean", value, { schema, place: position }),
+  number: (value, schema, position) => decodeAs("number", value, { schema, place: position }),
   integer: decodeInteger,
   "int-or-string": decodeIntOrText,
   string: decodeText,
@@ -37,48 +37,48 @@ const BYTE_MAX = 255;
 const INT32 = { type: "integer", format: "int32", go: { type: "int32", zero: "kept" } } as const;
 
 /** Decodes and normalizes a scalar of a built-in kind. `value` must not be null. */
-export function decodeScalar(value: Json, schema: Schema, place: Place): Scalar {
+export function decodeScalar(value: Json, schema: Schema, position: DecodePosition): Scalar {
   const decode = DECODERS[schema.type];
   return decode === undefined
-    ? wrong(typeFault(value, schema, place))
-    : decode(value, schema, place);
+    ? decodeError(typeError(value, schema, position))
+    : decode(value, schema, position);
 }
 
 function decodeAs(
   type: "boolean" | "number" | "string",
   value: Json,
-  { schema, place }: { readonly schema: Schema; readonly place: Place },
+  { schema, place: position }: { readonly schema: Schema; readonly place: DecodePosition },
 ): Scalar {
-  return typeof value === type ? read(value) : wrong(typeFault(value, schema, place));
+  return typeof value === type ? read(value) : decodeError(typeError(value, schema, position));
 }
 
 /** `IntOrString` has its own `UnmarshalJSON`, so an error aborts decoding. */
-function decodeIntOrText(value: Json, schema: Schema, place: Place): Scalar {
+function decodeIntOrText(value: Json, schema: Schema, position: DecodePosition): Scalar {
   if (typeof value === "string") return read(value);
-  const scalar = decodeInteger(value, { ...schema, ...INT32 }, place);
+  const scalar = decodeInteger(value, { ...schema, ...INT32 }, position);
   if (scalar.kind === "read") return scalar;
-  const inPatch = typeFault(value, { ...schema, ...INT32 }, NOWHERE).message;
-  return wrong(finalFault(scalar.fault.message, inPatch));
+  const inPatch = typeError(value, { ...schema, ...INT32 }, NO_POSITION).message;
+  return decodeError(fatalError(scalar.fault.message, inPatch));
 }
 
-function decodeInteger(value: Json, schema: Schema, place: Place): Scalar {
+function decodeInteger(value: Json, schema: Schema, position: DecodePosition): Scalar {
   const max = schema.format === "int32" ? INT32_MAX : INT64_MAX;
   const isFit =
     typeof value === "number" && Number.isInteger(value) && value <= max && value >= -max - 1;
-  return isFit ? read(value) : wrong(typeFault(value, schema, place));
+  return isFit ? read(value) : decodeError(typeError(value, schema, position));
 }
 
-function decodeText(value: Json, schema: Schema, place: Place): Scalar {
+function decodeText(value: Json, schema: Schema, position: DecodePosition): Scalar {
   switch (schema.format) {
     case "quantity":
       return decodeQuantity(value);
     case "date-time":
     case "date-time-micro":
-      return decodeTime(value, schema.format, place);
+      return decodeTime(value, schema.format, position);
     case "byte":
-      return decodeBytes(value, schema, place);
+      return decodeBytes(value, schema, position);
     default:
-      return decodeAs("string", value, { schema, place });
+      return decodeAs("string", value, { schema, place: position });
   }
 }
 
@@ -86,37 +86,41 @@ function decodeText(value: Json, schema: Schema, place: Place): Scalar {
 function decodeQuantity(value: Json): Scalar {
   const parsed = parseQuantity(typeof value === "object" ? "{}" : String(value));
   if (parsed.kind === "parsed") return read(parsed.text);
-  return wrong(finalFault(parsed.message));
+  return decodeError(fatalError(parsed.message));
 }
 
-function decodeTime(value: Json, format: string, place: Place): Scalar {
+function decodeTime(value: Json, format: string, position: DecodePosition): Scalar {
   if (typeof value !== "string") {
     const found = kindOf(value);
-    return wrong(
-      finalFault(
-        cannotUnmarshal(found, "string", place),
-        cannotUnmarshal(found, "string", NOWHERE),
+    return decodeError(
+      fatalError(
+        cannotUnmarshal(found, "string", position),
+        cannotUnmarshal(found, "string", NO_POSITION),
       ),
     );
   }
   const parsed = parseTime(value, format === "date-time" ? "seconds" : "micros");
-  if (parsed.kind === "wrong") return wrong(finalFault(parsed.message));
+  if (parsed.kind === "wrong") return decodeError(fatalError(parsed.message));
   return read(parsed.text.startsWith(ZERO_TIME) ? undefined : parsed.text);
 }
 
-function decodeBytes(value: Json, schema: Schema, place: Place): Scalar {
-  if (isJsonList(value)) return decodeByteList(value, schema, place);
-  if (typeof value !== "string") return wrong(typeFault(value, schema, place));
-  const fault = findBase64Fault(value);
-  if (fault === undefined) return read(Buffer.from(value, "base64").toString("base64"));
-  const message = `illegal base64 data at input byte ${fault}`;
-  return wrong({ message, inPatch: `error decoding from json: ${message}`, isFinal: false });
+function decodeBytes(value: Json, schema: Schema, position: DecodePosition): Scalar {
+  if (isJsonList(value)) return decodeByteList(value, schema, position);
+  if (typeof value !== "string") return decodeError(typeError(value, schema, position));
+  const error = findBase64Error(value);
+  if (error === undefined) return read(Buffer.from(value, "base64").toString("base64"));
+  const message = `illegal base64 data at input byte ${error}`;
+  return decodeError({
+    message,
+    patchMessage: `error decoding from json: ${message}`,
+    isFinal: false,
+  });
 }
 
 /** Go reads a list of numbers as bytes, too. */
-function decodeByteList(list: readonly Json[], schema: Schema, place: Place): Scalar {
+function decodeByteList(list: readonly Json[], schema: Schema, position: DecodePosition): Scalar {
   const odd = list.find((each) => typeof each !== "number" || !isByte(each));
-  if (odd !== undefined) return wrong(typeFault(odd, { ...schema, ...BYTE }, place));
+  if (odd !== undefined) return decodeError(typeError(odd, { ...schema, ...BYTE }, position));
   const bytes = list.filter((each) => typeof each === "number");
   return read(Buffer.from(bytes).toString("base64"));
 }
@@ -129,8 +133,8 @@ function read(value: Json | undefined): Scalar {
   return { kind: "read", value };
 }
 
-function wrong(fault: Fault): Scalar {
-  return { kind: "wrong", fault };
+function decodeError(error: DecodeError): Scalar {
+  return { kind: "wrong", fault: error };
 }
 
 /** Four base64 characters encode three bytes. */
@@ -144,7 +148,7 @@ const DIGIT = /[A-Za-z0-9+/]/;
  *
  * @see https://www.rfc-editor.org/rfc/rfc4648#section-4
  */
-export function findBase64Fault(text: string): number | undefined {
+export function findBase64Error(text: string): number | undefined {
   const bytes = Buffer.from(text, "utf8").toString("latin1");
   const places = Array.from({ length: bytes.length }, (_, index) => index).filter(
     (index) => !SKIPPED.has(bytes[index] ?? ""),
@@ -154,11 +158,11 @@ export function findBase64Fault(text: string): number | undefined {
     const open = places.length % GROUP;
     return open === 0 ? undefined : places.at(-open);
   }
-  return findPaddingFault(bytes, { places, stop });
+  return findPaddingError(bytes, { places, stop });
 }
 
 /** `stop` is the first character outside the alphabet, which must start valid padding. */
-function findPaddingFault(
+function findPaddingError(
   bytes: string,
   { places, stop }: { readonly places: readonly number[]; readonly stop: number },
 ): number | undefined {

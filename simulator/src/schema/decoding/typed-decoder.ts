@@ -8,7 +8,7 @@ import { mapFields } from "../../base/fields.ts";
 import { loadKubernetesTypes } from "../kubernetes-types.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { keepField, zeroOf } from "../zero-value.ts";
-import { type Fault, finalFault, type Place, typeFault } from "./decoding-fault.ts";
+import { type DecodeError, type DecodePosition, fatalError, typeError } from "./decoding-fault.ts";
 import type { DecodedObject } from "./object-decoder.ts";
 import { decodeScalar } from "./scalar-decoder.ts";
 
@@ -18,7 +18,7 @@ const UNKNOWN_FIELDS_MAX = 100;
 /** Collects unknown fields and errors during the walk. */
 interface Findings {
   readonly unknownFields: string[];
-  readonly faults: Fault[];
+  readonly faults: DecodeError[];
 }
 
 /**
@@ -28,33 +28,33 @@ interface Findings {
  */
 export function decodeTyped(object: JsonObject, schema: Schema, path = ""): DecodedObject {
   const findings: Findings = { unknownFields: [], faults: [] };
-  const place: Place = { struct: structNameOf(schema), goPath: "", path };
-  const decoded = decodeStruct(object, { schema, place, findings });
-  const { faults } = findings;
+  const position: DecodePosition = { struct: structNameOf(schema), goPath: "", path };
+  const decoded = decodeStruct(object, { schema, place: position, findings });
+  const { faults: errors } = findings;
   return {
     object: decoded,
     unknownFields: findings.unknownFields.slice(0, UNKNOWN_FIELDS_MAX),
-    wrong: (faults.find((each) => each.isFinal) ?? faults[0])?.message,
-    wrongInPatch: faults[0]?.inPatch,
+    wrong: (errors.find((each) => each.isFinal) ?? errors[0])?.message,
+    patchDecodeError: errors[0]?.patchMessage,
   };
 }
 
 interface Walk {
   readonly schema: Schema;
-  readonly place: Place;
+  readonly place: DecodePosition;
   readonly findings: Findings;
 }
 
-function decodeStruct(object: JsonObject, { schema, place, findings }: Walk): JsonObject {
+function decodeStruct(object: JsonObject, { schema, place: position, findings }: Walk): JsonObject {
   const decoded = new Map<string, Json>();
   for (const [name, value] of Object.entries(object)) {
     const field = schema.properties.get(name);
-    const path = childPath(place.path, name);
+    const path = childPath(position.path, name);
     if (field === undefined) {
       findings.unknownFields.push(path);
     } else {
-      const goPath = childPath(place.goPath, name);
-      const inner: Place = { struct: structNameOf(schema), goPath, path };
+      const goPath = childPath(position.goPath, name);
+      const inner: DecodePosition = { struct: structNameOf(schema), goPath, path };
       const read = decodeValue(value, { schema: field, place: inner, findings });
       if (read !== undefined) decoded.set(name, read);
     }
@@ -68,49 +68,49 @@ function decodeStruct(object: JsonObject, { schema, place, findings }: Walk): Js
 
 /** @returns `undefined` for null, and after an error. */
 function decodeValue(value: Json, walk: Walk): Json | undefined {
-  const { schema, place, findings } = walk;
+  const { schema, place: position, findings } = walk;
   if (value === null) return undefined;
   if (schema.type === "any") return decodeAny(value, walk);
   if (schema.type === "object") return decodeMapping(value, walk);
   if (schema.type === "array") return decodeList(value, walk);
-  const read = decodeScalar(value, schema, place);
+  const read = decodeScalar(value, schema, position);
   if (read.kind === "read") return read.value;
   findings.faults.push(read.fault);
   return undefined;
 }
 
-function decodeAny(value: Json, { schema, place, findings }: Walk): Json | undefined {
+function decodeAny(value: Json, { schema, place: position, findings }: Walk): Json | undefined {
   const read = decodeSchemaProps(value, schema, (props, propsSchema) =>
     decodeTyped(props, propsSchema),
   );
   if (read.wrong === undefined) return read.value;
-  findings.faults.push(finalFault(read.wrong(place), read.wrong(undefined)));
+  findings.faults.push(fatalError(read.wrong(position), read.wrong(undefined)));
   return undefined;
 }
 
 function decodeMapping(value: Json, walk: Walk): Json | undefined {
-  const { schema, place, findings } = walk;
+  const { schema, place: position, findings } = walk;
   if (!isJsonObject(value)) {
-    findings.faults.push(typeFault(value, schema, place));
+    findings.faults.push(typeError(value, schema, position));
     return undefined;
   }
   const { values } = schema;
   if (values === undefined) return decodeStruct(value, walk);
   return mapFields(value, (each, key) => {
-    const inner = { ...place, path: `${place.path}.${key}` };
+    const inner = { ...position, path: `${position.path}.${key}` };
     return decodeValue(each, { schema: values, place: inner, findings }) ?? zeroOf(values);
   });
 }
 
-function decodeList(value: Json, { schema, place, findings }: Walk): Json | undefined {
+function decodeList(value: Json, { schema, place: position, findings }: Walk): Json | undefined {
   const { items } = schema;
   if (!isJsonList(value)) {
-    findings.faults.push(typeFault(value, schema, place));
+    findings.faults.push(typeError(value, schema, position));
     return undefined;
   }
   if (items === undefined) return value;
   return value.map((each, index) => {
-    const inner = { ...place, path: `${place.path}[${index}]` };
+    const inner = { ...position, path: `${position.path}[${index}]` };
     return decodeValue(each, { schema: items, place: inner, findings }) ?? zeroOf(items);
   });
 }
@@ -122,7 +122,7 @@ function structNameOf(schema: Schema): string {
 
 interface Read {
   readonly value: Json | undefined;
-  readonly wrong: ((place: Place | undefined) => string) | undefined;
+  readonly wrong: ((position: DecodePosition | undefined) => string) | undefined;
 }
 
 type Decode = (object: JsonObject, schema: Schema) => DecodedObject;
@@ -156,17 +156,17 @@ function decodeSchemaProps(value: Json, schema: Schema, decode: Decode): Read {
 function readProps(value: JsonObject, decode: Decode): Read {
   const type = loadKubernetesTypes().named(PROPS);
   if (type === undefined) return { value, wrong: undefined };
-  const { object, wrong } = decode(value, type);
-  if (wrong === undefined) return { value: object, wrong: undefined };
+  const { object, wrong: decodeError } = decode(value, type);
+  if (decodeError === undefined) return { value: object, wrong: undefined };
   // Go replaces the inner position with the outer one.
   return {
     value: undefined,
-    wrong: (place) =>
-      place === undefined
-        ? wrong
-        : wrong.replace(
+    wrong: (position) =>
+      position === undefined
+        ? decodeError
+        : decodeError.replace(
             /struct field [^ ]+ of type/,
-            `struct field ${place.struct}.${place.goPath} of type`,
+            `struct field ${position.struct}.${position.goPath} of type`,
           ),
   };
 }

@@ -66,11 +66,11 @@ const HTML = /[<>&\u2028\u2029]/g;
 
 /** Serializes like Go: sorted keys, no spaces, and escaped HTML characters. */
 export function goJsonText(value: Json): string {
-  return withoutHtml(sortedText(value));
+  return escapeHtmlInJson(sortedText(value));
 }
 
 /** Escapes HTML characters in JSON, as Go's encoder does. */
-export function withoutHtml(jsonText: string): string {
+export function escapeHtmlInJson(jsonText: string): string {
   return jsonText.replaceAll(
     HTML,
     (found) => String.raw`\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`,

@@ -87,9 +87,9 @@ type ReadQuantity =
     }
   | { readonly kind: "wrong"; readonly message: string };
 
-const FORMAT_FAULT =
+const FORMAT_ERROR =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
-const SUFFIX_FAULT = "unable to parse quantity's suffix";
+const SUFFIX_ERROR = "unable to parse quantity's suffix";
 
 const PARTS = /^([+-]?)0*([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[+-]?[0-9]*)$/;
 const EXPONENT = /^[eE]([+-]?[0-9]+)$/;
@@ -107,10 +107,10 @@ const BINARY_MAX = 2n ** 63n - 1n;
 export function readQuantity(written: string): ReadQuantity {
   const text = written.trim();
   const parts = text.length > LENGTH_MAX ? null : PARTS.exec(text);
-  if (parts === null || text === "") return { kind: "wrong", message: FORMAT_FAULT };
+  if (parts === null || text === "") return { kind: "wrong", message: FORMAT_ERROR };
   const [, sign = "", whole = "", fraction = "", suffixText = ""] = parts;
   const suffix = readSuffix(suffixText);
-  if (suffix === undefined) return { kind: "wrong", message: SUFFIX_FAULT };
+  if (suffix === undefined) return { kind: "wrong", message: SUFFIX_ERROR };
   return { kind: "read", isNegative: sign === "-", digits: { whole, fraction }, suffix };
 }
 

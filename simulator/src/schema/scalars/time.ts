@@ -6,7 +6,7 @@ type ParsedTime =
 /** `Time` has no fractional digits, and `MicroTime` has six. */
 type TimePrecision = "seconds" | "micros";
 
-interface Reading {
+interface ParseState {
   /** The unparsed input. */
   readonly rest: string;
   readonly parts: readonly string[];
@@ -66,22 +66,26 @@ const MICROS_LENGTH = 7;
 export function parseTime(written: string, precision: TimePrecision): ParsedTime {
   const layout = LAYOUTS[precision];
   const opening = `parsing time ${JSON.stringify(written)}`;
-  const { rest, parts, fault } = layout.elements.reduce<Reading>(readElement, {
+  const {
+    rest,
+    parts,
+    fault: error,
+  } = layout.elements.reduce<ParseState>(readElement, {
     rest: written,
     parts: [],
     fault: undefined,
   });
-  if (fault !== undefined) {
-    const as = fault.startsWith("cannot parse") ? ` as "${layout.text}"` : "";
-    return { kind: "wrong", message: `${opening}${as}: ${fault}` };
+  if (error !== undefined) {
+    const as = error.startsWith("cannot parse") ? ` as "${layout.text}"` : "";
+    return { kind: "wrong", message: `${opening}${as}: ${error}` };
   }
-  const later = lateFaultOf(parts, rest);
+  const later = trailingErrorOf(parts, rest);
   if (later !== undefined) return { kind: "wrong", message: `${opening}: ${later}` };
   return { kind: "parsed", text: inUtc(parts, precision) };
 }
 
-function readElement({ rest, parts, fault }: Reading, element: Element): Reading {
-  if (fault !== undefined) return { rest, parts, fault };
+function readElement({ rest, parts, fault: error }: ParseState, element: Element): ParseState {
+  if (error !== undefined) return { rest, parts, fault: error };
   const found = element.pattern.exec(rest)?.[0];
   if (found === undefined) {
     return {
@@ -100,7 +104,7 @@ function readElement({ rest, parts, fault }: Reading, element: Element): Reading
 }
 
 /** The errors that Go reports only after parsing every element. */
-function lateFaultOf(parts: readonly string[], rest: string): string | undefined {
+function trailingErrorOf(parts: readonly string[], rest: string): string | undefined {
   const [zoneHours = 0, zoneMinutes = 0] = zoneOf(parts);
   if (zoneHours > ZONE_HOURS_MAX) return "time zone offset hour out of range";
   if (zoneMinutes >= MINUTES_PER_HOUR) return "time zone offset minute out of range";

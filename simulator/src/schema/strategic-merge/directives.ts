@@ -29,7 +29,7 @@ export function stripItems(items: readonly Json[]): readonly Json[] {
 /**
  * A patch that cannot be applied. The real server reports most of these as a 500 without a reason.
  */
-export function brokenPatch(message: string): StatusError {
+export function patchError(message: string): StatusError {
   return internalError(message);
 }
 
@@ -39,12 +39,12 @@ export function badDirective(of: string): StatusError {
 }
 
 export function noMergeKey(item: JsonObject, mergeKey: string): StatusError {
-  return brokenPatch(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
+  return patchError(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
 }
 
 /** `expected` is such as `[]interface {}`. */
 export function badType(expected: string, actual: Json): StatusError {
-  return brokenPatch(
+  return patchError(
     `expected a ${expected}, but received a ${actual === null ? "%!s(<nil>)" : goTypeName(actual)}`,
   );
 }

@@ -8,9 +8,9 @@ import {
   type JsonObject,
 } from "../../../../src/core/object/json.ts";
 import { goText } from "../scalars/go-text.ts";
-import { badType, brokenPatch, noMergeKey, PATCH_DIRECTIVE } from "./directives.ts";
+import { badType, noMergeKey, PATCH_DIRECTIVE, patchError } from "./directives.ts";
 
-interface Merging {
+interface MergeOptions {
   readonly mergeKey: string | undefined;
   readonly merge: (live: JsonObject, patch: JsonObject) => JsonObject;
 }
@@ -19,7 +19,7 @@ interface Merging {
 export function mergeItems(
   live: readonly Json[],
   patch: readonly Json[],
-  { mergeKey, merge }: Merging,
+  { mergeKey, merge }: MergeOptions,
 ): readonly Json[] {
   if (live.length === 0 && patch.length === 0) return live;
   checkTypes(live, patch);
@@ -34,9 +34,9 @@ export function mergeItems(
     return orderItems(merged, { mergeKey: undefined, patchOrder: patch, serverOrder: live });
   }
   if (mergeKey === undefined) {
-    throw brokenPatch("cannot merge lists without merge key for struct");
+    throw patchError("cannot merge lists without merge key for struct");
   }
-  const { kept, changes } = obeyDirectives(live.filter(isJsonObject), objects, mergeKey);
+  const { kept, changes } = applyDirectives(live.filter(isJsonObject), objects, mergeKey);
   const merged = mergeObjects(kept, changes, { mergeKey, merge });
   return orderItems(merged, { mergeKey, patchOrder: changes, serverOrder: kept });
 }
@@ -44,7 +44,7 @@ export function mergeItems(
 function checkTypes(live: readonly Json[], patch: readonly Json[]): void {
   const types = new Set([...live, ...patch].map(typeOf));
   if (types.size > 1 || types.has("nil")) {
-    throw brokenPatch(`list element types are not identical: ${goText([live, patch])}`);
+    throw patchError(`list element types are not identical: ${goText([live, patch])}`);
   }
 }
 
@@ -54,7 +54,7 @@ function typeOf(value: Json): string {
 }
 
 /** Applies the `$patch: delete` and `$patch: replace` directives of items. */
-function obeyDirectives(
+function applyDirectives(
   live: readonly JsonObject[],
   patch: readonly JsonObject[],
   mergeKey: string,
@@ -78,10 +78,10 @@ function deletedKeys(item: JsonObject, mergeKey: string): readonly Json[] {
   const directive = item[PATCH_DIRECTIVE] ?? null;
   if (directive === "replace") return [];
   if (directive === "merge") {
-    throw brokenPatch("merging lists cannot yet be specified in the patch");
+    throw patchError("merging lists cannot yet be specified in the patch");
   }
   if (directive !== "delete") {
-    throw brokenPatch(`unknown patch type: ${goText(directive)} in map: ${goText(item)}`);
+    throw patchError(`unknown patch type: ${goText(directive)} in map: ${goText(item)}`);
   }
   const key = item[mergeKey];
   if (key === undefined) throw noMergeKey(item, mergeKey);
@@ -91,7 +91,7 @@ function deletedKeys(item: JsonObject, mergeKey: string): readonly Json[] {
 function mergeObjects(
   live: readonly JsonObject[],
   patch: readonly JsonObject[],
-  { mergeKey, merge }: Merging & { readonly mergeKey: string },
+  { mergeKey, merge }: MergeOptions & { readonly mergeKey: string },
 ): readonly JsonObject[] {
   const merged = [...live];
   const places = new Map<string, number>();
@@ -131,8 +131,8 @@ interface Orders extends ItemIdentity {
  */
 export function orderItems(merged: readonly Json[], orders: Orders): readonly Json[] {
   const { mergeKey, patchOrder } = orders;
-  const inPatch = new ItemPlaces(patchOrder, mergeKey);
-  const onServer = new ItemPlaces(orders.serverOrder, mergeKey);
+  const inPatch = new ItemIndex(patchOrder, mergeKey);
+  const onServer = new ItemIndex(orders.serverOrder, mergeKey);
   const places = merged.map((item) => inPatch.of(item));
   const patchItems = sorted(
     merged.flatMap((item, index) => {
@@ -164,7 +164,7 @@ export function checkOrder(
     if (isJsonEqual(keyOf(item, mergeKey), keyOf(each, mergeKey))) place += 1;
   }
   if (place >= items.length) return;
-  throw brokenPatch(
+  throw patchError(
     `The order in patch list:\n${goText(patch)}\n doesn't match $setElementOrder list:\n${goText(wanted)}\n`,
   );
 }
@@ -173,16 +173,16 @@ function directiveOf(item: Json | undefined): Json | undefined {
   return isJsonObject(item) ? item[PATCH_DIRECTIVE] : undefined;
 }
 
-interface Placed {
+interface IndexedItem {
   readonly item: Json;
   /** The item's index in the reference order, or -1. */
   readonly place: number;
 }
 
 function zip(
-  serverItems: readonly Placed[],
-  patchItems: readonly Placed[],
-  onServer: ItemPlaces,
+  serverItems: readonly IndexedItem[],
+  patchItems: readonly IndexedItem[],
+  onServer: ItemIndex,
 ): readonly Json[] {
   const all: Json[] = [];
   let server = 0;
@@ -205,12 +205,12 @@ function zip(
  * An insertion sort that moves items without an index to the front, matching the real server's
  * comparator.
  */
-function sorted(items: readonly Placed[]): readonly Placed[] {
+function sorted(items: readonly IndexedItem[]): readonly IndexedItem[] {
   // If all items have an index, a normal sort gives the same result faster.
   if (items.every(({ place }) => place >= 0)) {
     return items.toSorted((one, other) => one.place - other.place);
   }
-  const result: Placed[] = [];
+  const result: IndexedItem[] = [];
   for (const item of items) {
     let at = result.length;
     while (at > 0 && goesBefore(item, result[at - 1])) at -= 1;
@@ -219,13 +219,13 @@ function sorted(items: readonly Placed[]): readonly Placed[] {
   return result;
 }
 
-function goesBefore({ place }: Placed, other: Placed | undefined): boolean {
+function goesBefore({ place }: IndexedItem, other: IndexedItem | undefined): boolean {
   const before = other?.place ?? -1;
   return place < 0 || before < 0 || place < before;
 }
 
 /** Indexes a list's items by key. */
-class ItemPlaces {
+class ItemIndex {
   readonly #mergeKey: string | undefined;
   readonly #places = new Map<string, number>();
   /**

@@ -10,8 +10,8 @@ import type { Schema } from "../schema.ts";
 import {
   badDirective,
   badType,
-  brokenPatch,
   PATCH_DIRECTIVE,
+  patchError,
   stripDirectives,
   stripItems,
 } from "./directives.ts";
@@ -30,7 +30,7 @@ const ORDER = "$setElementOrder";
  * https://github.com/kubernetes/community/blob/master/contributors/devel/sig-api-machinery/strategic-merge-patch.md
  */
 export function strategicMerge(live: JsonObject, patch: JsonObject, schema: Schema): JsonObject {
-  if (Object.hasOwn(patch, PATCH_DIRECTIVE)) return obeyDirective(patch);
+  if (Object.hasOwn(patch, PATCH_DIRECTIVE)) return applyDirective(patch);
   const fields = new Map(Object.entries(retainKeys(live, patch)));
   const ordered = orderLists(fields, patch, schema);
   for (const [key, value] of Object.entries(patch)) {
@@ -41,11 +41,11 @@ export function strategicMerge(live: JsonObject, patch: JsonObject, schema: Sche
   return Object.fromEntries(fields);
 }
 
-function obeyDirective(patch: JsonObject): JsonObject {
+function applyDirective(patch: JsonObject): JsonObject {
   const { [PATCH_DIRECTIVE]: directive, ...rest } = patch;
   if (directive === "replace") return rest;
   if (directive === "delete") return {};
-  throw brokenPatch(`unknown patch type: ${goText(directive ?? null)} in map: ${goText(patch)}`);
+  throw patchError(`unknown patch type: ${goText(directive ?? null)} in map: ${goText(patch)}`);
 }
 
 /** Drops the live fields that `$retainKeys` does not list. */
@@ -112,7 +112,7 @@ function orderList(
   const before = live ?? [];
   const changes = patch ?? [];
   if (before.length + changes.length === 0) {
-    throw brokenPatch("no elements in any of the given slices");
+    throw patchError("no elements in any of the given slices");
   }
   return orderItems(merged, {
     mergeKey,
@@ -188,12 +188,12 @@ function strategyOf({ patchStrategies }: Schema): string | undefined {
 /** The type of a field as the server looks it up for a strategic merge patch. @throws {StatusError} 500 when there is none. */
 function findField(schema: Schema, name: string): Schema {
   if (schema.values !== undefined) {
-    throw brokenPatch("merging an object in json but data type is not struct, instead is: map");
+    throw patchError("merging an object in json but data type is not struct, instead is: map");
   }
   const field = schema.properties.get(name);
   if (field !== undefined) return field;
   const struct = schema.typeName.split(".").at(-1) ?? "";
-  throw brokenPatch(
+  throw patchError(
     `unable to find api field in struct ${struct} for the json field ${JSON.stringify(name)}`,
   );
 }

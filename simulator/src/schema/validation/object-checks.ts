@@ -7,13 +7,13 @@ import {
   listAt,
   objectAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, required } from "../../base/fault.ts";
+import { type FieldError, invalid, required } from "../../base/fault.ts";
 import { onlyFields } from "../../base/fields.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { checkValue } from "./value-checks.ts";
 
 /** After one of these errors, the real server skips the CEL rules. */
-const BLOCKING: ReadonlySet<Fault["kind"]> = new Set<Fault["kind"]>([
+const BLOCKING: ReadonlySet<FieldError["kind"]> = new Set<FieldError["kind"]>([
   "not-supported",
   "required",
   "too-long",
@@ -21,7 +21,7 @@ const BLOCKING: ReadonlySet<Fault["kind"]> = new Set<Fault["kind"]>([
   "type-invalid",
 ]);
 
-const NOT_CHECKED: Fault = {
+const NOT_CHECKED: FieldError = {
   kind: "invalid",
   field: "<nil>",
   value: null,
@@ -37,14 +37,14 @@ const NOT_CHECKED: Fault = {
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
-export function checkValues(object: JsonObject, schema: Schema): readonly Fault[] {
-  const faults = [
+export function checkValues(object: JsonObject, schema: Schema): readonly FieldError[] {
+  const errors = [
     ...checkValue(object, schema, "").faults,
     ...checkEmbedded(object, schema, ""),
     ...checkListKeys(object, schema, ""),
   ];
-  const isBlocked = faults.some((fault) => BLOCKING.has(fault.kind)) && hasExpressions(schema);
-  return isBlocked ? [...faults, NOT_CHECKED] : faults;
+  const isBlocked = errors.some((error) => BLOCKING.has(error.kind)) && hasExpressions(schema);
+  return isBlocked ? [...errors, NOT_CHECKED] : errors;
 }
 
 /** Stops at built-in types such as metadata, so the walk cannot cycle. */
@@ -62,17 +62,17 @@ const KIND_DETAIL =
   "start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')";
 
 /** Embedded resources need an apiVersion and a kind. Their metadata is not validated. */
-function checkEmbedded(value: Json, schema: Schema, path: string): readonly Fault[] {
+function checkEmbedded(value: Json, schema: Schema, path: string): readonly FieldError[] {
   if (schema.go !== undefined) return [];
   const own = isJsonObject(value) && schema.isEmbeddedObject ? checkTypeFields(value, path) : [];
   return [...own, ...checkBelow(value, schema, path, checkEmbedded)];
 }
 
-function checkTypeFields(object: JsonObject, path: string): readonly Fault[] {
+function checkTypeFields(object: JsonObject, path: string): readonly FieldError[] {
   const fields = ["apiVersion", "kind"] as const;
   const missing = fields.filter((name) => !Object.hasOwn(object, name));
   return [
-    ...missing.map((name): Fault => required(`${path}.${name}`)),
+    ...missing.map((name): FieldError => required(`${path}.${name}`)),
     ...fields.flatMap((name) => {
       const value = object[name];
       const detail = typeof value === "string" ? detailOf(name, value) : undefined;
@@ -92,13 +92,13 @@ function detailOf(name: "apiVersion" | "kind", value: string): string | undefine
 }
 
 /** Set items and map-list keys must be unique. Each duplicate value is reported once. */
-function checkListKeys(value: Json, schema: Schema, path: string): readonly Fault[] {
+function checkListKeys(value: Json, schema: Schema, path: string): readonly FieldError[] {
   if (schema.go !== undefined) return [];
-  const own = isJsonList(value) ? ownFaults(value, schema, path) : [];
+  const own = isJsonList(value) ? ownErrors(value, schema, path) : [];
   return [...own, ...checkBelow(value, schema, path, checkListKeys)];
 }
 
-function ownFaults(list: readonly Json[], schema: Schema, path: string): readonly Fault[] {
+function ownErrors(list: readonly Json[], schema: Schema, path: string): readonly FieldError[] {
   if (schema.listType === "set") return repeatedIn(list, path);
   if (schema.listType !== "map") return [];
   const wrong = list.findIndex((item) => item !== null && !isJsonObject(item));
@@ -117,7 +117,7 @@ function keysOf(item: Json, mapKeys: readonly string[]): JsonObject {
   return isJsonObject(item) ? onlyFields(item, mapKeys) : {};
 }
 
-function repeatedIn(values: readonly Json[], path: string): readonly Fault[] {
+function repeatedIn(values: readonly Json[], path: string): readonly FieldError[] {
   const times = new Map<string, number>();
   return values.flatMap((value, index) => {
     const text = canonicalText(value);
@@ -128,10 +128,15 @@ function repeatedIn(values: readonly Json[], path: string): readonly Fault[] {
   });
 }
 
-type Check = (value: Json, schema: Schema, path: string) => readonly Fault[];
+type Check = (value: Json, schema: Schema, path: string) => readonly FieldError[];
 
 /** Runs `check` on each item or field of a value that the schema describes. */
-function checkBelow(value: Json, schema: Schema, path: string, check: Check): readonly Fault[] {
+function checkBelow(
+  value: Json,
+  schema: Schema,
+  path: string,
+  check: Check,
+): readonly FieldError[] {
   const { items, values, properties } = schema;
   if (isJsonList(value) && items !== undefined) {
     return value.flatMap((item, index) => check(item, items, `${path}[${index}]`));

@@ -6,13 +6,13 @@ import {
   numberAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, tooManyBytes } from "../../base/fault.ts";
+import { type FieldError, invalid, tooManyBytes } from "../../base/fault.ts";
 import { goText, isInteger } from "../scalars/go-text.ts";
 import { compilePattern, isCheckedFormat, isOfFormat } from "../scalars/text-format.ts";
 import type { Schema } from "../schema.ts";
 
 /** Checks a value's type, and returns at most one error. */
-export function checkType(value: Json, schema: Schema, path: string): readonly Fault[] {
+export function checkType(value: Json, schema: Schema, path: string): readonly FieldError[] {
   const types = schema.type === "int-or-string" ? ["integer", "string"] : [schema.type];
   const found = typeOf(value);
   if (schema.type === "any" || (value === null && schema.isNullable)) return [];
@@ -26,7 +26,7 @@ export function checkType(value: Json, schema: Schema, path: string): readonly F
   return isFit ? [] : [wrongType(path, { expected: types.join(","), found })];
 }
 
-function wrongType(field: string, type: { expected: string; found: string }): Fault {
+function wrongType(field: string, type: { expected: string; found: string }): FieldError {
   const detail = `${field} in body must be of type ${type.expected}: "${type.found}"`;
   return { kind: "type-invalid", field, value: type.found, detail };
 }
@@ -48,17 +48,17 @@ function formatOf(value: Json): string {
  * Checks a number's bounds and `multipleOf`. Like the real server, it truncates fractional bounds
  * for an integer.
  */
-export function checkNumber(value: number, { rules }: Schema, path: string): readonly Fault[] {
-  const isWhole = isInteger(value);
+export function checkNumber(value: number, { rules }: Schema, path: string): readonly FieldError[] {
+  const isIntegral = isInteger(value);
   const step = boundOf("multipleOf");
   return [
-    ...(step === undefined ? [] : checkStep(value, step, { path, isWhole })),
+    ...(step === undefined ? [] : checkStep(value, step, { path, isWhole: isIntegral })),
     ...checkBounds(value, { least: boundOf("minimum"), most: boundOf("maximum"), rules, path }),
   ];
 
   function boundOf(keyword: string): number | undefined {
     const written = numberAt(rules, keyword);
-    return written === undefined || !isWhole ? written : Math.trunc(written);
+    return written === undefined || !isIntegral ? written : Math.trunc(written);
   }
 }
 
@@ -69,60 +69,60 @@ interface Bounds {
   readonly path: string;
 }
 
-function checkBounds(value: number, bounds: Bounds): readonly Fault[] {
-  return [...lowFault(value, bounds), ...highFault(value, bounds)].map((words) =>
-    inBody(bounds.path, value, `should be ${words}`),
+function checkBounds(value: number, bounds: Bounds): readonly FieldError[] {
+  return [...lowError(value, bounds), ...highError(value, bounds)].map((text) =>
+    inBody(bounds.path, value, `should be ${text}`),
   );
 }
 
-function lowFault(value: number, { least, rules }: Bounds): readonly string[] {
-  if (least === undefined || value > least) return [];
-  if (rules["exclusiveMinimum"] === true) return [`greater than ${goText(least)}`];
-  return value === least ? [] : [`greater than or equal to ${goText(least)}`];
+function lowError(value: number, { least: min, rules }: Bounds): readonly string[] {
+  if (min === undefined || value > min) return [];
+  if (rules["exclusiveMinimum"] === true) return [`greater than ${goText(min)}`];
+  return value === min ? [] : [`greater than or equal to ${goText(min)}`];
 }
 
-function highFault(value: number, { most, rules }: Bounds): readonly string[] {
-  if (most === undefined || value < most) return [];
-  if (rules["exclusiveMaximum"] === true) return [`less than ${goText(most)}`];
-  return value === most ? [] : [`less than or equal to ${goText(most)}`];
+function highError(value: number, { most: max, rules }: Bounds): readonly string[] {
+  if (max === undefined || value < max) return [];
+  if (rules["exclusiveMaximum"] === true) return [`less than ${goText(max)}`];
+  return value === max ? [] : [`less than or equal to ${goText(max)}`];
 }
 
 function checkStep(
   value: number,
   step: number,
-  { path, isWhole }: { readonly path: string; readonly isWhole: boolean },
-): readonly Fault[] {
+  { path, isWhole: isIntegral }: { readonly path: string; readonly isWhole: boolean },
+): readonly FieldError[] {
   if (step <= 0) {
     const detail = `factor MultipleOf declared for ${path} must be positive: ${goText(step)}`;
     return [invalid(path, step, detail)];
   }
-  const times = step < 1 && !isWhole ? (1 / step) * value : value / step;
+  const times = step < 1 && !isIntegral ? (1 / step) * value : value / step;
   if (Number.isInteger(times) && Math.abs(times) <= Number.MAX_SAFE_INTEGER) return [];
   return [inBody(path, value, `should be a multiple of ${goText(step)}`)];
 }
 
 /** Checks a string. Returns the first length or pattern error, and any format error. */
-export function checkText(text: string, schema: Schema, path: string): readonly Fault[] {
+export function checkText(text: string, schema: Schema, path: string): readonly FieldError[] {
   const isNumber = schema.type === "integer" || schema.type === "number";
   const format = isNumber || isOfFormat(text, schema.format) ? [] : [wrongFormat()];
   return [...checkShape(text, schema, path), ...format];
 
-  function wrongFormat(): Fault {
+  function wrongFormat(): FieldError {
     const detail = `${path} in body must be of type ${schema.format}: ${JSON.stringify(text)}`;
     return { kind: "type-invalid", field: path, value: text, detail };
   }
 }
 
-function checkShape(text: string, { rules }: Schema, path: string): readonly Fault[] {
+function checkShape(text: string, { rules }: Schema, path: string): readonly FieldError[] {
   const length = Array.from(text).length;
-  const most = numberAt(rules, "maxLength") ?? Number.POSITIVE_INFINITY;
-  const least = numberAt(rules, "minLength") ?? 0;
+  const max = numberAt(rules, "maxLength") ?? Number.POSITIVE_INFINITY;
+  const min = numberAt(rules, "minLength") ?? 0;
   const pattern = textAt(rules, "pattern") ?? "";
-  if (length > most) {
+  if (length > max) {
     // Like the real server, this counts characters although the message says bytes.
-    return [tooManyBytes(path, most)];
+    return [tooManyBytes(path, max)];
   }
-  if (length < least) return [inBody(path, text, `should be at least ${least} chars long`)];
+  if (length < min) return [inBody(path, text, `should be at least ${min} chars long`)];
   return pattern === "" || matches(text, pattern)
     ? []
     : [inBody(path, text, `should match '${pattern}'`)];
@@ -132,6 +132,6 @@ function matches(text: string, pattern: string): boolean {
   return compilePattern(pattern)?.test(text) ?? true;
 }
 
-function inBody(path: string, value: Json, words: string): Fault {
-  return invalid(path, value, `${path} in body ${words}`);
+function inBody(path: string, value: Json, text: string): FieldError {
+  return invalid(path, value, `${path} in body ${text}`);
 }

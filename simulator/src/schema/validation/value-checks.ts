@@ -8,7 +8,7 @@ import {
   numberAt,
   objectAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
 import { schemaOfValue } from "../crd-schema.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { checkNumber, checkText, checkType } from "./scalar-checks.ts";
@@ -35,7 +35,7 @@ export function checkValue(value: Json, schema: Schema, path: string): Checked {
   };
 }
 
-function checkEnum(value: Json, { rules }: Schema, path: string): readonly Fault[] {
+function checkEnum(value: Json, { rules }: Schema, path: string): readonly FieldError[] {
   const allowed = listAt(rules, "enum");
   if (allowed.length === 0 || allowed.some((each) => isJsonEqual(each, value))) return [];
   const supported = allowed.map((each) => (typeof each === "string" ? each : JSON.stringify(each)));
@@ -53,24 +53,24 @@ function checkList(list: readonly Json[], { items, rules }: Schema, path: string
   const checked = list.map((item, index) =>
     items === undefined ? NOTHING_CHECKED : checkValue(item, items, `${path}[${index}]`),
   );
-  const least = numberAt(rules, "minItems") ?? 0;
-  const most = numberAt(rules, "maxItems") ?? Number.POSITIVE_INFINITY;
+  const min = numberAt(rules, "minItems") ?? 0;
+  const max = numberAt(rules, "maxItems") ?? Number.POSITIVE_INFINITY;
   return joined([
     ...checked,
-    tooFew(list.length < least, { path, size: list.length, least, of: "items" }),
-    tooMany(list.length > most, { path, size: list.length, most }),
+    tooFew(list.length < min, { path, size: list.length, least: min, of: "items" }),
+    tooMany(list.length > max, { path, size: list.length, most: max }),
   ]);
 }
 
 function checkObject(object: JsonObject, schema: Schema, path: string): Checked {
   const { rules, properties } = schema;
   const size = Object.keys(object).length;
-  const least = numberAt(rules, "minProperties") ?? 0;
-  const most = numberAt(rules, "maxProperties") ?? Number.POSITIVE_INFINITY;
+  const min = numberAt(rules, "minProperties") ?? 0;
+  const max = numberAt(rules, "maxProperties") ?? Number.POSITIVE_INFINITY;
   const missing = schema.required.filter((name) => !Object.hasOwn(object, name));
   return joined([
-    tooFew(size < least, { path, size, least, of: "properties" }),
-    tooMany(size > most, { path, size, most }),
+    tooFew(size < min, { path, size, least: min, of: "properties" }),
+    tooMany(size > max, { path, size, most: max }),
     ...Object.entries(object).map(([name, value]) =>
       properties.has(name) || schema.values === undefined
         ? NOTHING_CHECKED
@@ -108,25 +108,25 @@ function joined(parts: readonly Checked[]): Checked {
 }
 
 function tooFew(
-  isSo: boolean,
-  { path, size, least, of }: { path: string; size: number; least: number; of: string },
+  applies: boolean,
+  { path, size, least: min, of }: { path: string; size: number; least: number; of: string },
 ): Checked {
-  const detail = `${path} in body should have at least ${least} ${of}`;
-  return isSo ? { faults: [invalid(path, size, detail)], matches: 0 } : NOTHING_CHECKED;
+  const detail = `${path} in body should have at least ${min} ${of}`;
+  return applies ? { faults: [invalid(path, size, detail)], matches: 0 } : NOTHING_CHECKED;
 }
 
 function tooMany(
-  isSo: boolean,
-  { path, size, most }: { path: string; size: number; most: number },
+  applies: boolean,
+  { path, size, most: max }: { path: string; size: number; most: number },
 ): Checked {
-  const detail = `must have at most ${most} items`;
-  return isSo
+  const detail = `must have at most ${max} items`;
+  return applies
     ? { faults: [{ kind: "too-many", field: path, value: size, detail }], matches: 0 }
     : NOTHING_CHECKED;
 }
 
 interface Checked {
-  readonly faults: readonly Fault[];
+  readonly faults: readonly FieldError[];
   /**
    * The number of checks made. If all branches fail, the real server reports the one with the most.
    */
@@ -150,11 +150,11 @@ function checkBranches(
     checkAllOf(branchesOf(rules, "allOf").map(check), path),
   ];
   const not = objectAt(rules, "not");
-  const isRefused = not !== undefined && check(not).faults.length === 0;
+  const violatesNot = not !== undefined && check(not).faults.length === 0;
   return {
     faults: [
       ...parts.flatMap((part) => part.faults),
-      ...(isRefused ? [fault(path, "must not validate the schema (not)")] : []),
+      ...(violatesNot ? [schemaError(path, "must not validate the schema (not)")] : []),
     ],
     matches: parts.reduce((sum, part) => sum + part.matches, 0),
   };
@@ -167,16 +167,16 @@ function branchesOf(rules: JsonObject, keyword: string): readonly JsonObject[] {
 function checkAnyOf(branches: readonly Checked[], path: string): Checked {
   const passed = branches.find(isPassed);
   if (branches.length === 0 || passed !== undefined) return passed ?? NOTHING_CHECKED;
-  return withBest(branches, fault(path, "must validate at least one schema (anyOf)"));
+  return withBest(branches, schemaError(path, "must validate at least one schema (anyOf)"));
 }
 
 function checkOneOf(branches: readonly Checked[], path: string): Checked {
   const passed = branches.filter(isPassed);
   if (branches.length === 0 || passed.length === 1) return passed[0] ?? NOTHING_CHECKED;
-  const words = "must validate one and only one schema (oneOf).";
-  if (passed.length === 0) return withBest(branches, fault(path, `${words} Found none valid`));
-  const detail = `${words} Found ${passed.length} valid alternatives`;
-  return { faults: [fault(path, detail)], matches: 0 };
+  const text = "must validate one and only one schema (oneOf).";
+  if (passed.length === 0) return withBest(branches, schemaError(path, `${text} Found none valid`));
+  const detail = `${text} Found ${passed.length} valid alternatives`;
+  return { faults: [schemaError(path, detail)], matches: 0 };
 }
 
 function checkAllOf(branches: readonly Checked[], path: string): Checked {
@@ -187,14 +187,14 @@ function checkAllOf(branches: readonly Checked[], path: string): Checked {
   return {
     faults: [
       ...branches.flatMap((branch) => branch.faults),
-      ...(isWhole ? [] : [fault(path, detail)]),
+      ...(isWhole ? [] : [schemaError(path, detail)]),
     ],
     matches: branches.reduce((sum, branch) => sum + branch.matches, 0),
   };
 }
 
 /** Adds the errors of the branch with the most checks. The first wins a tie. */
-function withBest(branches: readonly Checked[], own: Fault): Checked {
+function withBest(branches: readonly Checked[], own: FieldError): Checked {
   const best = branches.reduce((found, branch) =>
     branch.matches > found.matches ? branch : found,
   );
@@ -206,6 +206,6 @@ function isPassed(branch: Checked): boolean {
 }
 
 /** These errors have their path only in the message. */
-function fault(path: string, words: string): Fault {
-  return invalid("<nil>", "", `"${path}" ${words}`);
+function schemaError(path: string, text: string): FieldError {
+  return invalid("<nil>", "", `"${path}" ${text}`);
 }

@@ -59,10 +59,10 @@ function parseTerm(term: string, text: string): Omit<FieldRequirement, "read"> {
 function unescape(value: string): string {
   return value.replaceAll(/\\[^]?|[,=]/gu, (found) => {
     if (["\\\\", "\\,", "\\="].includes(found)) return found.slice(1);
-    const fault = found.startsWith("\\")
+    const error = found.startsWith("\\")
       ? `invalid escape sequence: ${found}`
       : `unescaped character in value: ${String(found.codePointAt(0))}`;
-    throw badRequest(`invalid field selector: ${fault}`);
+    throw badRequest(`invalid field selector: ${error}`);
   });
 }
 
@@ -154,8 +154,11 @@ function fieldLabelsOf(owner: FieldOwner): FieldLabels {
   if (owner.isCustom) return customLabels(owner);
   const name = groupKind(owner);
   const own = LABELS.get(name);
-  if (own === undefined) return { fields: mapOf(METADATA), refusal: refuseMetadataOnly };
-  return { fields: mapOf(own), refusal: name === "Job.batch" ? refuseOfJob : refuse };
+  if (own === undefined) return { fields: mapOf(METADATA), refusal: unsupportedMetadataLabel };
+  return {
+    fields: mapOf(own),
+    refusal: name === "Job.batch" ? unsupportedJobLabel : unsupportedLabel,
+  };
 }
 
 function customLabels({ isNamespaced, selectableFields = [] }: FieldOwner): FieldLabels {
@@ -165,7 +168,7 @@ function customLabels({ isNamespaced, selectableFields = [] }: FieldOwner): Fiel
   });
   return {
     fields: new Map([...mapOf(isNamespaced ? METADATA : NAME_ONLY), ...own]),
-    refusal: refuse,
+    refusal: unsupportedLabel,
   };
 }
 
@@ -173,15 +176,15 @@ function mapOf(fields: Readonly<Record<string, ReadField>>): ReadonlyMap<string,
   return new Map(Object.entries(fields));
 }
 
-function refuse(label: string): string {
+function unsupportedLabel(label: string): string {
   return `field label not supported: ${label}`;
 }
 
-function refuseOfJob(label: string): string {
+function unsupportedJobLabel(label: string): string {
   return `field label ${JSON.stringify(label)} not supported for Job`;
 }
 
-function refuseMetadataOnly(label: string): string {
+function unsupportedMetadataLabel(label: string): string {
   return `${JSON.stringify(label)} is not a known field selector: only "metadata.name", "metadata.namespace"`;
 }
 

@@ -1,6 +1,6 @@
 import { compareText } from "../../../../src/core/base/text.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
+import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 
 /** One term of a label selector. */
@@ -79,17 +79,17 @@ export function parseLabelSelector(text: string): LabelSelector {
   const reader = new TokenReader(readLabelTokens(text));
   if (reader.skip("end")) return [];
   if (!startsRequirement(reader.next)) {
-    throw wrong(reader.next, ", expected: !, identifier, or 'end of string'");
+    throw unexpectedToken(reader.next, ", expected: !, identifier, or 'end of string'");
   }
   const requirements = [readRequirement(reader)];
   while (reader.skip(",")) {
     if (!startsRequirement(reader.next)) {
-      throw wrong(reader.next, ", expected: identifier after ','");
+      throw unexpectedToken(reader.next, ", expected: identifier after ','");
     }
     requirements.push(readRequirement(reader));
   }
   if (reader.skip("end")) return requirements;
-  throw wrong(reader.next, ", expected: ',' or 'end of string'");
+  throw unexpectedToken(reader.next, ", expected: ',' or 'end of string'");
 }
 
 class TokenReader {
@@ -130,10 +130,10 @@ function isWord({ kind }: LabelToken): boolean {
 function readRequirement(reader: TokenReader): LabelRequirement {
   const isAbsent = reader.skip("!");
   const word = reader.take();
-  if (!isWord(word)) throw unparsable(wrong(word, ", expected: identifier"));
+  if (!isWord(word)) throw unparsable(unexpectedToken(word, ", expected: identifier"));
   const key = word.text;
-  const faults = labelKeyFaults(key);
-  if (faults.length > 0) throw unparsable(invalid("<nil>", key, faults));
+  const errors = labelKeyErrors(key);
+  if (errors.length > 0) throw unparsable(invalid("<nil>", key, errors));
   if (isAbsent) return { key, operator: "absent", values: [] };
   if (["end", ","].includes(reader.next.kind)) return { key, operator: "exists", values: [] };
   return readComparison(reader, key);
@@ -143,7 +143,7 @@ function readComparison(reader: TokenReader, key: string): LabelRequirement {
   const sign = reader.take();
   const operator = OPERATORS.get(sign.kind);
   if (operator === undefined) {
-    throw unparsable(wrong(sign, ", expected: in, notin, =, ==, !=, gt, lt"));
+    throw unparsable(unexpectedToken(sign, ", expected: in, notin, =, ==, !=, gt, lt"));
   }
   const takesList = sign.kind === "in" || sign.kind === "notin";
   return checked({ key, operator, values: takesList ? readValues(reader) : [readValue(reader)] });
@@ -152,51 +152,51 @@ function readComparison(reader: TokenReader, key: string): LabelRequirement {
 function readValue(reader: TokenReader): string {
   if (["end", ","].includes(reader.next.kind)) return "";
   const word = reader.take();
-  if (!isWord(word)) throw unparsable(wrong(word, ", expected: identifier"));
+  if (!isWord(word)) throw unparsable(unexpectedToken(word, ", expected: identifier"));
   return word.text;
 }
 
 /** Reads a parenthesized list. An omitted value is the empty string. */
 function readValues(reader: TokenReader): readonly string[] {
   const open = reader.take();
-  if (open.kind !== "(") throw unparsable(wrong(open, " expected: '('"));
+  if (open.kind !== "(") throw unparsable(unexpectedToken(open, " expected: '('"));
   const first = reader.next;
   if (!isWord(first) && first.kind !== "," && first.kind !== ")") {
-    throw unparsable(wrong(first, ", expected: ',', ')' or identifier"));
+    throw unparsable(unexpectedToken(first, ", expected: ',', ')' or identifier"));
   }
   const values = new Set<string>();
   do {
     values.add(isWord(reader.next) ? reader.take().text : "");
   } while (reader.skip(","));
   const close = reader.take();
-  if (close.kind !== ")") throw unparsable(wrong(close, ", expected: ',' or ')'"));
+  if (close.kind !== ")") throw unparsable(unexpectedToken(close, ", expected: ',' or ')'"));
   return [...values].toSorted(compareText);
 }
 
 function checked(requirement: LabelRequirement): LabelRequirement {
   const { key, operator, values } = requirement;
-  const faults = values.flatMap((value, index) => {
-    const place = `values[${String(index)}]`;
-    const notWhole = (operator === ">" || operator === "<") && !isInt64(value);
-    const malformed = labelValueFaults(value);
+  const errors = values.flatMap((value, index) => {
+    const field = `values[${String(index)}]`;
+    const isNotInteger = (operator === ">" || operator === "<") && !isInt64(value);
+    const malformed = labelValueErrors(value);
     return [
-      ...(notWhole
-        ? [invalid(place, value, ["for 'Gt', 'Lt' operators, the value must be an integer"])]
+      ...(isNotInteger
+        ? [invalid(field, value, ["for 'Gt', 'Lt' operators, the value must be an integer"])]
         : []),
-      ...(malformed.length > 0 ? [invalid(`${place}[${key}]`, value, malformed)] : []),
+      ...(malformed.length > 0 ? [invalid(`${field}[${key}]`, value, malformed)] : []),
     ];
   });
-  const [only = ""] = faults;
-  if (faults.length > 0) throw unparsable(faults.length === 1 ? only : `[${faults.join(", ")}]`);
+  const [only = ""] = errors;
+  if (errors.length > 0) throw unparsable(errors.length === 1 ? only : `[${errors.join(", ")}]`);
   return requirement;
 }
 
-function wrong({ text }: LabelToken, expected: string): StatusError {
+function unexpectedToken({ text }: LabelToken, expected: string): StatusError {
   return badRequest(`found '${text}'${expected}`);
 }
 
-function invalid(place: string, value: string, faults: readonly string[]): string {
-  return `${place}: Invalid value: ${JSON.stringify(value)}: ${faults.join("; ")}`;
+function invalid(field: string, value: string, errors: readonly string[]): string {
+  return `${field}: Invalid value: ${JSON.stringify(value)}: ${errors.join("; ")}`;
 }
 
 function unparsable(why: string | StatusError): StatusError {

@@ -32,25 +32,25 @@ export function describeBoth(title: string, body: (servers: () => BothServers) =
 export function compareScenarios(suite: string, scenarios: readonly Scenario[]): void {
   describeBoth(suite, (servers) => {
     test.concurrent.each(scenarios)("$title", async ({ title, play }) => {
-      const { real, embedded } = await playOnBoth({ title: `${suite}: ${title}`, play }, servers());
+      const { real, embedded } = await runOnBoth({ title: `${suite}: ${title}`, play }, servers());
       expect(embedded).toEqual(real);
     });
   });
 }
 
 /** Runs the scenario on both servers at the same time, in a new namespace named after its title. */
-export async function playOnBoth(
+export async function runOnBoth(
   scenario: Scenario,
   servers: BothServers,
 ): Promise<BothTranscripts> {
   const [real, embedded] = await Promise.all([
-    playScenario(scenario, servers.real),
-    playScenario(scenario, servers.embedded),
+    runScenario(scenario, servers.real),
+    runScenario(scenario, servers.embedded),
   ]);
   return { real, embedded };
 }
 
-async function playScenario(
+async function runScenario(
   { title, play }: Scenario,
   address: KubeAddress,
 ): Promise<readonly Exchange[]> {

@@ -32,7 +32,7 @@ export type Verb =
   | "delete";
 
 /** Sends the writes in order, and records each with its response. */
-export async function playHistory(to: Actor, writes: readonly Write[]): Promise<void> {
+export async function runHistory(to: Actor, writes: readonly Write[]): Promise<void> {
   for (const write of writes) {
     await send(to, write);
   }

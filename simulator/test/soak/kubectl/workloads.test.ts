@@ -1,5 +1,5 @@
-import { talkWithKubectl } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
+import { testTranscripts } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
 
-talkWithKubectl("workloads");
+testTranscripts("workloads");
 // It drains the node, so it needs its own cluster.
-talkWithKubectl("nodes");
+testTranscripts("nodes");

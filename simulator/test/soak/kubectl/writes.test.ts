@@ -1,3 +1,3 @@
-import { talkWithKubectl } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
+import { testTranscripts } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
 
-talkWithKubectl("writes");
+testTranscripts("writes");

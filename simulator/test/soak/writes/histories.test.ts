@@ -3,8 +3,8 @@ import { beforeAll, expect, test } from "vitest";
 import type { KubeAddress } from "../../../../test/support/cluster/kube-client.ts";
 import { suiteSize } from "../../../../test/support/runner/soak.ts";
 import { Actor, type Exchange } from "../harness/actor.ts";
-import { describeBoth, playOnBoth } from "../harness/compare-servers.ts";
-import { playHistory } from "../harness/history.ts";
+import { describeBoth, runOnBoth } from "../harness/compare-servers.ts";
+import { runHistory } from "../harness/history.ts";
 import { historyOf } from "../harness/random-history.ts";
 import { scenario } from "../harness/scenario.ts";
 import type { KindContent } from "../objects/kind-content.ts";
@@ -31,20 +31,20 @@ describeBoth("random histories of 20 writes by four managers", (servers) => {
     ...historiesOf(STATEFUL_SETS, 60),
     ...historiesOf(PODS, 40),
   ])("$title", async ({ title, writes }) => {
-    const history = scenario(title, async (to) => playHistory(to, writes));
-    const { real, embedded } = await playOnBoth(history, servers());
+    const history = scenario(title, async (to) => runHistory(to, writes));
+    const { real, embedded } = await runOnBoth(history, servers());
     const end = lengthOfInterest(real, embedded);
     expect(embedded.slice(0, end).map(withoutWarnings)).toEqual(
       real.slice(0, end).map(withoutWarnings),
     );
-    expect(unheardWarnings(real.slice(0, end), embedded)).toEqual([]);
+    expect(missingWarnings(real.slice(0, end), embedded)).toEqual([]);
   });
 });
 
 function historiesOf(
   kind: KindContent,
   count: number,
-): readonly { readonly title: string; readonly writes: Parameters<typeof playHistory>[1] }[] {
+): readonly { readonly title: string; readonly writes: Parameters<typeof runHistory>[1] }[] {
   return fc
     .sample(historyOf(kind), {
       numRuns: suiteSize({ sample: Math.ceil(count / 10), soak: count }),
@@ -66,7 +66,7 @@ function lengthOfInterest(real: readonly Exchange[], embedded: readonly Exchange
  * Warnings that only the embedded server gave. The real one may give more, from a stale object in
  * its cache.
  */
-function unheardWarnings(
+function missingWarnings(
   real: readonly Exchange[],
   embedded: readonly Exchange[],
 ): readonly string[] {

@@ -1,22 +1,22 @@
 import { expect, test } from "vitest";
-import { type Backlog, type Laggard, openBacklog } from "../../../src/api/http/outlet.ts";
+import { type Backlog, openBacklog, type SlowResponse } from "../../../src/api/http/outlet.ts";
 
 const MIB = 1024 * 1024;
 
-interface Fake extends Laggard {
-  ownBytes: number;
+interface Fake extends SlowResponse {
+  bufferedBytes: number;
   isCut: boolean;
 }
 
 function answer(
   backlog: Backlog,
-  { unreadMib, isExpendable = false }: { unreadMib: number; isExpendable?: boolean },
+  { unreadMib, isEvictable: isExpendable = false }: { unreadMib: number; isEvictable?: boolean },
 ): Fake {
   const bytes = unreadMib * MIB;
   const fake: Fake = {
-    ownBytes: bytes,
+    bufferedBytes: bytes,
     unreadBytes: bytes,
-    isExpendable,
+    isEvictable: isExpendable,
     isCut: false,
     cut() {
       fake.isCut = true;
@@ -50,14 +50,14 @@ test("bytes that were read, and removed responses, no longer count", () => {
   expect(backlog.makeRoom()).toBe(true);
   answer(backlog, { unreadMib: 50 });
   expect(backlog.makeRoom()).toBe(false);
-  read.ownBytes = 0;
+  read.bufferedBytes = 0;
   expect(backlog.makeRoom()).toBe(true);
 });
 
 test("the largest evictable responses are disconnected when the limit is exceeded", () => {
   const backlog = openBacklog();
   const laggards = [30, 70, 20, 40].map((unreadMib) =>
-    answer(backlog, { unreadMib, isExpendable: true }),
+    answer(backlog, { unreadMib, isEvictable: true }),
   );
   expect(backlog.makeRoom()).toBe(true);
   expect(laggards.map(({ isCut }) => isCut)).toEqual([false, true, false, false]);
@@ -67,7 +67,7 @@ test("only evictable responses are disconnected, and only when needed", () => {
   const backlog = openBacklog();
   const answers = [
     answer(backlog, { unreadMib: 120 }),
-    answer(backlog, { unreadMib: 5, isExpendable: true }),
+    answer(backlog, { unreadMib: 5, isEvictable: true }),
   ];
   expect(backlog.makeRoom()).toBe(true);
   answers.push(answer(backlog, { unreadMib: 20 }));

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { type Asked, chooseForm } from "../../../src/api/http/negotiation.ts";
+import { type NegotiationInput, negotiateFormat } from "../../../src/api/http/negotiation.ts";
 
-const GET: Asked = { isCustom: false, verb: "get" };
-const CUSTOM: Asked = { isCustom: true, verb: "get" };
-const WATCH: Asked = { isCustom: false, verb: "watch" };
+const GET: NegotiationInput = { isCustom: false, verb: "get" };
+const CUSTOM: NegotiationInput = { isCustom: true, verb: "get" };
+const WATCH: NegotiationInput = { isCustom: false, verb: "watch" };
 const META = "g=meta.k8s.io";
 
-test.each<[string, Asked, string]>([
+test.each<[string, NegotiationInput, string]>([
   ["", GET, "json object"],
   ["*/*", GET, "json object"],
   ["application/json;q=0", GET, "json object"],
@@ -33,9 +33,9 @@ test.each<[string, Asked, string]>([
   expect(outcome(accept, asked)).toBe(expected);
 });
 
-function outcome(accept: string, asked: Asked): string {
+function outcome(accept: string, asked: NegotiationInput): string {
   try {
-    const { syntax, shape, version } = chooseForm(accept, asked);
+    const { syntax, shape, version } = negotiateFormat(accept, asked);
     return version === "v1" ? `${syntax} ${shape}` : `${syntax} ${shape} ${version}`;
   } catch (error) {
     return error instanceof Error ? (/^(?:[a-z ]+|[^\n]+)/.exec(error.message)?.[0] ?? "") : "";

@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { makeCertificate } from "../../../src/api/credentials/certificate.ts";
-import { keepCredentials } from "../../../src/api/credentials/credentials.ts";
+import { loadOrCreateCredentials } from "../../../src/api/credentials/credentials.ts";
 
 const NOW = Date.parse("2026-03-01T12:00:00Z");
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -27,8 +27,8 @@ function newFolder(): string {
 
 test("a second start reuses the certificate and the token", async () => {
   const folder = newFolder();
-  const first = await keepCredentials(folder, NOW);
-  expect(await keepCredentials(folder, NOW + DAY_MS)).toEqual(first);
+  const first = await loadOrCreateCredentials(folder, NOW);
+  expect(await loadOrCreateCredentials(folder, NOW + DAY_MS)).toEqual(first);
   expect(first.token).toMatch(/^[0-9a-f]{64}$/);
 });
 
@@ -38,10 +38,10 @@ test("the files have mode 0600, and temporary files are removed", async () => {
   for (const draft of ["token.new", "tls.key.123.new"]) {
     writeFileSync(join(folder, draft), "half", { mode: 0o644 });
   }
-  await keepCredentials(folder, NOW);
+  await loadOrCreateCredentials(folder, NOW);
   // They are also removed when nothing needs to be written.
   for (const draft of ["tls.crt.99.new", "tls.key.new"]) writeFileSync(join(folder, draft), "half");
-  await keepCredentials(folder, NOW);
+  await loadOrCreateCredentials(folder, NOW);
   const modes = readdirSync(folder).map(
     (name) => `${name} ${(statSync(join(folder, name)).mode & 0o777).toString(8)}`,
   );
@@ -65,12 +65,12 @@ test.each<[string, (folder: string) => unknown]>([
   ["no key at all", (folder) => writeFileSync(join(folder, "tls.key"), "secret")],
 ])("a certificate that is %s is replaced, and the token is kept", async (_, damage) => {
   const folder = newFolder();
-  const first = await keepCredentials(folder, NOW);
+  const first = await loadOrCreateCredentials(folder, NOW);
   await damage(folder);
-  const second = await keepCredentials(folder, NOW);
+  const second = await loadOrCreateCredentials(folder, NOW);
   expect(second.certificate).not.toEqual(first.certificate);
   expect(second.token).toBe(first.token);
-  expect(await keepCredentials(folder, NOW)).toEqual(second);
+  expect(await loadOrCreateCredentials(folder, NOW)).toEqual(second);
 });
 
 test.each([
@@ -79,29 +79,29 @@ test.each([
   ["from the future", -2, "new"],
 ])("a certificate that is %s", async (_, days, expected) => {
   const folder = newFolder();
-  const first = await keepCredentials(folder, NOW);
-  const second = await keepCredentials(folder, NOW + days * DAY_MS);
+  const first = await loadOrCreateCredentials(folder, NOW);
+  const second = await loadOrCreateCredentials(folder, NOW + days * DAY_MS);
   expect(second.certificate.cert === first.certificate.cert ? "kept" : "new").toBe(expected);
 });
 
 test("a damaged token is replaced", async () => {
   const folder = newFolder();
-  await keepCredentials(folder, NOW);
+  await loadOrCreateCredentials(folder, NOW);
   writeFileSync(join(folder, "token"), "short");
-  expect((await keepCredentials(folder, NOW)).token).toMatch(/^[0-9a-f]{64}$/);
+  expect((await loadOrCreateCredentials(folder, NOW)).token).toMatch(/^[0-9a-f]{64}$/);
 });
 
 test("other files with names like temporary files are kept", async () => {
   const folder = newFolder();
   const others = ["token.1x.new", "token.news", "xtoken.1.new"];
   for (const name of others) writeFileSync(join(folder, name), "");
-  await keepCredentials(folder, NOW);
+  await loadOrCreateCredentials(folder, NOW);
   expect(readdirSync(folder)).toEqual([...others, "tls.crt", "tls.key", "token"].toSorted());
 });
 
 test("without a folder nothing is stored", async () => {
-  expect((await keepCredentials(undefined, NOW)).token).not.toBe(
-    (await keepCredentials(undefined, NOW)).token,
+  expect((await loadOrCreateCredentials(undefined, NOW)).token).not.toBe(
+    (await loadOrCreateCredentials(undefined, NOW)).token,
   );
 });
 
@@ -110,7 +110,7 @@ test.each(["token.new", "tls.key.12.new"])(
   async (name) => {
     const folder = newFolder();
     mkdirSync(join(folder, name));
-    await expect(keepCredentials(folder, NOW)).rejects.toThrow(
+    await expect(loadOrCreateCredentials(folder, NOW)).rejects.toThrow(
       expect.objectContaining({ code: "folder-not-writable" }),
     );
   },

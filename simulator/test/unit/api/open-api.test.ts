@@ -10,11 +10,11 @@ import { widgetDefinition } from "../../../../test/support/manifests/widget-defi
 import { OpenApi } from "../../../src/api/discovery/open-api.ts";
 import { encodeOpenApi } from "../../../src/api/discovery/open-api-protobuf.ts";
 import { openCatalogue } from "../../../src/kinds/catalogue.ts";
-import type { World } from "../../../src/kinds/model/resource.ts";
+import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
-const world: World = {
+const world: ClusterContext = {
   store,
   catalogue: openCatalogue(store),
   now: () => 0,

@@ -1,6 +1,6 @@
 import { Writable } from "node:stream";
 import { afterEach, expect, test, vi } from "vitest";
-import { Outlet, openBacklog } from "../../../src/api/http/outlet.ts";
+import { openBacklog, ResponseWriter } from "../../../src/api/http/outlet.ts";
 
 const MIB = 1024 * 1024;
 
@@ -30,7 +30,7 @@ function client(): { connection: Writable; pieces: Buffer[]; read: () => Promise
 
 test("writes chunks in order, each after the client has read the previous one", async () => {
   const { connection, pieces, read } = client();
-  const outlet = new Outlet(connection, openBacklog());
+  const outlet = new ResponseWriter(connection, openBacklog());
   const [first, second] = [Buffer.alloc(150 * 1024, "a"), Buffer.alloc(1024, "b")];
   outlet.send(first);
   outlet.send(second);
@@ -56,8 +56,8 @@ test("releases buffers that were read or abandoned", async () => {
     },
   };
   const [reader, other] = [client(), client()];
-  new Outlet(reader.connection, watched).send(Buffer.alloc(100 * 1024));
-  const outlet = new Outlet(other.connection, watched);
+  new ResponseWriter(reader.connection, watched).send(Buffer.alloc(100 * 1024));
+  const outlet = new ResponseWriter(other.connection, watched);
   outlet.send(Buffer.alloc(100 * 1024));
   outlet.send(Buffer.alloc(1024));
   expect(held.size).toBe(3);
@@ -69,8 +69,11 @@ test("releases buffers that were read or abandoned", async () => {
 
 test("400 slow watches share one copy of the same events", () => {
   const backlog = openBacklog();
-  const outlets = Array.from({ length: 400 }, () => new Outlet(client().connection, backlog));
-  for (const outlet of outlets) outlet.becomeWatch();
+  const outlets = Array.from(
+    { length: 400 },
+    () => new ResponseWriter(client().connection, backlog),
+  );
+  for (const outlet of outlets) outlet.markAsWatch();
   for (let event = 0; event < 10; event += 1) {
     const line = Buffer.alloc(MIB);
     for (const outlet of outlets) outlet.send(line);
@@ -81,12 +84,12 @@ test("400 slow watches share one copy of the same events", () => {
 
 test("slow watches are disconnected when their unshared events exceed the limit", () => {
   const backlog = openBacklog();
-  const lists = new Outlet(client().connection, backlog);
+  const lists = new ResponseWriter(client().connection, backlog);
   lists.send(Buffer.alloc(40 * MIB));
   const watches = Array.from({ length: 10 }, () => client().connection);
   for (const connection of watches) {
-    const outlet = new Outlet(connection, backlog);
-    outlet.becomeWatch();
+    const outlet = new ResponseWriter(connection, backlog);
+    outlet.markAsWatch();
     outlet.send(Buffer.alloc(15 * MIB));
   }
   expect(watches.filter(({ destroyed }) => destroyed).length).toBe(5);
@@ -99,7 +102,7 @@ test("a response that is unread for ten seconds is evicted, and one that is bein
   const backlog = openBacklog();
   const [gone, slow] = [client(), client()];
   for (const { connection } of [gone, slow]) {
-    new Outlet(connection, backlog).send(Buffer.alloc(100 * MIB));
+    new ResponseWriter(connection, backlog).send(Buffer.alloc(100 * MIB));
   }
   expect(backlog.makeRoom()).toBe(false);
   vi.advanceTimersByTime(9000);
@@ -114,12 +117,12 @@ test("a response that is unread for ten seconds is evicted, and one that is bein
 test("a client that reads one chunk every nine seconds becomes evictable", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   const { connection, read } = client();
-  const outlet = new Outlet(connection, openBacklog());
+  const outlet = new ResponseWriter(connection, openBacklog());
   outlet.send(Buffer.alloc(100 * MIB));
   const seen: boolean[] = [];
   for (let piece = 0; piece < 2; piece += 1) {
     vi.advanceTimersByTime(9000);
-    seen.push(outlet.isExpendable);
+    seen.push(outlet.isEvictable);
     await read();
   }
   expect(seen).toEqual([false, true]);
@@ -128,12 +131,12 @@ test("a client that reads one chunk every nine seconds becomes evictable", async
 test("time with nothing to send does not count against a client's read rate", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   const { connection, read } = client();
-  const outlet = new Outlet(connection, openBacklog());
+  const outlet = new ResponseWriter(connection, openBacklog());
   for (let part = 0; part < 5; part += 1) {
     outlet.send(Buffer.alloc(MIB / 32));
     await read();
     vi.advanceTimersByTime(9000);
   }
   outlet.send(Buffer.alloc(MIB));
-  expect([outlet.unreadBytes > 0, outlet.isExpendable]).toEqual([true, false]);
+  expect([outlet.unreadBytes > 0, outlet.isEvictable]).toEqual([true, false]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
-import { shapeAnswer, shapeEvent } from "../../../src/api/object-handler.ts";
+import { formatEvent, formatResult } from "../../../src/api/object-handler.ts";
 import { openWorld } from "../requests/open-world.ts";
 
 const SHOP: JsonObject = { metadata: { name: "shop", resourceVersion: "7" } };
@@ -27,22 +27,22 @@ test.each(["v1", "v1beta1"] as const)("a table of %s has rows of that version", 
   const row = ["rows", 0, "object"];
   const shaping = shapingOf(version, "table");
   const both = `meta.k8s.io/${version} of meta.k8s.io/${version}`;
-  expect(versionsOf(shapeAnswer(LIST, shaping), row)).toBe(both);
-  expect(versionsOf(shapeEvent(SHOP, { ...shaping, isFirst: false }) ?? {}, row)).toBe(both);
+  expect(versionsOf(formatResult(LIST, shaping), row)).toBe(both);
+  expect(versionsOf(formatEvent(SHOP, { ...shaping, isFirst: false }) ?? {}, row)).toBe(both);
 });
 
 test("only the first event of a watch describes the columns", () => {
   const shaping = shapingOf("v1", "table");
   const columns = [true, false].map(
     (isFirst) =>
-      listAt(shapeEvent(SHOP, { ...shaping, isFirst }) ?? {}, "columnDefinitions").length,
+      listAt(formatEvent(SHOP, { ...shaping, isFirst }) ?? {}, "columnDefinitions").length,
   );
   expect(columns).toEqual([3, 0]);
 });
 
 test("a request for a metadata list rejects a single object", () => {
   const object = { kind: "Namespace", apiVersion: "v1", ...SHOP };
-  expect(() => shapeAnswer(object, shapingOf("v1", "metadata-list"))).toThrow(
+  expect(() => formatResult(object, shapingOf("v1", "metadata-list"))).toThrow(
     expect.objectContaining({
       code: 406,
       message:
@@ -53,5 +53,5 @@ test("a request for a metadata list rejects a single object", () => {
 
 test("a watch that requests metadata lists gets no event", () => {
   const shaping = shapingOf("v1", "metadata-list");
-  expect(shapeEvent(SHOP, { ...shaping, isFirst: true })).toBeUndefined();
+  expect(formatEvent(SHOP, { ...shaping, isFirst: true })).toBeUndefined();
 });

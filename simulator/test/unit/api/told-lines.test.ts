@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ToldLines } from "../../../src/api/watch/watch-events.ts";
+import { WatchLineCache } from "../../../src/api/watch/watch-events.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 
 function changeAt(revision: number): Change {
@@ -8,7 +8,7 @@ function changeAt(revision: number): Change {
 }
 
 test("a change is serialized once for all watches with the same format", () => {
-  const told = new ToldLines();
+  const told = new WatchLineCache();
   const made: string[] = [];
   const resources = { v1: {}, v2: {} };
   function ask(change: Change, version: keyof typeof resources, text: string): Buffer | undefined {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { numberAt } from "../../../../src/core/object/json.ts";
 import {
   briefConditions,
-  openControllerWorld,
+  openControllerFixture,
 } from "../../../../test/support/embedded/controller-world.ts";
 import { workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS } from "../../../src/kinds/model/collections.ts";
@@ -30,23 +30,23 @@ test.each([
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False ScalingDisabled",
   },
 ])("an autoscaler: $name", ({ replicas, bounds, outcome, conditions }) => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
-  world.create(workload("Deployment", "web", { replicas }), {
+  cluster.create(workload("Deployment", "web", { replicas }), {
     apiVersion: "autoscaling/v2",
     kind: "HorizontalPodAutoscaler",
     metadata: { name: "web", namespace: "shop" },
     spec: { ...bounds, scaleTargetRef },
   });
-  world.timers.pass(6_000);
-  expect(world.list(PODS)).toHaveLength(outcome);
-  const autoscaler = world.get({
+  cluster.timers.pass(6_000);
+  expect(cluster.list(PODS)).toHaveLength(outcome);
+  const autoscaler = cluster.get({
     apiVersion: "autoscaling/v2",
     kind: "HorizontalPodAutoscaler",
     name: "web",
   });
   expect(briefConditions(autoscaler)).toBe(conditions);
-  expect(world.defects).toEqual([]);
+  expect(cluster.defects).toEqual([]);
 });
 
 test.each([
@@ -71,15 +71,15 @@ test.each([
     outcome: "3 of 3, 3 wanted, 0 allowed",
   },
 ])("a disruption budget: $name", ({ spec, outcome }) => {
-  const world = openControllerWorld();
-  world.create(workload("Deployment", "web", { replicas: 3 }), {
+  const cluster = openControllerFixture();
+  cluster.create(workload("Deployment", "web", { replicas: 3 }), {
     apiVersion: "policy/v1",
     kind: "PodDisruptionBudget",
     metadata: { name: "web", namespace: "shop" },
     spec: { ...spec, selector: { matchLabels: { app: "web" } } },
   });
-  world.timers.pass(5_000);
-  const budget = world.get({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: "web" });
+  cluster.timers.pass(5_000);
+  const budget = cluster.get({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: "web" });
   const [healthy, expected, wanted, allowed] = [
     "currentHealthy",
     "expectedPods",

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
 import {
-  type ControllerWorld,
+  type ControllerFixture,
   namesOf,
-  openControllerWorld,
+  openControllerFixture,
 } from "../../../../test/support/embedded/controller-world.ts";
 import { withTag } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS } from "../../../src/kinds/model/collections.ts";
@@ -23,18 +23,18 @@ const MAIN = {
   name: "main",
 };
 
-function elasticLine(world: ControllerWorld): string {
+function elasticLine(cluster: ControllerFixture): string {
   const status = ["phase", "health", "version"].map((key) =>
-    textAt(world.get(MAIN), "status", key),
+    textAt(cluster.get(MAIN), "status", key),
   );
-  const nodes = numberAt(world.get(MAIN), "status", "availableNodes");
+  const nodes = numberAt(cluster.get(MAIN), "status", "availableNodes");
   return `${nodes} nodes, ${status.join(" ")}`;
 }
 
 test("Elasticsearch reports a new version once all pods run it, and Kibana waits for Elasticsearch", () => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const elasticsearchRef = { name: "main" };
-  world.create(
+  cluster.create(
     elastic("Elasticsearch", "elasticsearch", { nodeSets: [{ name: "default", count: 2 }] }),
     elastic("Kibana", "kibana", { count: 1, elasticsearchRef }),
     elastic("ApmServer", "apm", { count: 1, elasticsearchRef }),
@@ -42,21 +42,21 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
   const seen: string[] = [];
   function watch(seconds: number): void {
     for (let second = 0; second < seconds; second += 1) {
-      world.timers.pass(1_000);
-      const line = elasticLine(world);
+      cluster.timers.pass(1_000);
+      const line = elasticLine(cluster);
       if (seen.at(-1) !== line) seen.push(line);
     }
   }
   watch(1);
-  expect(namesOf(world.list(PODS))).toEqual(["main-es-default-0", "main-es-default-1"]);
+  expect(namesOf(cluster.list(PODS))).toEqual(["main-es-default-0", "main-es-default-1"]);
   watch(5);
-  expect(namesOf(world.list(PODS)).map((each) => each.slice(0, 8))).toEqual([
+  expect(namesOf(cluster.list(PODS)).map((each) => each.slice(0, 8))).toEqual([
     "main-apm",
     "main-es-",
     "main-es-",
     "main-kb-",
   ]);
-  world.patch(MAIN, { spec: { version: "8.19.3" } });
+  cluster.patch(MAIN, { spec: { version: "8.19.3" } });
   watch(8);
   expect(seen).toEqual([
     "1 nodes, ApplyingChanges yellow ",
@@ -66,24 +66,24 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
     "1 nodes, ApplyingChanges yellow 8.19.2",
     "2 nodes, Ready green 8.19.3",
   ]);
-  world.patch(MAIN, { spec: { nodeSets: [{ name: "other", count: 1 }] } });
-  world.timers.pass(5_000);
-  expect(namesOf(world.list(PODS))).toContain("main-es-other-0");
-  expect(namesOf(world.list(PODS))).not.toContain("main-es-default-0");
-  world.remove(MAIN);
-  world.timers.pass(3_000);
-  expect(world.list(PODS)).toHaveLength(2);
-  expect(world.defects).toEqual([]);
+  cluster.patch(MAIN, { spec: { nodeSets: [{ name: "other", count: 1 }] } });
+  cluster.timers.pass(5_000);
+  expect(namesOf(cluster.list(PODS))).toContain("main-es-other-0");
+  expect(namesOf(cluster.list(PODS))).not.toContain("main-es-default-0");
+  cluster.remove(MAIN);
+  cluster.timers.pass(3_000);
+  expect(cluster.list(PODS)).toHaveLength(2);
+  expect(cluster.defects).toEqual([]);
 });
 
 test("the Elastic operator reverts changes to its Deployment", () => {
-  const world = openControllerWorld();
-  world.create(elastic("Kibana", "kibana", { count: 1 }));
-  world.timers.pass(3_000);
+  const cluster = openControllerFixture();
+  cluster.create(elastic("Kibana", "kibana", { count: 1 }));
+  cluster.timers.pass(3_000);
   const deployment = { apiVersion: "apps/v1", kind: "Deployment", name: "main-kb" };
-  world.patch(deployment, withTag("kibana", "9"));
-  world.timers.pass(1_000);
-  expect(textAt(world.get(deployment), "spec", "template", "spec", "containers", 0, "image")).toBe(
-    "docker.elastic.co/kibana/kibana:8.19.2",
-  );
+  cluster.patch(deployment, withTag("kibana", "9"));
+  cluster.timers.pass(1_000);
+  expect(
+    textAt(cluster.get(deployment), "spec", "template", "spec", "containers", 0, "image"),
+  ).toBe("docker.elastic.co/kibana/kibana:8.19.2");
 });

@@ -3,9 +3,9 @@ import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/j
 import {
   briefConditions,
   briefPods,
-  type ControllerWorld,
+  type ControllerFixture,
   namesOf,
-  openControllerWorld,
+  openControllerFixture,
 } from "../../../../test/support/embedded/controller-world.ts";
 import {
   template,
@@ -26,23 +26,23 @@ function job(tag: string, spec: JsonObject = {}, pod: JsonObject = {}): JsonObje
   };
 }
 
-function watch(world: ControllerWorld, app: string, seconds: number): readonly string[] {
+function watch(cluster: ControllerFixture, app: string, seconds: number): readonly string[] {
   return Array.from({ length: seconds }, () => {
-    world.timers.pass(1_000);
-    return briefPods(world, app);
+    cluster.timers.pass(1_000);
+    return briefPods(cluster, app);
   });
 }
 
 test("a DaemonSet has one pod on each node, and replaces it when its template changes", () => {
-  const world = openControllerWorld();
-  world.create(workload("DaemonSet", "log"));
-  expect(watch(world, "log", 2)).toEqual(["1 +", "1 +"]);
-  world.patch(LOG, withTag("log", "2"));
-  expect(watch(world, "log", 2)).toEqual(["2 .", "2 +"]);
-  const node = world.list(NODES)[0];
-  world.create({ apiVersion: "v1", kind: "Node", metadata: { name: "second" }, spec: {} });
-  expect(watch(world, "log", 2)).toEqual(["2 ++", "2 ++"]);
-  const status = world.get(LOG)?.["status"];
+  const cluster = openControllerFixture();
+  cluster.create(workload("DaemonSet", "log"));
+  expect(watch(cluster, "log", 2)).toEqual(["1 +", "1 +"]);
+  cluster.patch(LOG, withTag("log", "2"));
+  expect(watch(cluster, "log", 2)).toEqual(["2 .", "2 +"]);
+  const node = cluster.list(NODES)[0];
+  cluster.create({ apiVersion: "v1", kind: "Node", metadata: { name: "second" }, spec: {} });
+  expect(watch(cluster, "log", 2)).toEqual(["2 ++", "2 ++"]);
+  const status = cluster.get(LOG)?.["status"];
   expect(status).toMatchObject({
     currentNumberScheduled: 2,
     desiredNumberScheduled: 2,
@@ -53,7 +53,7 @@ test("a DaemonSet has one pod on each node, and replaces it when its template ch
     updatedNumberScheduled: 2,
   });
   expect(node).toBeDefined();
-  expect(world.defects).toEqual([]);
+  expect(cluster.defects).toEqual([]);
 });
 
 test.each([
@@ -93,45 +93,45 @@ test.each([
     counts: "0 succeeded, 0 failed",
   },
 ])("a Job: $name", ({ made, pods, conditions, counts }) => {
-  const world = openControllerWorld();
-  world.create(made);
-  world.timers.pass(60_000);
-  const live = world.get(ONCE);
-  expect(briefPods(world, "once")).toBe(pods);
+  const cluster = openControllerFixture();
+  cluster.create(made);
+  cluster.timers.pass(60_000);
+  const live = cluster.get(ONCE);
+  expect(briefPods(cluster, "once")).toBe(pods);
   expect(briefConditions(live)).toBe(conditions);
   const [succeeded, failed] = ["succeeded", "failed"].map(
     (key) => numberAt(live, "status", key) ?? 0,
   );
   expect(`${succeeded} succeeded, ${failed} failed`).toBe(counts);
-  expect(world.defects).toEqual([]);
+  expect(cluster.defects).toEqual([]);
 });
 
 test("a resumed Job runs, and is deleted with its pods after its TTL", () => {
-  const world = openControllerWorld();
-  world.create(job("1", { suspend: true, ttlSecondsAfterFinished: 5 }));
-  world.timers.pass(2_000);
-  world.patch(ONCE, { spec: { suspend: false } });
-  world.timers.pass(4_000);
-  expect(briefConditions(world.get(ONCE))).toBe(
+  const cluster = openControllerFixture();
+  cluster.create(job("1", { suspend: true, ttlSecondsAfterFinished: 5 }));
+  cluster.timers.pass(2_000);
+  cluster.patch(ONCE, { spec: { suspend: false } });
+  cluster.timers.pass(4_000);
+  expect(briefConditions(cluster.get(ONCE))).toBe(
     "Suspended=False JobResumed, SuccessCriteriaMet=True CompletionsReached, Complete=True CompletionsReached",
   );
-  world.timers.pass(8_000);
-  expect(world.get(ONCE)).toBeUndefined();
-  expect(world.list(PODS)).toEqual([]);
+  cluster.timers.pass(8_000);
+  expect(cluster.get(ONCE)).toBeUndefined();
+  expect(cluster.list(PODS)).toEqual([]);
 });
 
 test("the tracking finalizer does not keep the pods of a deleted Job", () => {
-  const world = openControllerWorld();
-  world.create(job("1", { parallelism: 2, completions: 2 }));
-  world.timers.pass(500);
-  world.remove(ONCE, { propagationPolicy: "Background" });
-  world.timers.pass(5_000);
-  expect(world.list(PODS)).toEqual([]);
+  const cluster = openControllerFixture();
+  cluster.create(job("1", { parallelism: 2, completions: 2 }));
+  cluster.timers.pass(500);
+  cluster.remove(ONCE, { propagationPolicy: "Background" });
+  cluster.timers.pass(5_000);
+  expect(cluster.list(PODS)).toEqual([]);
 });
 
 test("a CronJob creates a Job on each schedule, and keeps the last three", () => {
-  const world = openControllerWorld();
-  world.create({
+  const cluster = openControllerFixture();
+  cluster.create({
     apiVersion: "batch/v1",
     kind: "CronJob",
     metadata: { name: "tick", namespace: "shop" },
@@ -140,11 +140,11 @@ test("a CronJob creates a Job on each schedule, and keeps the last three", () =>
       jobTemplate: { spec: { template: template("tick", "1", { restartPolicy: "Never" }) } },
     },
   });
-  const minute = Math.floor(world.timers.now() / 60_000);
-  world.timers.pass(630_000);
+  const minute = Math.floor(cluster.timers.now() / 60_000);
+  cluster.timers.pass(630_000);
   const names = [6, 8, 10].map((each) => `tick-${minute + each}`);
-  expect(namesOf(world.list(JOBS))).toEqual(names);
-  const [cronJob] = world.list(CRON_JOBS);
+  expect(namesOf(cluster.list(JOBS))).toEqual(names);
+  const [cronJob] = cluster.list(CRON_JOBS);
   expect(textAt(cronJob, "status", "lastScheduleTime")).toBe("2026-01-01T00:10:00Z");
   expect(textAt(cronJob, "status", "lastSuccessfulTime")).toBe("2026-01-01T00:10:02Z");
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import {
-  type ControllerWorld,
-  openControllerWorld,
+  type ControllerFixture,
+  openControllerFixture,
 } from "../../../../test/support/embedded/controller-world.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { briefPod, containers, ONE, setImage } from "../../../../test/support/rollout/one-pod.ts";
@@ -11,8 +11,8 @@ test.each([
   {
     name: "its ConfigMap is created",
     spec: containers("one:1", { envFrom: [{ configMapRef: { name: "later" } }] }),
-    act: (world: ControllerWorld) =>
-      world.create({
+    act: (cluster: ControllerFixture) =>
+      cluster.create({
         apiVersion: "v1",
         kind: "ConfigMap",
         metadata: { name: "later", namespace: "shop" },
@@ -24,8 +24,8 @@ test.each([
     spec: containers("one:1", {
       env: [{ name: "A", valueFrom: { secretKeyRef: { name: "later", key: "a" } } }],
     }),
-    act: (world: ControllerWorld) =>
-      world.create({
+    act: (cluster: ControllerFixture) =>
+      cluster.create({
         apiVersion: "v1",
         kind: "Secret",
         metadata: { name: "later", namespace: "shop" },
@@ -38,8 +38,8 @@ test.each([
     spec: containers("one:1", {
       env: [{ name: "A", valueFrom: { secretKeyRef: { name: "later", key: "a" } } }],
     }),
-    act: (world: ControllerWorld) =>
-      world.create({
+    act: (cluster: ControllerFixture) =>
+      cluster.create({
         apiVersion: "v1",
         kind: "Secret",
         metadata: { name: "later", namespace: "shop" },
@@ -53,8 +53,8 @@ test.each([
       ...containers("one:1"),
       volumes: [{ name: "v", persistentVolumeClaim: { claimName: "later" } }],
     },
-    act: (world: ControllerWorld) =>
-      world.create({
+    act: (cluster: ControllerFixture) =>
+      cluster.create({
         apiVersion: "v1",
         kind: "PersistentVolumeClaim",
         metadata: { name: "later", namespace: "shop" },
@@ -65,8 +65,8 @@ test.each([
   {
     name: "the node gets the label",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
-    act: (world: ControllerWorld) =>
-      world.patch(
+    act: (cluster: ControllerFixture) =>
+      cluster.patch(
         { apiVersion: "v1", kind: "Node", name: "embedded" },
         { metadata: { labels: { disk: "fast" } } },
       ),
@@ -75,63 +75,63 @@ test.each([
   {
     name: "its image is corrected",
     spec: containers("one:broken-1"),
-    act: (world: ControllerWorld) => setImage(world, "one:2"),
+    act: (cluster: ControllerFixture) => setImage(cluster, "one:2"),
     outcome: "Running ready main=running",
   },
   {
     name: "the image of a running pod is changed",
     spec: containers("one:1"),
-    act: (world: ControllerWorld) => setImage(world, "one:2"),
+    act: (cluster: ControllerFixture) => setImage(cluster, "one:2"),
     outcome: "Running ready main=running r1",
   },
   {
     name: "it is deleted",
     spec: containers("one:1"),
-    act: (world: ControllerWorld) => world.remove(ONE),
+    act: (cluster: ControllerFixture) => cluster.remove(ONE),
     outcome: "gone",
   },
   {
     name: "it is deleted without grace",
     spec: containers("one:1"),
-    act: (world: ControllerWorld) => world.remove(ONE, { gracePeriodSeconds: 0 }),
+    act: (cluster: ControllerFixture) => cluster.remove(ONE, { gracePeriodSeconds: 0 }),
     outcome: "gone",
   },
   {
     name: "it is deleted before it was scheduled",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
-    act: (world: ControllerWorld) => world.remove(ONE),
+    act: (cluster: ControllerFixture) => cluster.remove(ONE),
     outcome: "gone",
   },
   {
     name: "it is deleted, and a finalizer holds it",
     spec: containers("one:1"),
-    act: (world: ControllerWorld) => {
-      world.patch(ONE, { metadata: { finalizers: ["example.org/hold"] } });
-      world.remove(ONE);
+    act: (cluster: ControllerFixture) => {
+      cluster.patch(ONE, { metadata: { finalizers: ["example.org/hold"] } });
+      cluster.remove(ONE);
     },
     outcome: "Failed main=Error",
   },
 ])("a pod that waits or runs: $name", ({ spec, act, outcome }) => {
-  const world = openControllerWorld();
-  world.create(pod("one", spec));
-  world.timers.pass(3_000);
-  act(world);
-  world.timers.pass(3_000);
-  expect(briefPod(world)).toBe(outcome);
-  expect(world.defects).toEqual([]);
+  const cluster = openControllerFixture();
+  cluster.create(pod("one", spec));
+  cluster.timers.pass(3_000);
+  act(cluster);
+  cluster.timers.pass(3_000);
+  expect(briefPod(cluster)).toBe(outcome);
+  expect(cluster.defects).toEqual([]);
 });
 
 test("a cordoned node gets no pods, and an Event explains why", () => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const node = { apiVersion: "v1", kind: "Node", name: "embedded" };
-  world.patch(node, { spec: { unschedulable: true } });
-  world.create(pod("one"));
-  world.timers.pass(2_000);
-  expect(briefPod(world)).toBe("Pending");
-  expect(world.list(EVENTS).map((each) => each["message"])).toEqual([
+  cluster.patch(node, { spec: { unschedulable: true } });
+  cluster.create(pod("one"));
+  cluster.timers.pass(2_000);
+  expect(briefPod(cluster)).toBe("Pending");
+  expect(cluster.list(EVENTS).map((each) => each["message"])).toEqual([
     "0/1 nodes are available: 1 node(s) were unschedulable. preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.",
   ]);
-  world.patch(node, { spec: { unschedulable: null } });
-  world.timers.pass(2_000);
-  expect(briefPod(world)).toBe("Running ready main=running");
+  cluster.patch(node, { spec: { unschedulable: null } });
+  cluster.timers.pass(2_000);
+  expect(briefPod(cluster)).toBe("Running ready main=running");
 });

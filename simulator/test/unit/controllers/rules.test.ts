@@ -9,7 +9,7 @@ import {
 } from "../../../src/controllers/apps/deployment-replica-sets.ts";
 import { inScaleDownOrder } from "../../../src/controllers/apps/replica-set-controller.ts";
 import { parseCronSchedule } from "../../../src/controllers/batch/cron-job-controller.ts";
-import { imageVerdict } from "../../../src/controllers/kubelet/container-start.ts";
+import { imageBehaviour } from "../../../src/controllers/kubelet/container-start.ts";
 import { templateHash } from "../../../src/controllers/pods/revision-history.ts";
 import { backOffAfter } from "../../../src/controllers/runtime/pace.ts";
 
@@ -117,7 +117,7 @@ test.each([
   ["web:a b", "invalid"],
   ["", "invalid"],
 ])("the image %s is classified as %s", (image, outcome) => {
-  expect(imageVerdict(image)).toBe(outcome);
+  expect(imageBehaviour(image)).toBe(outcome);
 });
 
 /** A scheduled pod with these extra fields. */

@@ -7,8 +7,8 @@ import {
   valueAt,
 } from "../../../../src/core/object/json.ts";
 import {
-  type ControllerWorld,
-  openControllerWorld,
+  type ControllerFixture,
+  openControllerFixture,
 } from "../../../../test/support/embedded/controller-world.ts";
 import { pod, template, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { ENDPOINT_SLICES, ENDPOINTS } from "../../../src/kinds/model/collections.ts";
@@ -27,8 +27,8 @@ function container(name: string, ports: readonly JsonObject[]): JsonObject {
 }
 
 /** `ready/not ready:ports` of each subset. */
-function endpoints(world: ControllerWorld): string {
-  const found = world
+function endpoints(cluster: ControllerFixture): string {
+  const found = cluster
     .list(ENDPOINTS)
     .find((each) => textAt(each, "metadata", "namespace") === "shop");
   if (found === undefined) return "none";
@@ -44,8 +44,8 @@ function endpoints(world: ControllerWorld): string {
 }
 
 /** One letter per endpoint: ready, not ready, terminating. */
-function slices(world: ControllerWorld): string {
-  return world
+function slices(cluster: ControllerFixture): string {
+  return cluster
     .list(ENDPOINT_SLICES)
     .map((slice) =>
       listAt(slice, "endpoints")
@@ -60,78 +60,78 @@ function slices(world: ControllerWorld): string {
 }
 
 test("a Service's endpoints have its pods' addresses, with named ports resolved for each pod", () => {
-  const world = openControllerWorld();
-  world.create(service({}));
-  world.timers.pass(1_000);
-  expect([endpoints(world), slices(world)]).toEqual(["", ""]);
+  const cluster = openControllerFixture();
+  cluster.create(service({}));
+  cluster.timers.pass(1_000);
+  expect([endpoints(cluster), slices(cluster)]).toEqual(["", ""]);
   const ports = [{ name: "http", containerPort: 8080 }];
   const made = workload("Deployment", "web", {
     replicas: 2,
     template: template("web", "1", container("web", ports)),
   });
-  world.create(made);
-  world.timers.pass(3_000);
-  expect([endpoints(world), slices(world)]).toEqual(["2/0:8080", "rr"]);
-  world.remove({ apiVersion: "apps/v1", kind: "Deployment", name: "web" });
-  world.timers.pass(500);
-  expect([endpoints(world), slices(world)]).toEqual(["", "tt"]);
-  world.timers.pass(2_000);
-  expect([endpoints(world), slices(world)]).toEqual(["", ""]);
-  world.remove({ apiVersion: "v1", kind: "Service", name: "web" });
-  world.timers.pass(1_000);
-  expect([endpoints(world), world.list(ENDPOINT_SLICES)]).toEqual(["none", []]);
-  expect(world.defects).toEqual([]);
+  cluster.create(made);
+  cluster.timers.pass(3_000);
+  expect([endpoints(cluster), slices(cluster)]).toEqual(["2/0:8080", "rr"]);
+  cluster.remove({ apiVersion: "apps/v1", kind: "Deployment", name: "web" });
+  cluster.timers.pass(500);
+  expect([endpoints(cluster), slices(cluster)]).toEqual(["", "tt"]);
+  cluster.timers.pass(2_000);
+  expect([endpoints(cluster), slices(cluster)]).toEqual(["", ""]);
+  cluster.remove({ apiVersion: "v1", kind: "Service", name: "web" });
+  cluster.timers.pass(1_000);
+  expect([endpoints(cluster), cluster.list(ENDPOINT_SLICES)]).toEqual(["none", []]);
+  expect(cluster.defects).toEqual([]);
 });
 
 test("an unready pod is listed as not ready, unless publishNotReadyAddresses is set", () => {
-  const world = openControllerWorld();
-  world.create(service({ ports: [{ port: 80 }] }));
-  world.create(pod("web", { containers: [{ name: "c", image: "web:crash-1" }] }));
-  world.timers.pass(2_000);
-  expect([endpoints(world), slices(world)]).toEqual(["0/1:80", "n"]);
-  world.patch(
+  const cluster = openControllerFixture();
+  cluster.create(service({ ports: [{ port: 80 }] }));
+  cluster.create(pod("web", { containers: [{ name: "c", image: "web:crash-1" }] }));
+  cluster.timers.pass(2_000);
+  expect([endpoints(cluster), slices(cluster)]).toEqual(["0/1:80", "n"]);
+  cluster.patch(
     { apiVersion: "v1", kind: "Service", name: "web" },
     { spec: { publishNotReadyAddresses: true } },
   );
-  world.timers.pass(1_000);
-  expect([endpoints(world), slices(world)]).toEqual(["1/0:80", "r"]);
+  cluster.timers.pass(1_000);
+  expect([endpoints(cluster), slices(cluster)]).toEqual(["1/0:80", "r"]);
 });
 
 test("endpoints of a Service without a selector are left alone", () => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const { selector: _, ...spec } = { selector: {}, ports: [{ port: 80 }] };
-  world.create({
+  cluster.create({
     apiVersion: "v1",
     kind: "Service",
     metadata: { name: "web", namespace: "shop" },
     spec,
   });
-  world.create({
+  cluster.create({
     apiVersion: "v1",
     kind: "Endpoints",
     metadata: { name: "web", namespace: "shop" },
     subsets: [{ addresses: [{ ip: "192.0.2.7" }], ports: [{ port: 80 }] }],
   });
-  world.timers.pass(1_000);
-  expect(endpoints(world)).toBe("1/0:80");
+  cluster.timers.pass(1_000);
+  expect(endpoints(cluster)).toBe("1/0:80");
 });
 
 test("a LoadBalancer Service gets an address after a delay, and keeps it when edited", () => {
-  const world = openControllerWorld();
-  world.create(service({ type: "LoadBalancer" }));
-  world.timers.pass(3_000);
-  expect(balancerOf(world)).toMatch(/^203\.0\.113\./);
-  const first = balancerOf(world);
-  world.patch(
+  const cluster = openControllerFixture();
+  cluster.create(service({ type: "LoadBalancer" }));
+  cluster.timers.pass(3_000);
+  expect(balancerOf(cluster)).toMatch(/^203\.0\.113\./);
+  const first = balancerOf(cluster);
+  cluster.patch(
     { apiVersion: "v1", kind: "Service", name: "web" },
     { spec: { sessionAffinity: "ClientIP" } },
   );
-  world.timers.pass(3_000);
-  expect(balancerOf(world)).toBe(first);
+  cluster.timers.pass(3_000);
+  expect(balancerOf(cluster)).toBe(first);
 });
 
-function balancerOf(world: ControllerWorld): unknown {
-  const found = world.list({ group: "", plural: "services" });
+function balancerOf(cluster: ControllerFixture): unknown {
+  const found = cluster.list({ group: "", plural: "services" });
   const made = found.find((each) => textAt(each, "metadata", "namespace") === "shop");
   return valueAt(made ?? {}, "status", "loadBalancer", "ingress", 0, "ip");
 }

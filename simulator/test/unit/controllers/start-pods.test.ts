@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { openControllerWorld } from "../../../../test/support/embedded/controller-world.ts";
+import { openControllerFixture } from "../../../../test/support/embedded/controller-world.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { briefPod, containers } from "../../../../test/support/rollout/one-pod.ts";
 
@@ -32,7 +32,7 @@ test.each([
   },
   {
     name: "an init container that fails keeps the others waiting",
-    goesOn: true,
+    mayContinue: true,
     spec: { ...containers("one:1"), initContainers: [{ name: "init", image: "init:crash-1" }] },
     seen: [
       "Pending init=PodInitializing main=PodInitializing",
@@ -42,7 +42,7 @@ test.each([
   },
   {
     name: "a broken image is pulled repeatedly",
-    goesOn: true,
+    mayContinue: true,
     spec: containers("one:broken-1"),
     seen: [
       "Pending main=ContainerCreating",
@@ -53,7 +53,7 @@ test.each([
   },
   {
     name: "a crashing container is restarted",
-    goesOn: true,
+    mayContinue: true,
     spec: containers("one:crash-1"),
     seen: [
       "Pending main=ContainerCreating",
@@ -99,15 +99,15 @@ test.each([
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
     seen: ["Pending"],
   },
-])("a pod starts: $name", ({ spec, seen, goesOn }) => {
-  const world = openControllerWorld();
-  world.create(pod("one", spec));
+])("a pod starts: $name", ({ spec, seen, mayContinue: goesOn }) => {
+  const cluster = openControllerFixture();
+  cluster.create(pod("one", spec));
   const lines: string[] = [];
   for (let quarter = 0; quarter < 80; quarter += 1) {
-    world.timers.pass(250);
-    const line = briefPod(world);
+    cluster.timers.pass(250);
+    const line = briefPod(cluster);
     if (lines.at(-1) !== line) lines.push(line);
   }
   expect(goesOn ? lines.slice(0, seen.length) : lines).toEqual(seen);
-  expect(world.defects).toEqual([]);
+  expect(cluster.defects).toEqual([]);
 });

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
 import {
   briefPods,
-  type ControllerWorld,
+  type ControllerFixture,
   namesOf,
-  openControllerWorld,
+  openControllerFixture,
 } from "../../../../test/support/embedded/controller-world.ts";
 import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS, VOLUME_CLAIMS } from "../../../src/kinds/model/collections.ts";
@@ -13,24 +13,24 @@ const CONTROLLER_REVISIONS = { group: "apps", plural: "controllerrevisions" };
 
 const DB = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db" };
 
-function watch(world: ControllerWorld, seconds: number): readonly string[] {
+function watch(cluster: ControllerFixture, seconds: number): readonly string[] {
   return Array.from({ length: seconds }, () => {
-    world.timers.pass(1_000);
-    return briefPods(world, "db");
+    cluster.timers.pass(1_000);
+    return briefPods(cluster, "db");
   });
 }
 
-function open(spec: JsonObject): ControllerWorld {
-  const world = openControllerWorld();
-  world.create(workload("StatefulSet", "db", spec));
-  return world;
+function open(spec: JsonObject): ControllerFixture {
+  const cluster = openControllerFixture();
+  cluster.create(workload("StatefulSet", "db", spec));
+  return cluster;
 }
 
-function revisions(world: ControllerWorld): string {
-  const set = world.get(DB);
+function revisions(cluster: ControllerFixture): string {
+  const set = cluster.get(DB);
   const [current, update] = ["currentRevision", "updateRevision"].map((key) => {
     const name = textAt(set, "status", key);
-    const found = world
+    const found = cluster
       .list(CONTROLLER_REVISIONS)
       .find((each) => textAt(each, "metadata", "name") === name);
     return numberAt(found, "revision");
@@ -42,21 +42,21 @@ function revisions(world: ControllerWorld): string {
 }
 
 test("pods start in order and update in reverse order, and a rollback renumbers the old revision", () => {
-  const world = open({ replicas: 3 });
-  expect(watch(world, 4)).toEqual(["1 +.", "1 ++.", "1 +++", "1 +++"]);
-  expect(revisions(world)).toBe("current 1 update 1, 3 3 3 3");
-  world.patch(DB, withTag("db", "2"));
-  expect(watch(world, 3)).toEqual(["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."]);
-  expect(revisions(world)).toBe("current 1 update 2, 3 2 1 2");
-  expect(watch(world, 4)).toEqual(["1 † 2 ++", "2 ++.", "2 +++", "2 +++"]);
-  expect(revisions(world)).toBe("current 2 update 2, 3 3 3 3");
-  world.patch(DB, withTag("db", "1"));
-  world.timers.pass(8_000);
-  expect(revisions(world)).toBe("current 3 update 3, 3 3 3 3");
-  expect(world.list(CONTROLLER_REVISIONS).map((each) => numberAt(each, "revision"))).toEqual(
+  const cluster = open({ replicas: 3 });
+  expect(watch(cluster, 4)).toEqual(["1 +.", "1 ++.", "1 +++", "1 +++"]);
+  expect(revisions(cluster)).toBe("current 1 update 1, 3 3 3 3");
+  cluster.patch(DB, withTag("db", "2"));
+  expect(watch(cluster, 3)).toEqual(["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."]);
+  expect(revisions(cluster)).toBe("current 1 update 2, 3 2 1 2");
+  expect(watch(cluster, 4)).toEqual(["1 † 2 ++", "2 ++.", "2 +++", "2 +++"]);
+  expect(revisions(cluster)).toBe("current 2 update 2, 3 3 3 3");
+  cluster.patch(DB, withTag("db", "1"));
+  cluster.timers.pass(8_000);
+  expect(revisions(cluster)).toBe("current 3 update 3, 3 3 3 3");
+  expect(cluster.list(CONTROLLER_REVISIONS).map((each) => numberAt(each, "revision"))).toEqual(
     expect.arrayContaining([2, 3]),
   );
-  expect(world.defects).toEqual([]);
+  expect(cluster.defects).toEqual([]);
 });
 
 test.each([
@@ -69,49 +69,49 @@ test.each([
   {
     name: "Parallel still replaces pods one at a time",
     spec: { replicas: 3, podManagementPolicy: "Parallel" },
-    act: (world: ControllerWorld) => {
-      world.timers.pass(4_000);
-      world.patch(DB, withTag("db", "2"));
+    act: (cluster: ControllerFixture) => {
+      cluster.timers.pass(4_000);
+      cluster.patch(DB, withTag("db", "2"));
     },
     history: ["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."],
   },
   {
     name: "a partition keeps the lower pods at the old revision",
     spec: { replicas: 3, updateStrategy: { rollingUpdate: { partition: 2 } } },
-    act: (world: ControllerWorld) => {
-      world.timers.pass(4_000);
-      world.patch(DB, withTag("db", "2"));
+    act: (cluster: ControllerFixture) => {
+      cluster.timers.pass(4_000);
+      cluster.patch(DB, withTag("db", "2"));
     },
     history: ["1 ++ 2 .", "1 ++ 2 +", "1 ++ 2 +"],
   },
   {
     name: "a pod below the partition comes back at the old revision",
     spec: { replicas: 2, updateStrategy: { rollingUpdate: { partition: 1 } } },
-    act: (world: ControllerWorld) => {
-      world.timers.pass(4_000);
-      world.patch(DB, withTag("db", "2"));
-      world.timers.pass(3_000);
-      world.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
+    act: (cluster: ControllerFixture) => {
+      cluster.timers.pass(4_000);
+      cluster.patch(DB, withTag("db", "2"));
+      cluster.timers.pass(3_000);
+      cluster.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
     },
     history: ["1 . 2 +", "1 + 2 +"],
   },
   {
     name: "OnDelete does not replace pods by itself",
     spec: { replicas: 2, updateStrategy: { type: "OnDelete" } },
-    act: (world: ControllerWorld) => {
-      world.timers.pass(4_000);
-      world.patch(DB, withTag("db", "2"));
-      world.timers.pass(2_000);
-      world.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
+    act: (cluster: ControllerFixture) => {
+      cluster.timers.pass(4_000);
+      cluster.patch(DB, withTag("db", "2"));
+      cluster.timers.pass(2_000);
+      cluster.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
     },
     history: ["1 + 2 .", "1 + 2 +"],
   },
   {
     name: "scaling down deletes the highest ordinal first, one at a time",
     spec: { replicas: 3 },
-    act: (world: ControllerWorld) => {
-      world.timers.pass(4_000);
-      world.scale(DB, 1);
+    act: (cluster: ControllerFixture) => {
+      cluster.timers.pass(4_000);
+      cluster.scale(DB, 1);
     },
     history: ["1 +†", "1 +"],
   },
@@ -128,13 +128,13 @@ test.each([
     history: ["broken-1 !", "broken-1 !"],
   },
 ])("$name", ({ spec, act, history }) => {
-  const world = open(spec);
-  act(world);
-  expect(watch(world, history.length)).toEqual(history);
+  const cluster = open(spec);
+  act(cluster);
+  expect(watch(cluster, history.length)).toEqual(history);
 });
 
 test("each pod has its own claim, which outlives the pod", () => {
-  const world = open({
+  const cluster = open({
     replicas: 2,
     volumeClaimTemplates: [
       {
@@ -143,14 +143,14 @@ test("each pod has its own claim, which outlives the pod", () => {
       },
     ],
   });
-  world.timers.pass(5_000);
-  expect(namesOf(world.list(VOLUME_CLAIMS))).toEqual(["data-db-0", "data-db-1"]);
-  expect(world.list(VOLUME_CLAIMS).map((each) => textAt(each, "status", "phase"))).toEqual([
+  cluster.timers.pass(5_000);
+  expect(namesOf(cluster.list(VOLUME_CLAIMS))).toEqual(["data-db-0", "data-db-1"]);
+  expect(cluster.list(VOLUME_CLAIMS).map((each) => textAt(each, "status", "phase"))).toEqual([
     "Bound",
     "Bound",
   ]);
-  world.scale(DB, 1);
-  world.timers.pass(3_000);
-  expect(namesOf(world.list(PODS))).toEqual(["db-0"]);
-  expect(namesOf(world.list(VOLUME_CLAIMS))).toEqual(["data-db-0", "data-db-1"]);
+  cluster.scale(DB, 1);
+  cluster.timers.pass(3_000);
+  expect(namesOf(cluster.list(PODS))).toEqual(["db-0"]);
+  expect(namesOf(cluster.list(VOLUME_CLAIMS))).toEqual(["data-db-0", "data-db-1"]);
 });

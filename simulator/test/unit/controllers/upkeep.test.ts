@@ -3,9 +3,9 @@ import { type JsonObject, listAt, textAt } from "../../../../src/core/object/jso
 import { uidOf } from "../../../../src/core/object/live-object.ts";
 import {
   briefConditions,
-  type ControllerWorld,
+  type ControllerFixture,
   namesOf,
-  openControllerWorld,
+  openControllerFixture,
   type Target,
 } from "../../../../test/support/embedded/controller-world.ts";
 import { pod, workload } from "../../../../test/support/manifests/workload-manifests.ts";
@@ -27,15 +27,15 @@ function target(name: string): Target {
   return { apiVersion: "v1", kind: "ConfigMap", name };
 }
 
-function reference(world: ControllerWorld, name: string, more: JsonObject = {}): JsonObject {
-  const owner = world.get(target(name));
+function reference(cluster: ControllerFixture, name: string, more: JsonObject = {}): JsonObject {
+  const owner = cluster.get(target(name));
   const uid = owner === undefined ? "no-such-uid" : uidOf(owner);
   return { apiVersion: "v1", kind: "ConfigMap", name, uid, ...more };
 }
 
 /** Lists the namespace's ConfigMaps except `kube-root-ca.crt`. `†` marks a terminating one. */
-function left(world: ControllerWorld): string {
-  return world
+function left(cluster: ControllerFixture): string {
+  return cluster
     .list(CONFIG_MAPS)
     .filter((each) => textAt(each, "metadata", "namespace") === "shop")
     .filter((each) => textAt(each, "metadata", "name") !== "kube-root-ca.crt")
@@ -56,29 +56,31 @@ test.each([
   { name: "orphan", options: { propagationPolicy: "Orphan" }, outcome: "child grandchild<child" },
   { name: "foreground", options: { propagationPolicy: "Foreground" }, outcome: "" },
 ])("deleting an owner: $name", ({ options, outcome }) => {
-  const world = openControllerWorld();
-  world.create(configMap("owner"));
-  world.create(configMap("child", [reference(world, "owner", { blockOwnerDeletion: true })]));
-  world.create(configMap("grandchild", [reference(world, "child", { blockOwnerDeletion: true })]));
-  world.timers.pass(1_000);
-  expect(left(world)).toBe("child<owner grandchild<child owner");
-  world.remove(target("owner"), options);
-  world.timers.pass(1_000);
-  expect(left(world)).toBe(outcome);
-  expect(world.defects).toEqual([]);
+  const cluster = openControllerFixture();
+  cluster.create(configMap("owner"));
+  cluster.create(configMap("child", [reference(cluster, "owner", { blockOwnerDeletion: true })]));
+  cluster.create(
+    configMap("grandchild", [reference(cluster, "child", { blockOwnerDeletion: true })]),
+  );
+  cluster.timers.pass(1_000);
+  expect(left(cluster)).toBe("child<owner grandchild<child owner");
+  cluster.remove(target("owner"), options);
+  cluster.timers.pass(1_000);
+  expect(left(cluster)).toBe(outcome);
+  expect(cluster.defects).toEqual([]);
 });
 
 test("foreground: the owner waits for a dependent that a finalizer holds", () => {
-  const world = openControllerWorld();
-  world.create(configMap("owner"));
-  world.create(configMap("child", [reference(world, "owner", { blockOwnerDeletion: true })]));
-  world.patch(target("child"), { metadata: { finalizers: ["example.org/hold"] } });
-  world.remove(target("owner"), { propagationPolicy: "Foreground" });
-  world.timers.pass(2_000);
-  expect(left(world)).toBe("child†<owner owner†");
-  world.patch(target("child"), { metadata: { finalizers: null } });
-  world.timers.pass(1_000);
-  expect(left(world)).toBe("");
+  const cluster = openControllerFixture();
+  cluster.create(configMap("owner"));
+  cluster.create(configMap("child", [reference(cluster, "owner", { blockOwnerDeletion: true })]));
+  cluster.patch(target("child"), { metadata: { finalizers: ["example.org/hold"] } });
+  cluster.remove(target("owner"), { propagationPolicy: "Foreground" });
+  cluster.timers.pass(2_000);
+  expect(left(cluster)).toBe("child†<owner owner†");
+  cluster.patch(target("child"), { metadata: { finalizers: null } });
+  cluster.timers.pass(1_000);
+  expect(left(cluster)).toBe("");
 });
 
 test.each([
@@ -86,89 +88,94 @@ test.each([
   { name: "one of two owners exists", owners: ["nobody", "a"], outcome: "a b child<a" },
   { name: "both owners exist", owners: ["a", "b"], outcome: "a b child<a+b" },
 ])("a new object is kept or collected: $name", ({ owners, outcome }) => {
-  const world = openControllerWorld();
-  world.create(configMap("a"), configMap("b"));
-  world.create(
+  const cluster = openControllerFixture();
+  cluster.create(configMap("a"), configMap("b"));
+  cluster.create(
     configMap(
       "child",
-      owners.map((each) => reference(world, each)),
+      owners.map((each) => reference(cluster, each)),
     ),
   );
-  world.timers.pass(1_000);
-  expect(left(world)).toBe(outcome);
+  cluster.timers.pass(1_000);
+  expect(left(cluster)).toBe(outcome);
 });
 
 test("an owner with the same name but another uid counts as missing", () => {
-  const world = openControllerWorld();
-  world.create(configMap("a"));
-  world.create(configMap("child", [{ ...reference(world, "a"), uid: "of-an-earlier-one" }]));
-  world.timers.pass(1_000);
-  expect(left(world)).toBe("a");
+  const cluster = openControllerFixture();
+  cluster.create(configMap("a"));
+  cluster.create(configMap("child", [{ ...reference(cluster, "a"), uid: "of-an-earlier-one" }]));
+  cluster.timers.pass(1_000);
+  expect(left(cluster)).toBe("a");
 });
 
 test("an owner in another namespace counts as missing", () => {
-  const world = openControllerWorld();
-  world.create(configMap("a"));
-  world.create(configMap("child", [reference(world, "a")], "default"));
-  world.timers.pass(1_000);
-  expect(world.get({ ...target("child"), namespace: "default" })).toBeUndefined();
+  const cluster = openControllerFixture();
+  cluster.create(configMap("a"));
+  cluster.create(configMap("child", [reference(cluster, "a")], "default"));
+  cluster.timers.pass(1_000);
+  expect(cluster.get({ ...target("child"), namespace: "default" })).toBeUndefined();
 });
 
 test("an object is kept while its owner's kind is unknown", () => {
-  const world = openControllerWorld();
-  world.create(
+  const cluster = openControllerFixture();
+  cluster.create(
     configMap("child", [{ apiVersion: "example.org/v1", kind: "Thing", name: "x", uid: "y" }]),
   );
-  world.timers.pass(1_000);
-  expect(left(world)).toBe("child<x");
+  cluster.timers.pass(1_000);
+  expect(left(cluster)).toBe("child<x");
 });
 
 test("each namespace gets the default ServiceAccount and CA ConfigMap, which are recreated if deleted", () => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const root = { ...target("kube-root-ca.crt"), namespace: "default" };
-  expect(world.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
-  world.remove(root);
-  world.timers.pass(1_000);
-  expect(world.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
+  expect(cluster.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
+  cluster.remove(root);
+  cluster.timers.pass(1_000);
+  expect(cluster.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
   expect(
-    world.get({ apiVersion: "v1", kind: "ServiceAccount", namespace: "default", name: "default" }),
+    cluster.get({
+      apiVersion: "v1",
+      kind: "ServiceAccount",
+      namespace: "default",
+      name: "default",
+    }),
   ).toBeDefined();
 });
 
 test("deleting a namespace deletes its content", () => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const shop = { apiVersion: "v1", kind: "Namespace", name: "shop" };
-  world.create(workload("Deployment", "web", { replicas: 2 }), workload("StatefulSet", "db"));
-  world.timers.pass(3_000);
-  world.remove(shop);
-  world.timers.pass(500);
-  expect(world.get(shop)).toBeDefined();
-  expect(briefConditions(world.get(shop))).toContain(
+  cluster.create(workload("Deployment", "web", { replicas: 2 }), workload("StatefulSet", "db"));
+  cluster.timers.pass(3_000);
+  cluster.remove(shop);
+  cluster.timers.pass(500);
+  expect(cluster.get(shop)).toBeDefined();
+  expect(briefConditions(cluster.get(shop))).toContain(
     "NamespaceContentRemaining=True SomeResourcesRemain",
   );
-  world.timers.pass(3_000);
-  expect(namesOf(world.list(NAMESPACES))).toEqual(["default"]);
-  expect(world.list(PODS)).toEqual([]);
-  expect(world.defects).toEqual([]);
+  cluster.timers.pass(3_000);
+  expect(namesOf(cluster.list(NAMESPACES))).toEqual(["default"]);
+  expect(cluster.list(PODS)).toEqual([]);
+  expect(cluster.defects).toEqual([]);
 });
 
 test("a finalizer blocks a namespace's deletion, and its conditions report that", () => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const shop = { apiVersion: "v1", kind: "Namespace", name: "shop" };
-  world.create(configMap("held"));
-  world.patch(target("held"), { metadata: { finalizers: ["example.org/hold"] } });
-  world.remove(shop);
-  world.timers.pass(2_000);
-  const messages = listAt(world.get(shop), "status", "conditions")
+  cluster.create(configMap("held"));
+  cluster.patch(target("held"), { metadata: { finalizers: ["example.org/hold"] } });
+  cluster.remove(shop);
+  cluster.timers.pass(2_000);
+  const messages = listAt(cluster.get(shop), "status", "conditions")
     .filter((each) => textAt(each, "status") === "True")
     .map((each) => textAt(each, "message"));
   expect(messages).toEqual([
     "Some resources are remaining: configmaps. has 1 resource instances",
     "Some content in the namespace has finalizers remaining: example.org/hold in 1 resource instances",
   ]);
-  world.patch(target("held"), { metadata: { finalizers: null } });
-  world.timers.pass(1_000);
-  expect(world.get(shop)).toBeUndefined();
+  cluster.patch(target("held"), { metadata: { finalizers: null } });
+  cluster.timers.pass(1_000);
+  expect(cluster.get(shop)).toBeUndefined();
 });
 
 function crd(plural: string, names: JsonObject = {}): JsonObject {
@@ -201,49 +208,49 @@ function crdTarget(plural: string): Target {
 }
 
 test("a CRD whose names are taken waits until they are free", () => {
-  const world = openControllerWorld();
-  world.create(crd("foos", { shortNames: ["f"] }), crd("fobs", { shortNames: ["f"] }));
-  world.timers.pass(1_000);
-  expect(briefConditions(world.get(crdTarget("foos")))).toBe(
+  const cluster = openControllerFixture();
+  cluster.create(crd("foos", { shortNames: ["f"] }), crd("fobs", { shortNames: ["f"] }));
+  cluster.timers.pass(1_000);
+  expect(briefConditions(cluster.get(crdTarget("foos")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted",
   );
-  expect(briefConditions(world.get(crdTarget("fobs")))).toBe(
+  expect(briefConditions(cluster.get(crdTarget("fobs")))).toBe(
     "NamesAccepted=False ShortNamesConflict, Established=False NotAccepted",
   );
-  world.remove(crdTarget("foos"));
-  world.timers.pass(1_000);
-  expect(briefConditions(world.get(crdTarget("fobs")))).toBe(
+  cluster.remove(crdTarget("foos"));
+  cluster.timers.pass(1_000);
+  expect(briefConditions(cluster.get(crdTarget("fobs")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted",
   );
 });
 
 test("deleting a CRD deletes its objects, and waits for their finalizers", () => {
-  const world = openControllerWorld();
-  world.create(crd("foos"));
-  world.timers.pass(1_000);
+  const cluster = openControllerFixture();
+  cluster.create(crd("foos"));
+  cluster.timers.pass(1_000);
   const foo = { apiVersion: "example.org/v1", kind: "Foo" };
   const held = { name: "b", namespace: "shop", finalizers: ["example.org/hold"] };
-  world.create({ ...foo, metadata: { name: "a", namespace: "shop" } });
-  world.create({ ...foo, metadata: held });
-  world.remove(crdTarget("foos"));
-  world.timers.pass(1_000);
-  expect(briefConditions(world.get(crdTarget("foos")))).toBe(
+  cluster.create({ ...foo, metadata: { name: "a", namespace: "shop" } });
+  cluster.create({ ...foo, metadata: held });
+  cluster.remove(crdTarget("foos"));
+  cluster.timers.pass(1_000);
+  expect(briefConditions(cluster.get(crdTarget("foos")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted, Terminating=True InstanceDeletionInProgress",
   );
-  expect(namesOf(world.list({ group: "example.org", plural: "foos" }))).toEqual(["b"]);
-  world.patch(
+  expect(namesOf(cluster.list({ group: "example.org", plural: "foos" }))).toEqual(["b"]);
+  cluster.patch(
     { apiVersion: "example.org/v1", kind: "Foo", name: "b" },
     { metadata: { finalizers: null } },
   );
-  world.timers.pass(1_000);
-  expect(namesOf(world.list(CRDS))).not.toContain("foos.example.org");
-  expect(world.defects).toEqual([]);
+  cluster.timers.pass(1_000);
+  expect(namesOf(cluster.list(CRDS))).not.toContain("foos.example.org");
+  expect(cluster.defects).toEqual([]);
 });
 
 test("with the api-server scope, only the CRD controller runs", () => {
-  const world = openControllerWorld({ scope: "api-server" });
-  world.create(crd("foos"), pod("one"));
-  world.timers.pass(5_000);
-  expect(briefConditions(world.get(crdTarget("foos")))).toContain("Established=True");
-  expect(textAt(world.list(PODS)[0], "status", "phase")).toBe("Pending");
+  const cluster = openControllerFixture({ scope: "api-server" });
+  cluster.create(crd("foos"), pod("one"));
+  cluster.timers.pass(5_000);
+  expect(briefConditions(cluster.get(crdTarget("foos")))).toContain("Established=True");
+  expect(textAt(cluster.list(PODS)[0], "status", "phase")).toBe("Pending");
 });

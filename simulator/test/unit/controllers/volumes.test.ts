@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { openControllerWorld } from "../../../../test/support/embedded/controller-world.ts";
+import { openControllerFixture } from "../../../../test/support/embedded/controller-world.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { VOLUMES } from "../../../src/kinds/model/collections.ts";
 
@@ -71,32 +71,32 @@ test.each([
     after: "",
   },
 ])("a claim: $name", ({ made, bound, after }) => {
-  const world = openControllerWorld();
-  world.create(...made);
-  world.timers.pass(2_000);
-  const live = world.get(DATA);
+  const cluster = openControllerFixture();
+  cluster.create(...made);
+  cluster.timers.pass(2_000);
+  const live = cluster.get(DATA);
   const name = textAt(live, "spec", "volumeName")?.replace(/^pvc-.*/, "pvc") ?? "none";
   const found = bound.startsWith("Pending") ? "none" : name;
   expect(`${textAt(live, "status", "phase")} ${found}`).toBe(bound);
-  world.remove(DATA);
-  world.timers.pass(2_000);
-  expect(world.get(DATA)).toBeUndefined();
-  const volumes = world
+  cluster.remove(DATA);
+  cluster.timers.pass(2_000);
+  expect(cluster.get(DATA)).toBeUndefined();
+  const volumes = cluster
     .list(VOLUMES)
     .map((each) => `${textAt(each, "metadata", "name")} ${textAt(each, "status", "phase")}`);
   expect(volumes.join(", ")).toBe(after);
-  expect(world.defects).toEqual([]);
+  expect(cluster.defects).toEqual([]);
 });
 
 test("a claim that a pod uses stays until the pod is gone", () => {
-  const world = openControllerWorld();
+  const cluster = openControllerFixture();
   const volumes = [{ name: "v", persistentVolumeClaim: { claimName: "data" } }];
-  world.create(claim({}), pod("one", { containers: [{ name: "c", image: "one:1" }], volumes }));
-  world.timers.pass(3_000);
-  world.remove(DATA);
-  world.timers.pass(2_000);
-  expect(textAt(world.get(DATA), "metadata", "deletionTimestamp")).toBeDefined();
-  world.remove({ apiVersion: "v1", kind: "Pod", name: "one" });
-  world.timers.pass(2_000);
-  expect(world.get(DATA)).toBeUndefined();
+  cluster.create(claim({}), pod("one", { containers: [{ name: "c", image: "one:1" }], volumes }));
+  cluster.timers.pass(3_000);
+  cluster.remove(DATA);
+  cluster.timers.pass(2_000);
+  expect(textAt(cluster.get(DATA), "metadata", "deletionTimestamp")).toBeDefined();
+  cluster.remove({ apiVersion: "v1", kind: "Pod", name: "one" });
+  cluster.timers.pass(2_000);
+  expect(cluster.get(DATA)).toBeUndefined();
 });

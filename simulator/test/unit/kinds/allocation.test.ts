@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { objectAt, textAt, valueAt } from "../../../../src/core/object/json.ts";
-import { changed, faultsOf, openWorld, prepared, storeNew, write } from "./kind-bench.ts";
+import { changed, openWorld, prepared, storeNew, validationErrorsOf, write } from "./kind-bench.ts";
 
 describe("a Service", () => {
   const ports = [{ port: 80 }];
@@ -38,13 +38,16 @@ describe("a Service", () => {
       ports: [{ port: 80, nodePort: 30_001 }],
     };
     storeNew(write("v1 Service", { spec }, "a"), world);
-    expect(faultsOf(write("v1 Service", { spec }, "b"), world)).toEqual([
+    expect(validationErrorsOf(write("v1 Service", { spec }, "b"), world)).toEqual([
       'spec.clusterIPs: Invalid value: ["10.0.0.5"]: failed to allocate IP 10.0.0.5: provided IP is already allocated',
     ]);
     expect(
-      faultsOf(write("v1 Service", { spec: { ...spec, clusterIP: "10.0.0.6" } }, "b"), world),
+      validationErrorsOf(
+        write("v1 Service", { spec: { ...spec, clusterIP: "10.0.0.6" } }, "b"),
+        world,
+      ),
     ).toEqual(["spec.ports[0].nodePort: Invalid value: 30001: provided port is already allocated"]);
-    expect(faultsOf(write("v1 Service", { spec }, "a"), world)).toEqual([]);
+    expect(validationErrorsOf(write("v1 Service", { spec }, "a"), world)).toEqual([]);
   });
 
   test("shares a node port between protocols", () => {

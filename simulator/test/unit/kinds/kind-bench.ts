@@ -5,15 +5,15 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { type Fault, faultText } from "../../../src/base/fault.ts";
+import { type FieldError, fieldErrorText } from "../../../src/base/fault.ts";
 import { openCatalogue } from "../../../src/kinds/catalogue.ts";
-import type { Resource, World } from "../../../src/kinds/model/resource.ts";
+import type { ClusterContext, Resource } from "../../../src/kinds/model/resource.ts";
 import { checkMetadata } from "../../../src/requests/metadata/metadata-checks.ts";
 import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 /** A cluster context without controllers, with a fixed clock and sequential random strings. */
-export function openWorld(): World {
+export function openWorld(): ClusterContext {
   const store = openStore({ folder: undefined, historyMax: 100 });
   let count = 0;
   return {
@@ -45,14 +45,14 @@ export function defaulted(object: JsonObject): JsonObject {
 }
 
 /** The object as it would be stored. */
-export function prepared(object: JsonObject, world: World = EMPTY): JsonObject {
+export function prepared(object: JsonObject, world: ClusterContext = EMPTY): JsonObject {
   const { schema, strategy } = resourceOf(object, world);
   const filled = strategy.setDefaults(decodeObject(object, schema).object);
   return strategy.setDefaults(strategy.prepareCreate(filled, world));
 }
 
 /** Stores an object as a create would, without validation. */
-export function storeNew(object: JsonObject, world: World): JsonObject {
+export function storeNew(object: JsonObject, world: ClusterContext): JsonObject {
   const resource = resourceOf(object, world);
   const { metadata } = prepared(object, world);
   const name = textAt(metadata, "name") ?? "";
@@ -61,7 +61,7 @@ export function storeNew(object: JsonObject, world: World): JsonObject {
 }
 
 /** The validation errors of a new object, one line each, with long syntax explanations removed. */
-export function faultsOf(object: JsonObject, world: World = EMPTY): string[] {
+export function validationErrorsOf(object: JsonObject, world: ClusterContext = EMPTY): string[] {
   const resource = resourceOf(object, world);
   const whole = prepared(object, world);
   const { strategy } = resource;
@@ -73,7 +73,7 @@ export function faultsOf(object: JsonObject, world: World = EMPTY): string[] {
 }
 
 /** The validation errors of an update. `next` is a merge patch. */
-export function changeFaults(object: JsonObject, next: JsonObject): string[] {
+export function updateErrorsOf(object: JsonObject, next: JsonObject): string[] {
   const live = prepared(object);
   const { strategy } = resourceOf(object, EMPTY);
   const whole = changed(live, next);
@@ -92,14 +92,14 @@ export function changed(live: JsonObject, next: JsonObject): JsonObject {
   return strategy.setDefaults(strategy.prepareUpdate(filled, live, EMPTY));
 }
 
-function line(fault: Fault): string {
-  const text = `${fault.field}: ${faultText(fault)}`;
+function line(fault: FieldError): string {
+  const text = `${fault.field}: ${fieldErrorText(fault)}`;
   return text
     .replace(/ (?:must|an empty string or) consist of .*$/, " …")
     .replace(/ \(e\.g\. .*$/, " …");
 }
 
-function resourceOf(object: JsonObject, world: World): Resource {
+function resourceOf(object: JsonObject, world: ClusterContext): Resource {
   const [group, version] = partsOf(textAt(object, "apiVersion") ?? "");
   const kind = textAt(object, "kind") ?? "";
   const resource = world.catalogue.ofKind({ group, version, kind });

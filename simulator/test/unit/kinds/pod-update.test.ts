@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { changeFaults, write } from "./kind-bench.ts";
+import { updateErrorsOf, write } from "./kind-bench.ts";
 
 const POD = write("v1 Pod", {
   spec: {
@@ -37,7 +37,7 @@ test.each<[JsonObject, readonly string[]]>([
     ["spec.containers[0].image: Required value", "spec.containers[0].image: Required value"],
   ],
   [{ containers: [{ name: "a", image: "b:2" }] }, []],
-])("a pod that changes %j", (spec, said) => {
-  const faults = changeFaults(POD, { spec });
-  expect(faults.map((each) => each.replace(/ other than .*$/, " …"))).toEqual(said);
+])("a pod that changes %j", (spec, expected) => {
+  const faults = updateErrorsOf(POD, { spec });
+  expect(faults.map((each) => each.replace(/ other than .*$/, " …"))).toEqual(expected);
 });

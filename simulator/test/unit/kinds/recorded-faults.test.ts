@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import { changeFaults, faultsOf, write } from "./kind-bench.ts";
+import { updateErrorsOf, validationErrorsOf, write } from "./kind-bench.ts";
 
 /**
  * Validation errors recorded from kube-apiserver 1.34 with `dryRun=All`. Syntax explanations and
@@ -30,12 +30,12 @@ describe("create errors match the real server's", () => {
 
   test.each(kinds)("%s", (kind) => {
     const own = rows.filter((each) => each["kind"] === kind);
-    const said = own.map((row) => [brief(row), listAt(row, "faults")]);
+    const expected = own.map((row) => [brief(row), listAt(row, "faults")]);
     const found = own.map((row) => [
       brief(row),
-      faultsOf(write(kind, objectAt(row, "parts") ?? {}, textAt(row, "name") ?? "x")),
+      validationErrorsOf(write(kind, objectAt(row, "parts") ?? {}, textAt(row, "name") ?? "x")),
     ]);
-    expect(found).toEqual(said);
+    expect(found).toEqual(expected);
   });
 });
 
@@ -45,11 +45,11 @@ describe("update errors match the real server's", () => {
 
   test.each(kinds)("%s", (kind) => {
     const own = rows.filter((each) => each["kind"] === kind);
-    const said = own.map((row) => [brief(row), listAt(row, "faults")]);
+    const expected = own.map((row) => [brief(row), listAt(row, "faults")]);
     const found = own.map((row) => [
       brief(row),
-      changeFaults(write(kind, objectAt(row, "parts") ?? {}), objectAt(row, "change") ?? {}),
+      updateErrorsOf(write(kind, objectAt(row, "parts") ?? {}), objectAt(row, "change") ?? {}),
     ]);
-    expect(found).toEqual(said);
+    expect(found).toEqual(expected);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { scheduleFault } from "../../../src/kinds/batch/schedule-checks.ts";
+import { scheduleError } from "../../../src/kinds/batch/schedule-checks.ts";
 import { quantityNanos } from "../../../src/kinds/model/quantity.ts";
 import { isWithinRange } from "../../../src/kinds/network/network-policy-checks.ts";
 import { compareVersions } from "../../../src/kinds/version-order.ts";
@@ -50,9 +50,9 @@ test.each([
   ["5-1 * * * *", "beginning of range (5) beyond end of range (1): 5-1"],
   ["* * * * mon-fri", undefined],
 ])("the schedule %s: %s", (schedule, fault) => {
-  expect(scheduleFault(schedule)).toBe(fault);
+  expect(scheduleError(schedule)).toBe(fault);
 });
 
 test("a very long duration is rejected without backtracking", () => {
-  expect(scheduleFault(`@every ${"1".repeat(1_000_000)}`)).toContain("invalid duration");
+  expect(scheduleError(`@every ${"1".repeat(1_000_000)}`)).toContain("invalid duration");
 });

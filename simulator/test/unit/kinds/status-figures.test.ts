@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { statusFaults } from "../../../src/kinds/cluster/status-checks.ts";
+import { statusErrors } from "../../../src/kinds/cluster/status-checks.ts";
 
 const OVER = "cannot be greater than status.replicas";
 
@@ -30,7 +30,7 @@ test.each<[string, JsonObject, readonly string[]]>([
     ["status.podIPs may specify no more than one IP for each IP family"],
   ],
   ["ConfigMap", { replicas: -1 }, []],
-])("%s %j: %j", (kind, status, said) => {
-  const faults = statusFaults(kind, { status });
-  expect(faults.map(({ field, detail }) => `${field} ${detail}`)).toEqual(said);
+])("%s %j: %j", (kind, status, expected) => {
+  const faults = statusErrors(kind, { status });
+  expect(faults.map(({ field, detail }) => `${field} ${detail}`)).toEqual(expected);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { StatusError } from "../../../src/base/status-error.ts";
-import { sharingTime, withinTime } from "../../../src/kinds/model/time-limit.ts";
+import { withSharedTimeLimit, withTimeLimit } from "../../../src/kinds/model/time-limit.ts";
 
 function endless(): never {
   for (;;);
@@ -15,11 +15,11 @@ function outcomeOf(run: () => unknown): string {
 }
 
 test("slow work times out, and results and errors of fast work pass through", () => {
-  expect(outcomeOf(() => withinTime(endless, 20))).toBe("504");
-  expect(outcomeOf(() => withinTime(() => "done"))).toBe("done");
+  expect(outcomeOf(() => withTimeLimit(endless, 20))).toBe("504");
+  expect(outcomeOf(() => withTimeLimit(() => "done"))).toBe("done");
   expect(
     outcomeOf(() =>
-      withinTime(() => {
+      withTimeLimit(() => {
         throw new RangeError("own");
       }),
     ),
@@ -28,12 +28,15 @@ test("slow work times out, and results and errors of fast work pass through", ()
 
 test("the steps of one request share one time limit", () => {
   const parts = [endless, endless, () => "done"];
-  const outcomes = sharingTime(() => parts.map((part) => outcomeOf(() => withinTime(part))), 100);
+  const outcomes = withSharedTimeLimit(
+    () => parts.map((part) => outcomeOf(() => withTimeLimit(part))),
+    100,
+  );
   expect(outcomes).toEqual(["504", "504", "504"]);
-  expect(withinTime(() => "the next request has its own")).toBe("the next request has its own");
+  expect(withTimeLimit(() => "the next request has its own")).toBe("the next request has its own");
 });
 
 test("a nested call uses the outer time limit", () => {
-  expect(outcomeOf(() => withinTime(() => withinTime(endless), 20))).toBe("504");
-  expect(outcomeOf(() => withinTime(() => withinTime(() => "inner"), 20))).toBe("inner");
+  expect(outcomeOf(() => withTimeLimit(() => withTimeLimit(endless), 20))).toBe("504");
+  expect(outcomeOf(() => withTimeLimit(() => withTimeLimit(() => "inner"), 20))).toBe("inner");
 });

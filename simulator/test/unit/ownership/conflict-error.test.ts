@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Json } from "../../../../src/core/object/json.ts";
 import {
   causesOf,
-  playWrites,
+  runWrites,
   type Write,
 } from "../../../../test/support/ownership/ownership-history.ts";
 import { WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
@@ -10,18 +10,18 @@ import type { StatusError } from "../../../src/base/status-error.ts";
 
 describe("conflicts", () => {
   test("a single conflict is reported on one line", () => {
-    const refusal = refusalOf(updated("u", { title: "1" }), applied("a", { title: "2" }));
-    expect(refusal?.code).toBe(409);
-    expect(refusal?.message).toBe(
+    const error = refusalOf(updated("u", { title: "1" }), applied("a", { title: "2" }));
+    expect(error?.code).toBe(409);
+    expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.title`,
     );
-    expect(causesOf(refusal)).toEqual([
+    expect(causesOf(error)).toEqual([
       `{"reason":"FieldManagerConflict","message":"conflict with \\"u\\" using test.dev/v1","field":".spec.title"}`,
     ]);
   });
 
   test("several conflicts are grouped by manager, with each level before its children", () => {
-    const refusal = refusalOf(
+    const error = refusalOf(
       applied("a", { items: [{ name: "a", value: "1" }], title: "1" }),
       applied("b", { title: "1" }),
       { by: "s", update: { metadata: { labels: { l: "1" } } }, subresource: "status" },
@@ -33,7 +33,7 @@ describe("conflicts", () => {
         },
       },
     );
-    expect(refusal?.message.split("\n")).toEqual([
+    expect(error?.message.split("\n")).toEqual([
       `Apply failed with 4 conflicts: conflicts with "a":`,
       "- .spec.title",
       `- .spec.items[name="a"].value`,
@@ -55,11 +55,11 @@ describe("conflicts", () => {
   });
 
   test("a duplicate live item conflicts as a whole", () => {
-    const refusal = refusalOf(
+    const error = refusalOf(
       updated("u", { items: [{ name: "a", value: "1" }, { name: "a" }] }),
       applied("a", { items: [{ name: "a", value: "1" }] }),
     );
-    expect(refusal?.message).toBe(
+    expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.items[name="a"]`,
     );
   });
@@ -74,5 +74,5 @@ function updated(by: string, spec: Json): Write {
 }
 
 function refusalOf(...writes: readonly Write[]): StatusError | undefined {
-  return playWrites(WIDGET, writes).refusal;
+  return runWrites(WIDGET, writes).refusal;
 }

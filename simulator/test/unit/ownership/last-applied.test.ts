@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { playWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET, widget } from "../../../../test/support/ownership/tracked-kinds.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
@@ -14,8 +14,11 @@ describe("the last client-side apply", () => {
   };
 
   test("can be taken over by kubectl without force, which updates the annotation", () => {
-    const { object, refusal } = playWrites(WIDGET, [before, applied("kubectl", { title: "<2>" })]);
-    expect(refusal).toBeUndefined();
+    const { object, refusal: error } = runWrites(WIDGET, [
+      before,
+      applied("kubectl", { title: "<2>" }),
+    ]);
+    expect(error).toBeUndefined();
     expect(objectAt(object, "metadata", "annotations")).toEqual({
       [LAST_APPLIED]: `{"apiVersion":"test.dev/v1","kind":"Widget","metadata":{"name":"w"},"spec":{"title":"\\u003c2\\u003e"}}\n`,
     });
@@ -23,9 +26,9 @@ describe("the last client-side apply", () => {
   });
 
   test("conflicts for other managers, and for fields that have changed since", () => {
-    const other = playWrites(WIDGET, [before, applied("flux", { title: "2" })]);
+    const other = runWrites(WIDGET, [before, applied("flux", { title: "2" })]);
     expect(other.refusal?.code).toBe(409);
-    const changed = playWrites(WIDGET, [
+    const changed = runWrites(WIDGET, [
       before,
       updated("u", { title: "9", list: ["a"] }),
       applied("kubectl", { title: "2", list: ["b"] }),
@@ -45,17 +48,17 @@ describe("the last client-side apply", () => {
       ...before,
       update: { ...before.update, metadata: { annotations: { [LAST_APPLIED]: text } } },
     };
-    expect(playWrites(WIDGET, [write, applied("kubectl", { title: "2" })]).refusal?.code).toBe(409);
+    expect(runWrites(WIDGET, [write, applied("kubectl", { title: "2" })]).refusal?.code).toBe(409);
   });
 
   test("leaves no annotation where there was none", () => {
-    const { object } = playWrites(WIDGET, [applied("kubectl", { title: "1" })]);
+    const { object } = runWrites(WIDGET, [applied("kubectl", { title: "1" })]);
     expect(objectAt(object, "metadata", "annotations")).toBeUndefined();
   });
 
   test("is dropped when the annotations would become too large", () => {
     const long = "x".repeat(256 * 1024);
-    const { object } = playWrites(WIDGET, [before, applied("kubectl", { title: long })]);
+    const { object } = runWrites(WIDGET, [before, applied("kubectl", { title: long })]);
     expect(objectAt(object, "metadata", "annotations")).toEqual({});
   });
 });

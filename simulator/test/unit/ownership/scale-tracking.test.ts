@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { playWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { replicas: ["spec", "replicas"] });
@@ -63,22 +63,22 @@ describe("a write through scale", () => {
       replicas: 4,
     },
   ])("$what", ({ writes, owners, replicas }) => {
-    const { object, refusal } = playWrites(DEPLOYMENT, writes);
-    expect(refusal).toBeUndefined();
+    const { object, refusal: error } = runWrites(DEPLOYMENT, writes);
+    expect(error).toBeUndefined();
     expect(ownersOf(object)).toEqual(owners);
     expect(objectAt(object, "spec")?.["replicas"]).toBe(replicas);
   });
 
   test("conflicts name the version of the scale", () => {
-    const { refusal } = playWrites(DEPLOYMENT, [two, scaleApplied("b", 3)]);
-    expect(refusal?.message).toBe(
+    const { refusal: error } = runWrites(DEPLOYMENT, [two, scaleApplied("b", 3)]);
+    expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using autoscaling/v1: .spec.replicas`,
     );
   });
 
   test("an apply that would change a custom resource fails, as on the real server", () => {
-    const { refusal } = playWrites(WIDGET, [applied("a", { replicas: 2 }), forced("b", 3)]);
-    expect(refusal?.message).toBe(
+    const { refusal: error } = runWrites(WIDGET, [applied("a", { replicas: 2 }), forced("b", 3)]);
+    expect(error?.message).toBe(
       "failed to convert new object (/w; autoscaling/v1, Kind=Scale) to proper version: request to convert CR to an invalid group/version: autoscaling/v1",
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
-import { playWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET, widget } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { trackApply } from "../../../src/ownership/tracking.ts";
@@ -148,14 +148,14 @@ describe("an apply", () => {
       owners: ["a/Apply@3 .title"],
     },
   ])("$what", ({ writes, spec, owners }) => {
-    const { object, refusal } = playWrites(WIDGET, writes);
-    expect(refusal).toBeUndefined();
+    const { object, refusal: error } = runWrites(WIDGET, writes);
+    expect(error).toBeUndefined();
     expect(object["spec"]).toEqual(spec);
     expect(ownersOf(object)).toEqual(owners);
   });
 
   test("that sets nothing has no entry", () => {
-    const { object } = playWrites(WIDGET, [{ by: "a", apply: {} }]);
+    const { object } = runWrites(WIDGET, [{ by: "a", apply: {} }]);
     expect(object).toEqual({
       apiVersion: "test.dev/v1",
       kind: "Widget",

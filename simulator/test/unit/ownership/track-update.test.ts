@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
 } from "../../../../src/core/object/json.ts";
-import { playWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { trackUpdate } from "../../../src/ownership/tracking.ts";
 
@@ -13,7 +13,7 @@ const CONFIG_MAP = builtInKind("v1", "ConfigMap");
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { hasStatus: true });
 
 function ownersAfter(...writes: readonly Write[]): readonly string[] {
-  return ownersOf(playWrites(WIDGET, writes).object);
+  return ownersOf(runWrites(WIDGET, writes).object);
 }
 
 function specOf(spec: JsonObject): JsonObject {
@@ -54,7 +54,7 @@ describe("an update", () => {
         spec: { containers: [{ name: "c", image: "i", resources: {} }] },
       },
     };
-    const { object } = playWrites(DEPLOYMENT, [{ by: "u", update: specOf(spec) }]);
+    const { object } = runWrites(DEPLOYMENT, [{ by: "u", update: specOf(spec) }]);
     const container = `.template.spec.containers[name="c"]`;
     expect(ownersOf(object)).toEqual([
       [
@@ -102,7 +102,7 @@ describe("an update", () => {
 
   test("through a Deployment's status owns annotations but not labels", () => {
     const metadata = { labels: { l: "1" }, annotations: { a: "1" } };
-    const { object } = playWrites(DEPLOYMENT, [
+    const { object } = runWrites(DEPLOYMENT, [
       { by: "u", update: specOf({ replicas: 1 }) },
       { by: "s", update: { metadata, status: { replicas: 1 } }, subresource: "status" },
     ]);
@@ -147,7 +147,7 @@ describe("managedFields in the body of an update", () => {
   test("reset ownership with one empty entry, for built-in kinds with an empty list too", () => {
     expect(given([{}])).toEqual([]);
     expect(given([])).toEqual(live);
-    const { object } = playWrites(CONFIG_MAP, [
+    const { object } = runWrites(CONFIG_MAP, [
       { by: "u", update: { data: { a: "1" } } },
       { by: "u", update: { metadata: { managedFields: [] } } },
     ]);
@@ -165,7 +165,7 @@ describe("managedFields in the body of an update", () => {
   });
 
   test("of a built-in kind in a version that is not served are dropped", () => {
-    const { object } = playWrites(CONFIG_MAP, [
+    const { object } = runWrites(CONFIG_MAP, [
       { by: "u", update: { data: { a: "1" } } },
       {
         by: "u",
@@ -214,7 +214,7 @@ describe("more than ten updaters", () => {
 
   test("the only entry of another version is not merged, and Apply entries do not count", () => {
     const old = { apiVersion: "test.dev/v2" };
-    const { object } = playWrites(WIDGET, crowd(...names.slice(0, 9)));
+    const { object } = runWrites(WIDGET, crowd(...names.slice(0, 9)));
     const next = {
       ...object,
       metadata: {

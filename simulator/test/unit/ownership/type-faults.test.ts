@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { WIDGET, widget } from "../../../../test/support/ownership/tracked-kinds.ts";
-import { findTypeFaults } from "../../../src/ownership/values/type-faults.ts";
+import { findTypeErrors } from "../../../src/ownership/values/type-faults.ts";
 
 const { schema } = WIDGET;
 
@@ -84,11 +84,11 @@ describe("findTypeErrors", () => {
       ],
     },
   ])("$spec: $out", ({ spec, out }) => {
-    expect(findTypeFaults(widget(spec), schema, { isLive: false })).toEqual(out);
+    expect(findTypeErrors(widget(spec), schema, { isLive: false })).toEqual(out);
   });
 
   test("tolerates duplicates and unknown fields in a live object", () => {
     const live = widget({ tags: ["a", "a"], foo: 1 });
-    expect(findTypeFaults(live, schema, { isLive: true })).toEqual([]);
+    expect(findTypeErrors(live, schema, { isLive: true })).toEqual([]);
   });
 });

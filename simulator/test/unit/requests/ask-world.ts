@@ -1,10 +1,10 @@
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { World } from "../../../src/kinds/model/resource.ts";
-import type { ObjectAnswer, ObjectCall } from "../../../src/requests/call/object-call.ts";
-import { answerCall } from "../../../src/requests/dispatch.ts";
+import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
+import type { CallResult, ObjectCall } from "../../../src/requests/call/object-call.ts";
+import { handleCall } from "../../../src/requests/dispatch.ts";
 
 /** A request about objects of the core group in the namespace `shop`. */
-type Asked = Pick<ObjectCall, "verb"> &
+type CallInput = Pick<ObjectCall, "verb"> &
   Partial<Pick<ObjectCall, "name" | "subresource">> & {
     readonly plural: string;
     readonly query?: string;
@@ -12,11 +12,11 @@ type Asked = Pick<ObjectCall, "verb"> &
   };
 
 /** Sends a request to a cluster context. @throws {StatusError} */
-export function askWorld(world: World, asked: Asked): ObjectAnswer {
-  const { verb, plural, name = "", subresource = "", query = "", body } = asked;
+export function sendCall(world: ClusterContext, input: CallInput): CallResult {
+  const { verb, plural, name = "", subresource = "", query = "", body } = input;
   const resource = world.catalogue.find({ group: "", version: "v1", plural });
   if (resource === undefined) throw new Error(`no resource ${plural}`);
-  return answerCall(
+  return handleCall(
     {
       verb,
       name,

@@ -8,7 +8,7 @@ import {
   textAt,
 } from "../../../../src/core/object/json.ts";
 
-export interface Answer {
+export interface RecordedResponse {
   readonly code: number;
   readonly body: Json;
   readonly warnings: readonly string[];
@@ -19,13 +19,13 @@ const LINE_MAX = 240;
 /** The metadata that differs between servers. */
 const OWN_METADATA = new Set(["uid", "creationTimestamp", "namespace", "resourceVersion"]);
 /** The kinds that the real server's controllers modify during a recording. */
-const LIVELY = new Set(["Deployment", "Pod"]);
+const CONTROLLED_KINDS = new Set(["Deployment", "Pod"]);
 
 /**
  * Summarizes a response in one line without server-specific values, followed by a line for each
  * warning.
  */
-export function briefAnswer({ code, body, warnings }: Answer): readonly string[] {
+export function summarizeResult({ code, body, warnings }: RecordedResponse): readonly string[] {
   const isRefusal = textAt(body, "status") === "Failure";
   const text = isRefusal ? refusalText(body) : JSON.stringify(bare(body, []));
   return [`< ${String(code)} ${cut(clean(text))}`, ...warnings.map((each) => `! ${clean(each)}`)];
@@ -46,7 +46,7 @@ function refusalText(body: Json): string {
 function bare(value: Json, path: readonly string[]): Json {
   if (isJsonList(value)) return value.map((item) => bare(item, [...path, "*"]));
   if (!isJsonObject(value)) return value;
-  const isLively = LIVELY.has(textAt(value, "kind") ?? "");
+  const isLively = CONTROLLED_KINDS.has(textAt(value, "kind") ?? "");
   return Object.fromEntries(
     Object.keys(value)
       .toSorted()

@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { StatusError } from "../../../src/base/status-error.ts";
-import { carryWarnings } from "../../../src/requests/call/object-call.ts";
-import { askWorld } from "./ask-world.ts";
+import { withWarnings } from "../../../src/requests/call/object-call.ts";
+import { sendCall } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 
 test("earlier warnings come first in a result", () => {
-  const answer = carryWarnings(["a"], () => ({ code: 200, warnings: ["b"] }));
+  const answer = withWarnings(["a"], () => ({ code: 200, warnings: ["b"] }));
   expect(answer).toEqual({ code: 200, warnings: ["a", "b"] });
 });
 
 test("an API error keeps its details and gains the earlier warnings", () => {
-  const refusal = new StatusError(422, { reason: "Invalid", message: "m", details: { name: "x" } });
+  const error = new StatusError(422, { reason: "Invalid", message: "m", details: { name: "x" } });
   const { code, reason, message, details, warnings } = refused(() =>
-    carryWarnings(["a"], () => {
-      throw refusal.withWarnings(["b"]);
+    withWarnings(["a"], () => {
+      throw error.withWarnings(["b"]);
     }),
   );
   expect({ code, reason, message, details, warnings }).toEqual({
@@ -27,7 +27,7 @@ test("an API error keeps its details and gains the earlier warnings", () => {
 
 test("an internal error passes through unchanged", () => {
   expect(() =>
-    carryWarnings(["a"], () => {
+    withWarnings(["a"], () => {
       throw new TypeError("defect");
     }),
   ).toThrow(new TypeError("defect"));
@@ -41,7 +41,7 @@ test("a rejected object still gets warnings about unknown fields and a deprecate
     surprise: 1,
   };
   const { code, warnings } = refused(() =>
-    askWorld(openWorld(), { verb: "create", plural: "endpoints", body }),
+    sendCall(openWorld(), { verb: "create", plural: "endpoints", body }),
   );
   expect([code, ...warnings]).toEqual([
     422,

@@ -40,13 +40,13 @@ function budget(name: string, { spec = {}, allowed = 1, seen = 1 }: Budget): Jso
 }
 
 /** The eviction's error, such as `429 needs …`, or `goes` if it is allowed. */
-function fateOf(
-  asked: Pod,
+function evictionResult(
+  input: Pod,
   { budgets, others }: { budgets: readonly Budget[]; others: readonly Pod[] },
 ): string {
   const world = openWorld();
   const at = { group: "", plural: "pods", namespace: "shop" };
-  const pods = [asked, ...others].map((each, index) => pod(`web-${index}`, each));
+  const pods = [input, ...others].map((each, index) => pod(`web-${index}`, each));
   for (const [index, each] of pods.entries()) {
     world.store.put({ ...at, name: `web-${index}` }, each);
   }
@@ -55,7 +55,7 @@ function fateOf(
     world.store.put(place, budget(place.name, each));
   }
   try {
-    checkBudget(pod("web-0", asked), world);
+    checkBudget(pod("web-0", input), world);
     return "goes";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
@@ -109,6 +109,6 @@ test.each<Case>([
     budgets: [{ allowed: 0 }],
     fate: "goes",
   },
-])("an eviction with $with", ({ pod: asked = {}, budgets, others = TWO, fate }) => {
-  expect(fateOf(asked, { budgets, others })).toBe(fate);
+])("an eviction with $with", ({ pod: input = {}, budgets, others = TWO, fate }) => {
+  expect(evictionResult(input, { budgets, others })).toBe(fate);
 });

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
-import type { World } from "../../../src/kinds/model/resource.ts";
-import { askWorld } from "./ask-world.ts";
+import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
+import { sendCall } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 
 /** A cluster context with one scheduled pod. */
-function worldWithPod(spec: JsonObject): World {
+function worldWithPod(spec: JsonObject): ClusterContext {
   const world = openWorld();
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } };
-  askWorld(world, { verb: "create", plural: "serviceaccounts", body: account });
+  sendCall(world, { verb: "create", plural: "serviceaccounts", body: account });
   const containers = [{ name: "c", image: "web:1" }];
   const body = {
     apiVersion: "v1",
@@ -16,7 +16,7 @@ function worldWithPod(spec: JsonObject): World {
     metadata: { name: "web" },
     spec: { nodeName: "node", containers, ...spec },
   };
-  askWorld(world, { verb: "create", plural: "pods", body });
+  sendCall(world, { verb: "create", plural: "pods", body });
   return world;
 }
 
@@ -24,14 +24,14 @@ function worldWithPod(spec: JsonObject): World {
  * Deletes the pod. Returns its deletion timestamp, shortened to seconds if it is near the start,
  * and its grace period.
  */
-function deletePod(world: World, query: string): string {
-  const { body } = askWorld(world, { verb: "delete", plural: "pods", name: "web", query });
+function deletePod(world: ClusterContext, query: string): string {
+  const { body } = sendCall(world, { verb: "delete", plural: "pods", name: "web", query });
   const end = textAt(body, "metadata", "deletionTimestamp") ?? "";
   const seconds = numberAt(body, "metadata", "deletionGracePeriodSeconds");
   return `${end.replace("2026-01-01T00:00:", "")} ${String(seconds)}`;
 }
 
-function later(world: World, seconds: number): World {
+function later(world: ClusterContext, seconds: number): ClusterContext {
   return { ...world, now: () => world.now() + seconds * 1_000 };
 }
 

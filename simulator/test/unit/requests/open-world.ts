@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { isJsonObject, textAt } from "../../../../src/core/object/json.ts";
 import { openCatalogue } from "../../../src/kinds/catalogue.ts";
-import type { World } from "../../../src/kinds/model/resource.ts";
+import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const CRDS = new URL("talk-crds.json", import.meta.url);
@@ -11,14 +11,14 @@ const START = Date.parse("2026-01-01T00:00:00Z");
  * A cluster without controllers and with a fixed clock. It has the namespaces `shop` and `default`,
  * and the CRDs of the transcripts.
  */
-export function openWorld(): World {
+export function openWorld(): ClusterContext {
   const store = openStore({ folder: undefined, historyMax: 1_000 });
   let count = 0;
   function nextCount(): number {
     count += 1;
     return count;
   }
-  const world: World = {
+  const world: ClusterContext = {
     store,
     catalogue: openCatalogue(store),
     now: () => START,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { numberAt } from "../../../../src/core/object/json.ts";
-import { askWorld } from "./ask-world.ts";
+import { sendCall } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 
 test.each([
@@ -9,6 +9,6 @@ test.each([
   ["limit=1&labelSelector=!app", undefined],
   ["limit=1&labelSelector=&fieldSelector=metadata.name!=x", undefined],
 ])("the first page of %s has remainingItemCount %s", (query, left) => {
-  const { body } = askWorld(openWorld(), { verb: "list", plural: "namespaces", query });
+  const { body } = sendCall(openWorld(), { verb: "list", plural: "namespaces", query });
   expect(numberAt(body, "metadata", "remainingItemCount")).toBe(left);
 });

@@ -1,23 +1,23 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { textAt } from "../../../../src/core/object/json.ts";
 import { StatusError, statusOf } from "../../../src/base/status-error.ts";
-import type { World } from "../../../src/kinds/model/resource.ts";
+import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import type { ObjectCall } from "../../../src/requests/call/object-call.ts";
-import { answerCall } from "../../../src/requests/dispatch.ts";
-import { type Answer, briefAnswer } from "./brief-answer.ts";
+import { handleCall } from "../../../src/requests/dispatch.ts";
+import { type RecordedResponse, summarizeResult } from "./brief-answer.ts";
 
 /**
  * One request of a transcript and the lines of its response, which are empty if it is not compared.
  */
-export interface Turn {
+export interface Exchange {
   readonly request: string;
   readonly answer: readonly string[];
 }
 
 /** A sequence of requests, with the responses of kube-apiserver 1.34. */
-export interface Talk {
+export interface Transcript {
   readonly title: string;
-  readonly turns: readonly Turn[];
+  readonly turns: readonly Exchange[];
 }
 
 const FOLDER = new URL("talks/", import.meta.url);
@@ -49,27 +49,30 @@ const COLLECTION_VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
 };
 
 /** The recorded transcripts by file. Those in one file share a cluster context. */
-export function readTalks(): readonly { readonly file: string; readonly talks: readonly Talk[] }[] {
+export function readTranscripts(): readonly {
+  readonly file: string;
+  readonly talks: readonly Transcript[];
+}[] {
   return readdirSync(FOLDER)
     .toSorted()
     .map((file) => {
       const text = readFileSync(new URL(file, FOLDER), "utf8");
-      return { file, talks: text.split(/^(?=# )/m).map(talkOf) };
+      return { file, talks: text.split(/^(?=# )/m).map(parseTranscript) };
     });
 }
 
 /** Replays a transcript's requests, and returns it with the actual responses. */
-export function sayTalk(
-  talk: Talk,
-  { world, kept }: { world: World; kept: Map<string, string> },
-): readonly Turn[] {
-  return talk.turns.map(({ request, answer }) => {
-    const said = say(request, { world, kept });
-    return { request, answer: answer.length === 0 ? [] : briefAnswer(said) };
+export function replayTranscript(
+  transcript: Transcript,
+  { context: world, kept }: { context: ClusterContext; kept: Map<string, string> },
+): readonly Exchange[] {
+  return transcript.turns.map(({ request, answer }) => {
+    const said = sendRequest(request, { context: world, kept });
+    return { request, answer: answer.length === 0 ? [] : summarizeResult(said) };
   });
 }
 
-function talkOf(text: string): Talk {
+function parseTranscript(text: string): Transcript {
   const [title = "", ...blocks] = text.trim().split("\n\n");
   return {
     title: title.replace(/^# /, ""),
@@ -82,10 +85,10 @@ function talkOf(text: string): Talk {
 
 type Place = Pick<ObjectCall, "resource" | "namespace" | "name" | "subresource" | "query">;
 
-function say(
+function sendRequest(
   request: string,
-  { world, kept }: { world: World; kept: Map<string, string> },
-): Answer {
+  { context: world, kept }: { context: ClusterContext; kept: Map<string, string> },
+): RecordedResponse {
   const { method, path, contentType, body, names } = partsOf(request);
   const url = new URL(filled(path, kept), "http://server");
   const place = placeOf(url, world);
@@ -127,16 +130,16 @@ function filled(text: string, kept: ReadonlyMap<string, string>): string {
     .replaceAll(String.raw`\n`, "\n");
 }
 
-function answered(call: ObjectCall, world: World): Answer {
+function answered(call: ObjectCall, world: ClusterContext): RecordedResponse {
   try {
-    return answerCall(call, world);
+    return handleCall(call, world);
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     return { code: error.code, body: statusOf(error), warnings: [] };
   }
 }
 
-function placeOf(url: URL, { catalogue }: World): Place {
+function placeOf(url: URL, { catalogue }: ClusterContext): Place {
   const [root, ...parts] = url.pathname.split("/").filter((part) => part !== "");
   const [group = "", version = "", ...rest] = root === "api" ? ["", ...parts] : parts;
   const isWithin = rest[0] === "namespaces" && rest.length > 2 && rest[2] !== "finalize";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { askWorld } from "./ask-world.ts";
+import { sendCall } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 
 test.each([
@@ -9,7 +9,7 @@ test.each([
 ])("a token for %d seconds is rejected", (expirationSeconds, detail) => {
   const world = openWorld();
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } };
-  askWorld(world, { verb: "create", plural: "serviceaccounts", body: account });
+  sendCall(world, { verb: "create", plural: "serviceaccounts", body: account });
   const apiVersion = "authentication.k8s.io/v1";
   const request = {
     verb: "create",
@@ -18,7 +18,7 @@ test.each([
     subresource: "token",
     body: { apiVersion, kind: "TokenRequest", spec: { expirationSeconds } },
   } as const;
-  expect(() => askWorld(world, request)).toThrow(
+  expect(() => sendCall(world, request)).toThrow(
     expect.objectContaining({
       code: 422,
       message: `TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value: ${expirationSeconds}: ${detail}`,

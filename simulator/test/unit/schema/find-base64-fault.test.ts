@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findBase64Fault } from "../../../src/schema/decoding/scalar-decoder.ts";
+import { findBase64Error } from "../../../src/schema/decoding/scalar-decoder.ts";
 
 // Recorded from kube-apiserver 1.34.4.
 test.each([
@@ -16,5 +16,5 @@ test.each([
   ["YQ===", 4],
   ["YWI=YWI=", 4],
 ])("%j: %s", (text, fault) => {
-  expect(findBase64Fault(text)).toBe(fault);
+  expect(findBase64Error(text)).toBe(fault);
 });

@@ -1,16 +1,16 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
-import { faultText } from "../../../src/base/fault.ts";
+import { fieldErrorText } from "../../../src/base/fault.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { checkValues } from "../../../src/schema/validation/object-checks.ts";
 
 // Recorded from kube-apiserver 1.34.4, for a CRD with these schemas at `spec.x`.
 
-function faultsOf(x: JsonObject, value: Json, more: JsonObject = {}): readonly string[] {
+function validationErrorsOf(x: JsonObject, value: Json, more: JsonObject = {}): readonly string[] {
   const spec = { type: "object", properties: { x }, ...more };
   const schema = schemaOfCrd({ type: "object", properties: { spec } });
   const faults = checkValues({ spec: { x: value } }, schema);
-  return faults.map((fault) => `${fault.field}: ${faultText(fault)}`);
+  return faults.map((fault) => `${fault.field}: ${fieldErrorText(fault)}`);
 }
 
 const TEXT = { type: "string", minLength: 2, maxLength: 5, pattern: "^[a-z]+$" };
@@ -94,7 +94,9 @@ describe("scalar values", () => {
     [{ type: "string", format: "unheard-of" }, "x", ""],
     [{ type: "integer", format: "int32" }, 3_000_000_000, ""],
   ] as const)("%j: %j → %s", (schema, value, fault) => {
-    expect(faultsOf(schema, value).join(" + ")).toBe(fault === "" ? "" : `spec.x: ${fault}`);
+    expect(validationErrorsOf(schema, value).join(" + ")).toBe(
+      fault === "" ? "" : `spec.x: ${fault}`,
+    );
   });
 
   test.each([
@@ -113,8 +115,8 @@ describe("scalar values", () => {
     ["date-time", "2020-01-01t00:00:00z", "2020-01-01T00:00:00"],
   ])("format %s accepts %j and rejects %j", (format, good, bad) => {
     const schema = { type: "string", format };
-    expect(faultsOf(schema, good)).toEqual([]);
-    expect(faultsOf(schema, bad)).toHaveLength(1);
+    expect(validationErrorsOf(schema, good)).toEqual([]);
+    expect(validationErrorsOf(schema, bad)).toHaveLength(1);
   });
 });
 
@@ -161,7 +163,7 @@ describe("nested values", () => {
       ["spec.x.apiVersion: Required value", "spec.x.kind: Required value"],
     ],
   ] as const)("%j: %j", (schema, value, faults) => {
-    expect(faultsOf(schema, value)).toEqual(faults);
+    expect(validationErrorsOf(schema, value)).toEqual(faults);
   });
 });
 
@@ -206,16 +208,16 @@ describe("anyOf, oneOf, allOf and not", () => {
     ],
     [{ b: "x", c: 5 }, ['<nil>: Invalid value: "": "spec.x" must not validate the schema (not)']],
   ] as const)("%j", (value, faults) => {
-    expect(faultsOf(branches, value)).toEqual(faults);
+    expect(validationErrorsOf(branches, value)).toEqual(faults);
   });
 });
 
 test("an invalid object with CEL rules reports that they were not checked", () => {
   const rules = { "x-kubernetes-validations": [{ rule: "self.x == 'a'" }] };
-  expect(faultsOf({ type: "string" }, 5, rules).at(-1)).toBe(
+  expect(validationErrorsOf({ type: "string" }, 5, rules).at(-1)).toBe(
     "<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation",
   );
-  expect(faultsOf({ type: "string" }, "b", rules)).toEqual([]);
+  expect(validationErrorsOf({ type: "string" }, "b", rules)).toEqual([]);
 });
 
 test("a CRD may constrain the name", () => {

@@ -75,7 +75,7 @@ describe("unknown fields", () => {
       object,
       unknownFields: [],
       wrong: undefined,
-      wrongInPatch: undefined,
+      patchDecodeError: undefined,
     });
   });
 });

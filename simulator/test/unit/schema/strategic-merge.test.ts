@@ -167,8 +167,8 @@ describe("patches that cannot be applied", () => {
       { "$setElementOrder/containers": [{ name: "c" }], containers: [{ name: "d" }] },
       "500 The order in patch list:\n[map[name:d]]\n doesn't match $setElementOrder list:\n[map[name:c]]\n",
     ],
-  ] as readonly (readonly [JsonObject, string])[])("%j: %s", (patch, refusal) => {
-    expect(refusalOf(patch)).toBe(refusal);
+  ] as readonly (readonly [JsonObject, string])[])("%j: %s", (patch, error) => {
+    expect(refusalOf(patch)).toBe(error);
   });
 });
 

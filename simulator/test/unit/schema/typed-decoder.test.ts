@@ -140,7 +140,7 @@ describe("a value of a wrong type", () => {
       says: "json: cannot unmarshal bool into Go value of type int32",
     },
   ])("after a strategic merge patch, $at: $value → $says", ({ at, value, says }) => {
-    const { wrongInPatch } = decodeObject(
+    const { patchDecodeError: wrongInPatch } = decodeObject(
       deployment({ [at]: value }),
       schemaOf("apps/v1", "Deployment"),
     );

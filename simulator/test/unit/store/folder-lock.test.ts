@@ -3,9 +3,9 @@ import { utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { filesOf, newFolder, refusalOf } from "../../../../test/support/embedded/embedded-store.ts";
-import { lockFolder, processBirth } from "../../../src/store/folder-lock.ts";
+import { lockFolder, processStartTime } from "../../../src/store/folder-lock.ts";
 
-const OWN_BIRTH = processBirth(process.pid) ?? "";
+const OWN_BIRTH = processStartTime(process.pid) ?? "";
 
 function folderWithLock(text: string, { ageSeconds = 0 }: { ageSeconds?: number } = {}): string {
   const folder = newFolder();

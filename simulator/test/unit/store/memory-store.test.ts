@@ -98,17 +98,17 @@ test("a change larger than the history limit forces watchers to relist", () => {
 
 test("watchers receive changes in order, including those that a watcher makes", () => {
   const store = openTestStore();
-  const heard: string[] = [];
-  const stopFirst = store.follow((change) => {
-    heard.push(`1: ${briefChanges([change])}`);
+  const received: string[] = [];
+  const stopFirst = store.watch((change) => {
+    received.push(`1: ${briefChanges([change])}`);
     if (change.kind === "added" && change.place.name === "x") put(store, "a/y");
   });
-  store.follow((change) => heard.push(`2: ${briefChanges([change])}`), CONFIG_MAPS);
+  store.watch((change) => received.push(`2: ${briefChanges([change])}`), CONFIG_MAPS);
   put(store, "a/x");
   stopFirst();
   store.remove(place("a/x"));
   store.put(place("a", "namespaces"), {});
-  expect(heard).toEqual([
+  expect(received).toEqual([
     "1: added a/x=@2",
     "2: added a/x=@2",
     "1: added a/y=@3",
@@ -119,33 +119,33 @@ test("watchers receive changes in order, including those that a watcher makes", 
 
 test("a watcher added during a change gets only later ones, and a stopped one gets none", () => {
   const store = openTestStore();
-  const heard: string[] = [];
+  const received: string[] = [];
   function late(change: Change): void {
-    heard.push(`late: ${briefChanges([change])}`);
+    received.push(`late: ${briefChanges([change])}`);
   }
-  const stop = store.follow(() => {
+  const stop = store.watch(() => {
     stop();
     stopOther();
-    store.follow(late);
+    store.watch(late);
   });
-  const stopOther = store.follow((change) => heard.push(`other: ${briefChanges([change])}`));
+  const stopOther = store.watch((change) => received.push(`other: ${briefChanges([change])}`));
   put(store, "a/x");
-  expect(heard).toEqual([]);
+  expect(received).toEqual([]);
   put(store, "a/x");
-  expect(heard).toEqual(["late: modified a/x=@3"]);
+  expect(received).toEqual(["late: modified a/x=@3"]);
 });
 
 test("a watcher that throws does not block later changes", () => {
   const store = openTestStore();
-  const heard: string[] = [];
-  const stop = store.follow(() => {
+  const received: string[] = [];
+  const stop = store.watch(() => {
     throw new Error("defect");
   });
-  store.follow((change) => heard.push(briefChanges([change])));
+  store.watch((change) => received.push(briefChanges([change])));
   expect(() => put(store, "a/x")).toThrow("defect");
   stop();
   put(store, "a/y");
-  expect(heard).toEqual(["added a/y=@3"]);
+  expect(received).toEqual(["added a/y=@3"]);
   expect(briefList(store.list(CONFIG_MAPS))).toBe("a/x=@2 a/y=@3");
 });
 
@@ -161,12 +161,12 @@ test.each([
     { bytesMax: 300 },
     "507: the embedded cluster does not store more than 300 bytes: delete some objects first",
   ],
-])("a write that exceeds the limit of %s is rejected and changes nothing", (_, limits, refusal) => {
+])("a write that exceeds the limit of %s is rejected and changes nothing", (_, limits, error) => {
   const store = openTestStore({ limits });
   put(store, "a/x");
   put(store, "a/y");
   const before = briefList(store.list(CONFIG_MAPS));
-  expect(refusalOf(() => put(store, "a/z", "z".repeat(50)))).toBe(refusal);
+  expect(refusalOf(() => put(store, "a/z", "z".repeat(50)))).toBe(error);
   expect(briefList(store.list(CONFIG_MAPS))).toBe(before);
   expect(store.revision).toBe(3);
   put(store, "a/x", "1");

@@ -50,15 +50,15 @@ function readStateBytes(bytes: Buffer): ReadState {
 
 /** Opens a store in the folder, and summarizes its revision, objects and repairs. */
 function reopen(folder: string): string {
-  const told: string[] = [];
-  const store = openTestStore({ folder, report: (message) => told.push(message) });
+  const messages: string[] = [];
+  const store = openTestStore({ folder, report: (message) => messages.push(message) });
   const seen = `${String(store.revision)}: ${briefList(store.list(CONFIG_MAPS))}`;
   put(store, "a/z", "new");
   store.close();
-  const again = openTestStore({ folder, report: (message) => told.push(message) });
+  const again = openTestStore({ folder, report: (message) => messages.push(message) });
   expect(again.revision).toBe(store.revision);
   again.close();
-  return told.length === 0 ? seen : `${seen} (${told.join(" ").replace(folder, "")})`;
+  return messages.length === 0 ? seen : `${seen} (${messages.join(" ").replace(folder, "")})`;
 }
 
 const STATES = ["1: ", "2: a/x=1@2", "3: a/x=1@2 a/y=ü@3", "4: a/y=ü@3"];
@@ -170,9 +170,9 @@ test.each([
     "state-damaged",
   ],
 ])("a state file that is %s is rejected: %s", (...[, bytes, code]) => {
-  const refusal = refusalOf(() => reopen(folderWith(bytes)));
-  expect(refusal.split(":")[0]).toBe(code);
-  expect(refusal).toContain("remove it to start with an empty cluster");
+  const error = refusalOf(() => reopen(folderWith(bytes)));
+  expect(error.split(":")[0]).toBe(code);
+  expect(error).toContain("remove it to start with an empty cluster");
 });
 
 test("the file is compacted when the log outgrows the snapshot", () => {
@@ -234,10 +234,10 @@ test("writes succeed for a limited time while compaction fails", () => {
   // A non-empty folder at the temporary path makes compaction fail.
   mkdirSync(join(`${stateFile(folder)}.new`, "in the way"), { recursive: true });
   let writes = 0;
-  const refusal = refusalOf(() => {
+  const error = refusalOf(() => {
     for (; writes < 1000; writes += 1) put(store, "a/x", String(writes));
   });
-  expect(refusal).toMatch(/^500: the change was not made, because the state file .* \(E[A-Z_]+\)$/);
+  expect(error).toMatch(/^500: the change was not made, because the state file .* \(E[A-Z_]+\)$/);
   expect(writes).toBeGreaterThan(15);
   expect(writes).toBeLessThan(50);
   rmSync(`${stateFile(folder)}.new`, { recursive: true });

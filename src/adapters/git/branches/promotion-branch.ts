@@ -3,31 +3,28 @@ import { SourceError } from "../../../core/base/errors.ts";
 import { shortCommit } from "../../../core/base/text.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
-import type { Relation, SourcePort } from "../../../ports/source-port.ts";
-import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
+import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
+import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";
 import { RemoteRepository } from "../remote/repository.ts";
 
 /** For a remote repository. It has a clone of its own, so that fetching history never delays the sync. */
-export function openPromotion(
-  config: SourceConfig,
-  surroundings: RepositorySurroundings,
-): PromotionPort {
-  const location = locateRepository(config.url, surroundings.configFolder);
+export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
+  const location = locateRepository(config.url, options.configFolder);
   if (location.kind === "folder") {
     throw new SourceError("unsupported", `${config.url}: promotion needs a remote repository`);
   }
   const clone = openRemoteClone(
     config,
     { url: location.url, ref: config },
-    { ...surroundings, workDir: join(surroundings.workDir, "promote") },
+    { ...options, workDir: join(options.workDir, "promote") },
   );
   const history: SourcePort = new RemoteRepository({ clone, verifier: undefined, path: "." });
 
   async function compare(
     branch: string,
     commit: string,
-  ): Promise<{ readonly tip?: string; readonly relation?: Relation }> {
+  ): Promise<{ readonly tip?: string; readonly relation?: CommitRelation }> {
     await history.findTip();
     const tip = await clone.findTipOf(branch);
     return tip === undefined ? {} : { tip, relation: await history.relate(tip, commit) };

@@ -3,13 +3,13 @@ import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type {
-  OfferBranchPort,
-  OfferChange,
-  OfferTip,
-  RebuiltOffer,
+  ProposalBranchPort,
+  ProposalChange,
+  ProposalTip,
+  RebuildResult,
 } from "../../../ports/offer-branch-port.ts";
 import type { RemoteClone } from "../remote/clone.ts";
-import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
+import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";
 import type { Authorship } from "../signing/commit-signer.ts";
 import { parseGitCommit } from "../store/commit-format.ts";
@@ -21,12 +21,12 @@ import { commitTree, stageFiles } from "../store/commit-writer.ts";
  * @throws {SourceError} `unsupported` for an unsupported URL, and for a local repository, which has
  * no forge.
  */
-export function openOfferBranch(
+export function openProposalBranch(
   config: SourceConfig,
-  offer: Authorship & { readonly branch: string },
-  surroundings: RepositorySurroundings & { readonly clock: ClockPort },
-): OfferBranchPort {
-  const { clock, configFolder, workDir } = surroundings;
+  proposal: Authorship & { readonly branch: string },
+  options: RepositoryOptions & { readonly clock: ClockPort },
+): ProposalBranchPort {
+  const { clock, configFolder, workDir } = options;
   const location = locateRepository(config.url, configFolder);
   if (location.kind === "folder") {
     throw new SourceError("unsupported", `${config.url}: pull requests need a remote repository`);
@@ -34,27 +34,27 @@ export function openOfferBranch(
   const clone = openRemoteClone(
     config,
     { url: location.url, ref: { branch: config.branch } },
-    { ...surroundings, workDir: join(workDir, "offer") },
+    { ...options, workDir: join(workDir, "offer") },
   );
-  return new GitOfferBranch({ ...offer, clone, clock });
+  return new RemoteProposalBranch({ ...proposal, clone, clock });
 }
 
-interface OfferBranchParts extends Authorship {
+interface ProposalBranchOptions extends Authorship {
   /** A clone of the source branch. */
   readonly clone: RemoteClone;
   readonly branch: string;
   readonly clock: ClockPort;
 }
 
-class GitOfferBranch implements OfferBranchPort {
-  readonly #parts: OfferBranchParts;
+class RemoteProposalBranch implements ProposalBranchPort {
+  readonly #options: ProposalBranchOptions;
 
-  constructor(parts: OfferBranchParts) {
-    this.#parts = parts;
+  constructor(parts: ProposalBranchOptions) {
+    this.#options = parts;
   }
 
-  async findTip(): Promise<OfferTip | undefined> {
-    const { clone, branch } = this.#parts;
+  async findTip(): Promise<ProposalTip | undefined> {
+    const { clone, branch } = this.#options;
     const commit = await clone.findTipOf(branch);
     if (commit === undefined) return undefined;
     // Creates the clone that the commit is fetched into.
@@ -62,15 +62,15 @@ class GitOfferBranch implements OfferBranchPort {
     return { commit, isOurs: (await this.#read(commit))?.isOurs ?? false };
   }
 
-  async rebuild(change: OfferChange): Promise<RebuiltOffer> {
-    const { clone, branch, clock, committer, sign } = this.#parts;
+  async rebuild(change: ProposalChange): Promise<RebuildResult> {
+    const { clone, branch, clock, committer, sign } = this.#options;
     const { base, files, expected } = change;
     if ((await clone.findTip()) !== base) return { kind: "lost" };
-    const staged = await clone.reading(async () => await stageFiles(clone.store, base, files));
+    const staged = await clone.rollout(async () => await stageFiles(clone.store, base, files));
     if (staged.isSame) return { kind: "empty" };
-    const present = expected === undefined ? undefined : await this.#read(expected);
-    const isThere = present?.tree === staged.tree && present.parents.join() === base;
-    if (expected !== undefined && isThere) return { kind: "same", commit: expected };
+    const current = expected === undefined ? undefined : await this.#read(expected);
+    const isUpToDate = current?.tree === staged.tree && current.parents.join() === base;
+    if (expected !== undefined && isUpToDate) return { kind: "same", commit: expected };
     const request = {
       store: clone.store,
       parent: base,
@@ -79,20 +79,20 @@ class GitOfferBranch implements OfferBranchPort {
       sign,
       atMs: clock.now(),
     };
-    const commit = await clone.reading(async () => await commitTree(request, staged));
+    const commit = await clone.rollout(async () => await commitTree(request, staged));
     const outcome = await clone.push({ commit, expected, branch });
     return outcome === "pushed" ? { kind: "pushed", commit: commit.commit } : { kind: "lost" };
   }
 
   async close(): Promise<void> {
-    await this.#parts.clone.close();
+    await this.#options.clone.close();
   }
 
   /** `undefined` if the server does not serve the commit. Such a commit is not treated as ours. */
-  async #read(commit: string): Promise<ReadCommit | undefined> {
-    const { clone, committer } = this.#parts;
+  async #read(commit: string): Promise<BranchCommit | undefined> {
+    const { clone, committer } = this.#options;
     if (!(await clone.tryFetch(commit))) return undefined;
-    const bytes = await clone.reading(async () => await clone.store.read(commit, "commit"));
+    const bytes = await clone.rollout(async () => await clone.store.read(commit, "commit"));
     const read = parseGitCommit(bytes);
     if (read === undefined) return undefined;
     // Amending our commit or adding another one changes the tip's committer.
@@ -100,7 +100,7 @@ class GitOfferBranch implements OfferBranchPort {
   }
 }
 
-interface ReadCommit {
+interface BranchCommit {
   readonly tree: string;
   readonly parents: readonly string[];
   readonly isOurs: boolean;

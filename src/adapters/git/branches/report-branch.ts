@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { LedgerChange, LedgerPort } from "../../../ports/ledger-port.ts";
+import type { ReportBranchChange, ReportBranchPort } from "../../../ports/ledger-port.ts";
 import { errorCode } from "../../files/errors.ts";
 import { findGitdir } from "../local/gitdir.ts";
 import { readRef, readTextFile, updateRef } from "../local/ref-files.ts";
 import type { RemoteClone } from "../remote/clone.ts";
-import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
+import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";
 import type { Authorship } from "../signing/commit-signer.ts";
 import { readFilesAt, writeCommit } from "../store/commit-writer.ts";
@@ -20,36 +20,36 @@ import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
  * @throws {SourceError} `unsupported` for an unsupported URL, and if it is the source branch
  * itself.
  */
-export function openLedger(
+export function openReportBranch(
   config: SourceConfig,
-  ledger: Authorship & { readonly branch: string },
-  surroundings: RepositorySurroundings & { readonly clock: ClockPort },
-): LedgerPort {
-  const { branch } = ledger;
+  reports: Authorship & { readonly branch: string },
+  options: RepositoryOptions & { readonly clock: ClockPort },
+): ReportBranchPort {
+  const { branch } = reports;
   if (branch === config.branch) {
     throw new SourceError(
       "unsupported",
       `cannot push reports to the source branch ${branch}; change reports.branch`,
     );
   }
-  const { clock, configFolder } = surroundings;
+  const { clock, configFolder } = options;
   const location = locateRepository(config.url, configFolder);
   if (location.kind === "folder") {
-    return new LocalLedger({ ...ledger, folder: location.path, clock });
+    return new LocalReportBranch({ ...reports, folder: location.path, clock });
   }
   const { url } = location;
-  const clone = openRemoteClone(config, { url, ref: { branch } }, surroundings);
-  return new GitLedger({ ...ledger, clone, clock, where: `${url} ${branch}` });
+  const clone = openRemoteClone(config, { url, ref: { branch } }, options);
+  return new RemoteReportBranch({ ...reports, clone, clock, where: `${url} ${branch}` });
 }
 
 /** Discards reports. A repository that is named on the command line is only read. */
-export const NO_REPORT_BRANCH: LedgerPort = {
+export const NO_REPORT_BRANCH: ReportBranchPort = {
   readFiles: async () => new Map(),
   commit: async () => undefined,
   close: async () => undefined,
 };
 
-interface GitLedgerParts extends Authorship {
+interface RemoteReportBranchOptions extends Authorship {
   readonly clone: RemoteClone;
   readonly clock: ClockPort;
   /** The repository and branch, for messages. */
@@ -60,35 +60,35 @@ interface GitLedgerParts extends Authorship {
  * The report branch of a remote repository. A new one is an orphan branch, without the source's
  * history.
  */
-class GitLedger implements LedgerPort {
-  readonly #parts: GitLedgerParts;
+class RemoteReportBranch implements ReportBranchPort {
+  readonly #options: RemoteReportBranchOptions;
 
-  constructor(parts: GitLedgerParts) {
-    this.#parts = parts;
+  constructor(parts: RemoteReportBranchOptions) {
+    this.#options = parts;
   }
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
-    const { clone } = this.#parts;
+    const { clone } = this.#options;
     const tip = await clone.findTip();
     if (tip === undefined) return new Map();
-    return await clone.reading(async () => await readFilesAt(clone.store, tip, paths));
+    return await clone.rollout(async () => await readFilesAt(clone.store, tip, paths));
   }
 
-  async commit(change: LedgerChange): Promise<string | undefined> {
-    const { clone, clock, where } = this.#parts;
-    return await retryLedgerCommit(
+  async commit(change: ReportBranchChange): Promise<string | undefined> {
+    const { clone, clock, where } = this.#options;
+    return await retryCommit(
       clock,
-      async () => await clone.reading(async () => await this.#try(change)),
+      async () => await clone.rollout(async () => await this.#tryCommit(change)),
       `${where}: push failed because the branch kept moving`,
     );
   }
 
   async close(): Promise<void> {
-    await this.#parts.clone.close();
+    await this.#options.clone.close();
   }
 
-  async #try(change: LedgerChange): Promise<LedgerTry> {
-    const { clone, clock, committer, sign } = this.#parts;
+  async #tryCommit(change: ReportBranchChange): Promise<CommitAttempt> {
+    const { clone, clock, committer, sign } = this.#options;
     const tip = await clone.findTip();
     if (tip === undefined) await clone.prepare();
     const { store } = clone;
@@ -106,7 +106,7 @@ class GitLedger implements LedgerPort {
   }
 }
 
-interface LocalLedgerParts extends Authorship {
+interface LocalReportBranchOptions extends Authorship {
   readonly folder: string;
   readonly branch: string;
   readonly clock: ClockPort;
@@ -116,27 +116,27 @@ interface LocalLedgerParts extends Authorship {
  * Commits to a local repository without touching its work tree or running its hooks. It writes the
  * objects, then moves the branch under Git's own lock.
  */
-class LocalLedger implements LedgerPort {
-  readonly #parts: LocalLedgerParts;
+class LocalReportBranch implements ReportBranchPort {
+  readonly #options: LocalReportBranchOptions;
   readonly #ref: string;
 
-  constructor(parts: LocalLedgerParts) {
-    this.#parts = parts;
+  constructor(parts: LocalReportBranchOptions) {
+    this.#options = parts;
     this.#ref = `refs/heads/${parts.branch}`;
   }
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
-    return await this.#using(async (store) => {
+    return await this.#withStore(async (store) => {
       const tip = await readRef(store.gitdir, this.#ref);
       return tip === undefined ? new Map<string, string>() : await readFilesAt(store, tip, paths);
     });
   }
 
-  async commit(change: LedgerChange): Promise<string | undefined> {
-    const { clock, folder } = this.#parts;
-    return await retryLedgerCommit(
+  async commit(change: ReportBranchChange): Promise<string | undefined> {
+    const { clock, folder } = this.#options;
+    return await retryCommit(
       clock,
-      async () => await this.#using(async (store) => await this.#try(store, change)),
+      async () => await this.#withStore(async (store) => await this.#tryCommit(store, change)),
       `${folder}: ${this.#ref} is locked or keeps moving; if no git process is running there, remove ${this.#ref}.lock`,
     );
   }
@@ -145,8 +145,8 @@ class LocalLedger implements LedgerPort {
     // Nothing is held open.
   }
 
-  async #try(store: ObjectStore, change: LedgerChange): Promise<LedgerTry> {
-    const { folder, branch, clock, committer, sign } = this.#parts;
+  async #tryCommit(store: ObjectStore, change: ReportBranchChange): Promise<CommitAttempt> {
+    const { folder, branch, clock, committer, sign } = this.#options;
     const tip = await readRef(store.gitdir, this.#ref);
     const atMs = clock.now();
     const written = await writeCommit({ store, parent: tip, change, committer, sign, atMs });
@@ -170,8 +170,8 @@ class LocalLedger implements LedgerPort {
   /**
    * Opens a new store each time, because a cached one would miss objects that `git gc` has moved.
    */
-  async #using<Result>(work: (store: ObjectStore) => Promise<Result>): Promise<Result> {
-    const { folder } = this.#parts;
+  async #withStore<Result>(work: (store: ObjectStore) => Promise<Result>): Promise<Result> {
+    const { folder } = this.#options;
     try {
       return await work(new ObjectStore(await findGitdir(folder)));
     } catch (error) {
@@ -207,7 +207,7 @@ const FIRST_WAIT_MS = 50;
 const WAIT_MAX_MS = 2_000;
 
 /** `lost` means that another writer moved the branch first. */
-type LedgerTry =
+type CommitAttempt =
   | { readonly kind: "done"; readonly commit: string | undefined }
   | { readonly kind: "lost" };
 
@@ -216,18 +216,18 @@ type LedgerTry =
  *
  * @throws {SourceError} `lost-race` after the last attempt.
  */
-async function retryLedgerCommit(
+async function retryCommit(
   clock: ClockPort,
-  attempt: () => Promise<LedgerTry>,
-  lost: string,
+  attempt: () => Promise<CommitAttempt>,
+  failureMessage: string,
 ): Promise<string | undefined> {
   for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
-    const tried = await attempt();
-    if (tried.kind === "done") return tried.commit;
+    const result = await attempt();
+    if (result.kind === "done") return result.commit;
     const waitMs = Math.min(FIRST_WAIT_MS * 2 ** tries, WAIT_MAX_MS) * clock.random();
     if (tries < TRIES_MAX) await wait(clock, waitMs);
   }
-  throw new SourceError("lost-race", lost);
+  throw new SourceError("lost-race", failureMessage);
 }
 
 async function wait(clock: ClockPort, delayMs: number): Promise<void> {

@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import type { DemoStage } from "../../../ports/demo-stage.ts";
+import type { DemoEnvironment } from "../../../ports/demo-stage.ts";
 import { patchAs } from "../../kubernetes/foreign-patch.ts";
 import { commitEdit, seedRepository } from "./repository.ts";
 
@@ -8,7 +8,7 @@ export const EXAMPLE_MANIFESTS = fileURLToPath(
   new URL("../../../../manifests-example", import.meta.url),
 );
 
-export function openDemoStage(folder: string): DemoStage {
+export function openDemoEnvironment(folder: string): DemoEnvironment {
   return {
     folder,
     makeRepository: async (at) => seedRepository({ ...at, manifests: EXAMPLE_MANIFESTS }),

@@ -2,7 +2,7 @@ import fs, { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { add, commit, init, setConfig } from "isomorphic-git";
-import type { CommittedEdit, EditToCommit } from "../../../ports/demo-stage.ts";
+import type { CommittedEdit, WorkTreeEdit } from "../../../ports/demo-stage.ts";
 import { translateFileError } from "../../files/errors.ts";
 
 /**
@@ -11,7 +11,7 @@ import { translateFileError } from "../../files/errors.ts";
  */
 const AUTHOR = { name: "Example author", email: "author@example.invalid" };
 
-interface Seed {
+interface SeedOptions {
   readonly repository: string;
   readonly manifests: string;
   readonly branch: string;
@@ -25,40 +25,44 @@ interface Seed {
  * @returns whether it was created. An existing folder is left alone.
  * @throws {SourceError} `no-work-folder` if the parent folder is not writable.
  */
-export async function seedRepository(seed: Seed): Promise<boolean> {
+export async function seedRepository(seed: SeedOptions): Promise<boolean> {
   const { repository, manifests } = seed;
-  const files = isUnmade(seed) ? await readWorkTree(manifests) : undefined;
-  const aside = `${repository}.new`;
+  const files = needsSeeding(seed) ? await readWorkTree(manifests) : undefined;
+  const staging = `${repository}.new`;
   try {
-    const isMade = files !== undefined && (await makeAside(seed, { aside, files }));
+    const isCreated =
+      files !== undefined && (await createAtomically(seed, { aside: staging, files }));
     // This also removes what a crashed process left in the staging folder.
-    if (existsSync(repository)) await removeFolder(aside);
-    return isMade;
+    if (existsSync(repository)) await removeFolder(staging);
+    return isCreated;
   } catch (error) {
     throw translateFileError(error, dirname(repository));
   }
 }
 
 /** @returns false if another process created the repository first. */
-async function makeAside(
-  { repository, branch }: Seed,
-  { aside, files }: { readonly aside: string; readonly files: ReadonlyMap<string, string> },
+async function createAtomically(
+  { repository, branch }: SeedOptions,
+  {
+    aside: staging,
+    files,
+  }: { readonly aside: string; readonly files: ReadonlyMap<string, string> },
 ): Promise<boolean> {
-  let own: string | undefined;
+  let attemptFolder: string | undefined;
   try {
-    await mkdir(aside, { recursive: true });
+    await mkdir(staging, { recursive: true });
     // `mkdtemp` uses mode 0700, so the repository goes into a subfolder with normal permissions.
-    own = await mkdtemp(join(aside, "try-"));
-    const dir = join(own, "repository");
+    attemptFolder = await mkdtemp(join(staging, "try-"));
+    const dir = join(attemptFolder, "repository");
     await mkdir(dir);
-    await makeRepository(dir, { branch, files });
+    await createRepository(dir, { branch, files });
     await rename(dir, repository);
     return true;
   } catch (error) {
     // Another process won and removed the staging folder, which can cause any error here.
     if (existsSync(repository)) return false;
     // A failed cleanup must not hide the original error.
-    if (own !== undefined) await removeFolder(own).catch(() => undefined);
+    if (attemptFolder !== undefined) await removeFolder(attemptFolder).catch(() => undefined);
     throw error;
   }
 }
@@ -68,14 +72,14 @@ async function removeFolder(path: string): Promise<void> {
 }
 
 /** Whether the repository is missing and its manifests exist. */
-export function isUnmade({
+export function needsSeeding({
   repository,
   manifests,
-}: Pick<Seed, "repository" | "manifests">): boolean {
+}: Pick<SeedOptions, "repository" | "manifests">): boolean {
   return !existsSync(repository) && existsSync(manifests);
 }
 
-async function makeRepository(
+async function createRepository(
   dir: string,
   { branch, files }: { readonly branch: string; readonly files: ReadonlyMap<string, string> },
 ): Promise<void> {
@@ -116,7 +120,7 @@ export async function commitEdit({
   repository,
   message,
   edit,
-}: EditToCommit): Promise<CommittedEdit> {
+}: WorkTreeEdit): Promise<CommittedEdit> {
   const files = await readWorkTree(repository);
   const changes = [...files]
     .map(([path, before]) => ({ path, before, after: edit(path, before) }))

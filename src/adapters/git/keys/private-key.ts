@@ -61,13 +61,13 @@ function parsePrivatePart(reader: SshReader): ParsedSshKey {
   // The two check integers must be equal.
   if (reader.number() !== reader.number()) return { kind: "damaged" };
   const type = reader.text();
-  const jwk = readNumbers(type, reader);
+  const jwk = readJwk(type, reader);
   if (jwk === undefined) return { kind: "unknown-type", type };
   return { kind: "key", key: createPrivateKey({ key: jwk, format: "jwk" }) };
 }
 
 /** The key's parameters as a JWK, or `undefined` for an unsupported type. */
-function readNumbers(type: string, reader: SshReader): JsonWebKey | undefined {
+function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
   switch (type) {
     case "ssh-ed25519": {
       const x = reader.bytes();
@@ -75,11 +75,11 @@ function readNumbers(type: string, reader: SshReader): JsonWebKey | undefined {
       return { kty: "OKP", crv: "Ed25519", x: encode(x), d: encode(seed) };
     }
     case "ecdsa-sha2-nistp256":
-      return readPoint("P-256", 32, reader);
+      return readEcdsa("P-256", 32, reader);
     case "ecdsa-sha2-nistp384":
-      return readPoint("P-384", 48, reader);
+      return readEcdsa("P-384", 48, reader);
     case "ecdsa-sha2-nistp521":
-      return readPoint("P-521", 66, reader);
+      return readEcdsa("P-521", 66, reader);
     case "ssh-rsa":
       return readRsa(reader);
     default:
@@ -87,7 +87,7 @@ function readNumbers(type: string, reader: SshReader): JsonWebKey | undefined {
   }
 }
 
-function readPoint(crv: string, size: number, reader: SshReader): JsonWebKey {
+function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
   reader.text();
   const point = reader.bytes();
   const secret = reader.bytes();
@@ -110,8 +110,8 @@ function readRsa(reader: SshReader): JsonWebKey {
     d: encode(d),
     p: encode(p),
     q: encode(q),
-    dp: encode(reduce(d, p)),
-    dq: encode(reduce(d, q)),
+    dp: encode(crtExponent(d, p)),
+    dq: encode(crtExponent(d, q)),
     qi: encode(qi),
   };
 }
@@ -120,12 +120,12 @@ function encode(bytes: Buffer = Buffer.alloc(0)): string {
   return bytes.toString("base64url");
 }
 
-function numberOf(bytes: Buffer): bigint {
+function toBigInt(bytes: Buffer): bigint {
   return BigInt(`0x${bytes.toString("hex") || "0"}`);
 }
 
 /** The CRT exponent for one prime. A JWK needs it, and OpenSSH does not store it. */
-function reduce(exponent: Buffer, prime: Buffer): Buffer {
-  const hex = (numberOf(exponent) % (numberOf(prime) - 1n)).toString(16);
+function crtExponent(exponent: Buffer, prime: Buffer): Buffer {
+  const hex = (toBigInt(exponent) % (toBigInt(prime) - 1n)).toString(16);
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex");
 }

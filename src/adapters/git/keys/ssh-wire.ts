@@ -5,7 +5,7 @@
  */
 export class SshReader {
   readonly #bytes: Buffer;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
@@ -28,10 +28,10 @@ export class SshReader {
 
   /** The next `count` bytes. @throws {SshFormatError} */
   take(count: number): Buffer {
-    const end = this.#at + count;
+    const end = this.#offset + count;
     if (end > this.#bytes.length) throw new SshFormatError("it ends too early");
-    const taken = this.#bytes.subarray(this.#at, end);
-    this.#at = end;
+    const taken = this.#bytes.subarray(this.#offset, end);
+    this.#offset = end;
     return taken;
   }
 }
@@ -49,7 +49,7 @@ export function sshString(content: string | Uint8Array): Buffer {
 }
 
 /** Encodes an unsigned big-endian integer as an `mpint`. */
-export function sshNumber(bytes: Uint8Array): Buffer {
+export function sshMpint(bytes: Uint8Array): Buffer {
   const first = bytes.findIndex((byte) => byte !== 0);
   const digits = first === -1 ? new Uint8Array() : bytes.subarray(first);
   const isNegative = (digits[0] ?? 0) >= 0x80;

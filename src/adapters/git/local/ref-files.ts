@@ -75,7 +75,7 @@ export async function readTextFile(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
-    if (errorCode(error) !== "EISDIR") requireMissing(error, path);
+    if (errorCode(error) !== "EISDIR") rethrowUnlessMissing(error, path);
     return "";
   }
 }
@@ -84,12 +84,12 @@ export async function isFolder(path: string): Promise<boolean> {
   try {
     return (await stat(path)).isDirectory();
   } catch (error) {
-    requireMissing(error, path);
+    rethrowUnlessMissing(error, path);
     return false;
   }
 }
 
-function requireMissing(error: unknown, path: string): void {
+function rethrowUnlessMissing(error: unknown, path: string): void {
   const code = errorCode(error);
   if (code === "ENOENT" || code === "ENOTDIR") return;
   if (code !== "EACCES" && code !== "EPERM") throw error;
@@ -114,7 +114,7 @@ interface RefUpdate {
  * @see https://git-scm.com/docs/api-lockfile
  */
 export async function updateRef(update: RefUpdate): Promise<"updated" | "moved"> {
-  await refusePackedConflict(update);
+  await checkPackedConflict(update);
   const path = join(update.gitdir, update.ref);
   const lock = `${path}.lock`;
   const file = await openLock(lock, update.ref);
@@ -127,7 +127,8 @@ export async function updateRef(update: RefUpdate): Promise<"updated" | "moved">
     return "updated";
   } catch (error) {
     const code = errorCode(error);
-    if (code === "EISDIR" || code === "ENOTEMPTY" || code === "EEXIST") throw inTheWay(update.ref);
+    if (code === "EISDIR" || code === "ENOTEMPTY" || code === "EEXIST")
+      throw refConflictError(update.ref);
     throw error;
   } finally {
     await file.close();
@@ -146,22 +147,22 @@ async function openLock(lock: string, ref: string): Promise<FileHandle | undefin
     if (code === "ENOENT") return undefined;
     const isOpening = error instanceof Error && "syscall" in error && error.syscall === "open";
     if (code === "EEXIST" && isOpening) return undefined;
-    throw code === "EEXIST" || code === "ENOTDIR" ? inTheWay(ref) : error;
+    throw code === "EEXIST" || code === "ENOTDIR" ? refConflictError(ref) : error;
   }
 }
 
 /**
  * The file system detects name conflicts between loose refs. Packed refs need an explicit check.
  */
-async function refusePackedConflict(update: RefUpdate): Promise<void> {
+async function checkPackedConflict(update: RefUpdate): Promise<void> {
   const packed = [...(await readPackedRefs(update.gitdir)).keys()];
-  const isTaken = packed.some(
+  const hasConflict = packed.some(
     (name) => name.startsWith(`${update.ref}/`) || update.ref.startsWith(`${name}/`),
   );
-  if (isTaken) throw inTheWay(update.ref);
+  if (hasConflict) throw refConflictError(update.ref);
 }
 
-function inTheWay(ref: string): SourceError {
+function refConflictError(ref: string): SourceError {
   return new SourceError(
     "push-refused",
     `${ref} conflicts with an existing branch (Git cannot have both a and a/b); rename one of them`,

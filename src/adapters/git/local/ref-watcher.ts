@@ -13,7 +13,7 @@ const COALESCE_MS = 50;
 /** Polling covers folders that do not exist yet, and file systems without change events. */
 const POLL_MS = 2_000;
 
-interface Watch {
+interface WatchOptions {
   readonly folder: string;
   readonly ref: SourceRef;
   readonly clock: ClockPort;
@@ -26,18 +26,18 @@ interface Watch {
  * since the caller resolved it.
  */
 export class RefWatcher {
-  readonly #watch: Watch;
+  readonly #options: WatchOptions;
   /** `null` until the first read. */
   #value: string | undefined | null = null;
   #watchers: FSWatcher[] = [];
   #watched = "";
   #cancel: (() => void) | undefined;
-  #isSoon = false;
+  #isCheckPending = false;
   #isStopped = false;
 
-  constructor(options: Watch) {
-    this.#watch = options;
-    void this.#look();
+  constructor(options: WatchOptions) {
+    this.#options = options;
+    void this.#check();
   }
 
   stop(): void {
@@ -46,35 +46,36 @@ export class RefWatcher {
     this.#closeWatchers();
   }
 
-  async #look(): Promise<void> {
-    this.#isSoon = false;
+  async #check(): Promise<void> {
+    this.#isCheckPending = false;
     const value = await this.#readValue();
     if (this.#isStopped) return;
     const isChanged = value !== this.#value;
     this.#value = value;
     // An event that arrived during the read has already scheduled the next check.
-    if (!this.#isSoon) this.#lookAfter(POLL_MS);
-    if (isChanged) this.#watch.onChange();
+    if (!this.#isCheckPending) this.#scheduleCheck(POLL_MS);
+    if (isChanged) this.#options.onChange();
   }
 
   #onEvent(): void {
     // The folder may have been replaced, so the next check recreates the watchers.
     this.#watched = "";
-    if (this.#isSoon || this.#isStopped) return;
-    this.#isSoon = true;
-    this.#lookAfter(COALESCE_MS);
+    if (this.#isCheckPending || this.#isStopped) return;
+    this.#isCheckPending = true;
+    this.#scheduleCheck(COALESCE_MS);
   }
 
-  #lookAfter(delayMs: number): void {
+  #scheduleCheck(delayMs: number): void {
     this.#cancel?.();
-    this.#cancel = this.#watch.clock.after(delayMs, () => void this.#look());
+    this.#cancel = this.#options.clock.after(delayMs, () => void this.#check());
   }
 
   async #readValue(): Promise<string | undefined> {
     try {
-      const gitdir = await findGitdir(this.#watch.folder);
+      const gitdir = await findGitdir(this.#options.folder);
       this.#watchFolders(gitdir);
-      return (await findRef(this.#watch.ref, async (prefix) => listLocalRefs(gitdir, prefix)))?.oid;
+      return (await findRef(this.#options.ref, async (prefix) => listLocalRefs(gitdir, prefix)))
+        ?.oid;
     } catch (error) {
       // The error code stands in for the value, so a repository that disappears or returns counts
       // as a change.
@@ -85,7 +86,7 @@ export class RefWatcher {
 
   /** Watches the Git folder for `packed-refs`, and each parent folder of the ref. */
   #watchFolders(gitdir: string): void {
-    const { ref } = this.#watch;
+    const { ref } = this.#options;
     const name = followsBranch(ref) ? HEADS + ref.branch : TAGS + (ref.tag ?? "*");
     const folders = [gitdir, ...foldersOf(name).map((folder) => join(gitdir, folder))];
     if (this.#isStopped) return;

@@ -3,8 +3,8 @@ import { SourceError } from "../../../core/base/errors.ts";
 import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
 import type { SourceRef } from "../../../core/source/ref.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { Relation, SourcePort } from "../../../ports/source-port.ts";
-import { isUnmade } from "../example/repository.ts";
+import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
+import { needsSeeding } from "../example/repository.ts";
 import type { CommitVerifier } from "../signing/commit-verifier.ts";
 import { relateCommits } from "../store/ancestry.ts";
 import { CommitReader } from "../store/commit-reader.ts";
@@ -14,7 +14,7 @@ import { findGitdir } from "./gitdir.ts";
 import { listLocalRefs } from "./ref-files.ts";
 import { RefWatcher } from "./ref-watcher.ts";
 
-interface LocalSource {
+interface LocalRepositoryOptions {
   readonly folder: string;
   readonly ref: SourceRef;
   readonly verifier: CommitVerifier | undefined;
@@ -23,40 +23,41 @@ interface LocalSource {
   /**
    * The manifests from which the agent's first start creates this repository, if it is the example.
    */
-  readonly madeFrom?: string | undefined;
+  readonly seedFolder?: string | undefined;
 }
 
-interface Opened {
+interface OpenedStore {
   readonly store: ObjectStore;
   readonly reader: CommitReader;
 }
 
 /** A repository in a folder, bare or not, read in place: no clone, no work tree, no network. */
 export class LocalRepository implements SourcePort {
-  readonly #source: LocalSource;
-  #opened: Opened | undefined;
+  readonly #options: LocalRepositoryOptions;
+  #opened: OpenedStore | undefined;
   readonly #watchers = new Set<RefWatcher>();
 
-  constructor(source: LocalSource) {
-    this.#source = source;
+  constructor(source: LocalRepositoryOptions) {
+    this.#options = source;
   }
 
   async findTip(): Promise<string> {
-    const { ref, folder } = this.#source;
+    const { ref, folder } = this.#options;
     const { store } = await this.#open();
     let tip = ref.commit;
     if (tip === undefined) {
       const list = listLocalRefs.bind(undefined, store.gitdir);
       const found = await findRef(ref, list);
       if (found === undefined) throw await missingRef(folder, ref, list);
-      tip = await this.#reading(undefined, async () => await peelRef(store, found));
+      tip = await this.#readWithRetry(undefined, async () => await peelRef(store, found));
     }
-    if (ref.commit !== undefined || this.#source.verifier !== undefined) await this.readCommit(tip);
+    if (ref.commit !== undefined || this.#options.verifier !== undefined)
+      await this.readCommit(tip);
     return tip;
   }
 
-  async readTree(commit: string, path: string = this.#source.path): Promise<readonly TreeEntry[]> {
-    return await this.#reading(commit, async (reader) => await reader.readTree(commit, path));
+  async readTree(commit: string, path: string = this.#options.path): Promise<readonly TreeEntry[]> {
+    return await this.#readWithRetry(commit, async (reader) => await reader.readTree(commit, path));
   }
 
   async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
@@ -64,23 +65,23 @@ export class LocalRepository implements SourcePort {
   }
 
   async findFile(commit: string, path: string): Promise<TreeEntry | undefined> {
-    return await this.#reading(commit, async (reader) => await reader.findFile(commit, path));
+    return await this.#readWithRetry(commit, async (reader) => await reader.findFile(commit, path));
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    return await this.#reading(undefined, async (reader) => await reader.readBytes(blob));
+    return await this.#readWithRetry(undefined, async (reader) => await reader.readBytes(blob));
   }
 
   async readText(blob: string): Promise<string> {
-    return await this.#reading(undefined, async (reader) => await reader.readText(blob));
+    return await this.#readWithRetry(undefined, async (reader) => await reader.readText(blob));
   }
 
   async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
-    return await this.#reading(commit, async (reader) => await reader.readCommit(commit));
+    return await this.#readWithRetry(commit, async (reader) => await reader.readCommit(commit));
   }
 
-  async relate(commit: string, other: string): Promise<Relation> {
-    return await this.#reading(
+  async relate(commit: string, other: string): Promise<CommitRelation> {
+    return await this.#readWithRetry(
       undefined,
       async (reader) =>
         await relateCommits({ commit, other }, async (id) => await reader.readParents(id)),
@@ -88,7 +89,7 @@ export class LocalRepository implements SourcePort {
   }
 
   watch(onChange: () => void): () => void {
-    const { folder, ref, clock } = this.#source;
+    const { folder, ref, clock } = this.#options;
     const watcher = new RefWatcher({ folder, ref, clock, onChange });
     this.#watchers.add(watcher);
     return () => {
@@ -106,9 +107,9 @@ export class LocalRepository implements SourcePort {
    * Runs for every `findTip`, because the repository may be created or replaced while the agent
    * runs.
    */
-  async #open(): Promise<Opened> {
-    const { folder, madeFrom } = this.#source;
-    if (madeFrom !== undefined && isUnmade({ repository: folder, manifests: madeFrom })) {
+  async #open(): Promise<OpenedStore> {
+    const { folder, seedFolder: madeFrom } = this.#options;
+    if (madeFrom !== undefined && needsSeeding({ repository: folder, manifests: madeFrom })) {
       throw new SourceError(
         "not-found",
         `there is no repository at ${folder} yet: npm start creates it from ${basename(madeFrom)}`,
@@ -125,12 +126,12 @@ export class LocalRepository implements SourcePort {
   /**
    * Retries once after a missing object, because a concurrent `git gc` moves objects between packs.
    */
-  async #reading<Result>(
+  async #readWithRetry<Result>(
     commit: string | undefined,
     work: (reader: CommitReader) => Promise<Result>,
   ): Promise<Result> {
     const { reader, store } = this.#opened ?? (await this.#open());
-    const { verifier } = this.#source;
+    const { verifier } = this.#options;
     async function attempt(): Promise<Result> {
       if (commit !== undefined) await verifier?.verify(store, commit);
       return await work(reader);
@@ -149,7 +150,7 @@ export class LocalRepository implements SourcePort {
   }
 
   async #explain(damage: DamagedStoreError, commit: string | undefined): Promise<SourceError> {
-    const { folder } = this.#source;
+    const { folder } = this.#options;
     const { store } = await this.#open();
     if (commit !== undefined && (await isMissing(store, commit))) {
       return new SourceError(

@@ -26,8 +26,8 @@ export async function listRemoteRefs(
     peelTags: true,
     protocolVersion,
   });
-  const strange = refs.find(({ oid }) => !/^[0-9a-f]{40}$/.test(oid));
-  if (strange !== undefined) {
+  const nonSha1Ref = refs.find(({ oid }) => !/^[0-9a-f]{40}$/.test(oid));
+  if (nonSha1Ref !== undefined) {
     // A SHA-256 repository has longer ids.
     throw new SourceError(
       "unsupported",
@@ -45,9 +45,9 @@ const LENGTH_DIGITS = 4;
  */
 export function advertiseHead(client: HttpClient, branch: string): HttpClient {
   return {
-    async request(asked) {
-      const response = await client.request(asked);
-      if (asked.method !== "GET" || response.body === undefined) return response;
+    async request(request) {
+      const response = await client.request(request);
+      if (request.method !== "GET" || response.body === undefined) return response;
       return { ...response, body: bodyFrom([addHead(await bytesOf(response.body), branch)]) };
     },
   };
@@ -65,11 +65,11 @@ function addHead(advertisement: Buffer, branch: string): Buffer {
   const line = advertisement.toString("latin1", start + LENGTH_DIGITS, end);
   if (!line.includes("\0") || line.includes(" symref=HEAD:")) return advertisement;
   const target = Buffer.from(`refs/heads/${branch}`, "utf8").toString("latin1");
-  const longer = `${line.trimEnd()} symref=HEAD:${target}\n`;
-  const length = (longer.length + LENGTH_DIGITS).toString(16).padStart(LENGTH_DIGITS, "0");
+  const extended = `${line.trimEnd()} symref=HEAD:${target}\n`;
+  const length = (extended.length + LENGTH_DIGITS).toString(16).padStart(LENGTH_DIGITS, "0");
   return Buffer.concat([
     advertisement.subarray(0, start),
-    Buffer.from(`${length}${longer}`, "latin1"),
+    Buffer.from(`${length}${extended}`, "latin1"),
     advertisement.subarray(end),
   ]);
 }

@@ -5,14 +5,14 @@ import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { TokenFile } from "../../files/secrets.ts";
 import type { NetworkSettings } from "../../http/connections.ts";
-import { UndiciHttp } from "../transport/http-transport.ts";
+import { HttpTransport } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";
 import type { Transport } from "../transport/transport.ts";
 import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 
 /** Passed in by `main.ts`. This adapter never reads the environment. */
-export interface RepositorySurroundings extends NetworkSettings {
+export interface RepositoryOptions extends NetworkSettings {
   /** The stack's own work folder. */
   readonly workDir: string;
   /** The folder of the config file; paths in the config are relative to it. */
@@ -31,19 +31,19 @@ export interface RepositorySurroundings extends NetworkSettings {
 /** Opens a clone of one branch, tag or commit. Sends no request. */
 export function openRemoteClone(
   source: SourceConfig,
-  at: { readonly url: string; readonly ref: SourceRef },
-  surroundings: RepositorySurroundings,
+  target: { readonly url: string; readonly ref: SourceRef },
+  options: RepositoryOptions,
 ): RemoteClone {
-  const { url, ref } = at;
-  const limits = { ...DEFAULT_GIT_LIMITS, ...surroundings.limits };
-  const transport = openTransport({ ...source, url }, surroundings, limits);
+  const { url, ref } = target;
+  const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
+  const transport = openTransport({ ...source, url }, options, limits);
   // All tags and commits share one clone, so that changing the pin leaves no old clone behind.
   const key = followsBranch(ref) ? ref.branch : "";
   const name = sha256Hex(`${url}\0${key}`).slice(0, 20);
   return new RemoteClone({
     url,
     ref,
-    gitdir: join(surroundings.workDir, "git", name),
+    gitdir: join(options.workDir, "git", name),
     transport,
     limits,
   });
@@ -51,11 +51,11 @@ export function openRemoteClone(
 
 export function openTransport(
   source: SourceConfig,
-  surroundings: RepositorySurroundings,
+  options: RepositoryOptions,
   limits: GitLimits,
 ): Transport {
-  const { configFolder, token, githubApp, ...outside } = surroundings;
-  const shared = { ...outside, ...limits, url: source.url };
+  const { configFolder, token, githubApp, ...rest } = options;
+  const shared = { ...rest, ...limits, url: source.url };
   const address = parseSshAddress(source.url);
   if (address !== undefined) {
     return new SshTransport({
@@ -65,7 +65,7 @@ export function openTransport(
       knownHostsFile: source.knownHostsFile && resolve(configFolder, source.knownHostsFile),
     });
   }
-  return new UndiciHttp({
+  return new HttpTransport({
     ...shared,
     username: source.username,
     tokenEnv: source.tokenEnv,

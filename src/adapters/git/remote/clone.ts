@@ -12,13 +12,13 @@ import {
   largestPackBytes,
   removeAbandoned,
 } from "../store/clone-folder.ts";
-import { holdsCommit } from "../store/commit-format.ts";
+import { hasCommit } from "../store/commit-format.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { findRef, type GitRef, HEADS, missingRef, peelRef, TAGS } from "../store/refs.ts";
 import { libraryUrl, type Transport } from "../transport/transport.ts";
 import { advertiseHead, findRemoteTip, listRemoteRefs } from "./advertised-refs.ts";
-import { fetchIfThere, translateGitError } from "./errors.ts";
+import { fetchIfExists, translateGitError } from "./errors.ts";
 import type { GitLimits } from "./limits.ts";
 import { type PushOutcome, pushCommit } from "./push.ts";
 
@@ -31,12 +31,12 @@ const PACKS_MAX = 256;
 /** Each push leaves a handful of loose objects. */
 const PUSHES_MAX = 500;
 /** The depths to try when the server does not serve a commit by its id. */
-const DEEPENINGS: readonly number[] = [50, 500, 5_000];
+const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
 /** This much history is always worth fetching, however small the clone is. */
 const HISTORY_BYTES_MIN = 4 * 1024 * 1024;
 
 /** One branch, tag or commit of a remote repository, and where its clone lives. */
-interface Remote {
+interface CloneOptions {
   readonly url: string;
   readonly ref: SourceRef;
   readonly gitdir: string;
@@ -50,7 +50,7 @@ interface Remote {
  */
 export class RemoteClone {
   readonly store: ObjectStore;
-  readonly #remote: Remote;
+  readonly #remote: CloneOptions;
   readonly #queue = pLimit(1);
   /**
    * Incremented for each new clone, so that two readers of a damaged clone replace it only once.
@@ -61,7 +61,7 @@ export class RemoteClone {
   /** A tag has no tracking ref, so this tells the server what the clone already has. */
   #lastTip: string | undefined;
 
-  constructor(remote: Remote) {
+  constructor(remote: CloneOptions) {
     this.#remote = remote;
     this.store = new ObjectStore(remote.gitdir);
   }
@@ -70,13 +70,13 @@ export class RemoteClone {
   async findTip(): Promise<string | undefined> {
     const { ref } = this.#remote;
     if (ref.commit !== undefined) {
-      await this.reading(this.fetchCommit.bind(this, ref.commit));
+      await this.rollout(this.fetchCommit.bind(this, ref.commit));
       return ref.commit;
     }
     return await this.#exclusively(async () => {
       const found = await this.#findRef();
       if (found === undefined) return undefined;
-      const tip = await this.#heldCommitOf(found);
+      const tip = await this.#localCommitOf(found);
       this.#lastTip =
         tip !== undefined && this.#pushes <= PUSHES_MAX ? tip : await this.#fetchTip(found.ref);
       return this.#lastTip;
@@ -96,7 +96,7 @@ export class RemoteClone {
    *
    * @throws {SourceError} `unreachable` if the new clone is damaged too.
    */
-  async reading<Result>(work: () => Promise<Result>): Promise<Result> {
+  async rollout<Result>(work: () => Promise<Result>): Promise<Result> {
     const generation = this.#generation;
     const { gitdir } = this.#remote;
     try {
@@ -127,7 +127,7 @@ export class RemoteClone {
   /** Fetches more history. False when that was done before, or the history is too large. */
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
-      const depth = DEEPENINGS[1] ?? 0;
+      const depth = FETCH_DEPTHS[1] ?? 0;
       const found = this.#deepestFetch < depth ? await this.#findRef() : undefined;
       if (found === undefined) return false;
       try {
@@ -148,8 +148,8 @@ export class RemoteClone {
   /** Fetches a commit by its id. Returns false if the server does not serve it. */
   async tryFetch(commit: string): Promise<boolean> {
     return await this.#exclusively(async () => {
-      if (!(await this.#holds(commit))) await this.#fetchById(commit);
-      return await this.#holds(commit);
+      if (!(await this.#hasCommit(commit))) await this.#fetchById(commit);
+      return await this.#hasCommit(commit);
     });
   }
 
@@ -162,14 +162,17 @@ export class RemoteClone {
     const { url, ref, gitdir, transport, limits } = this.#remote;
     return await this.#exclusively(async () => {
       this.#pushes += 1;
-      const budget = { responseBytesMax: limits.refsBytesMax, timeoutMs: limits.shortTimeoutMs };
+      const requestLimits = {
+        responseBytesMax: limits.refsBytesMax,
+        timeoutMs: limits.shortTimeoutMs,
+      };
       return await pushCommit({
         url,
         branch: ref.branch,
         ...push,
         gitdir,
         cache: this.store.cache,
-        http: transport.client(budget),
+        http: transport.client(requestLimits),
         mask: (text) => transport.mask(text),
       });
     });
@@ -192,7 +195,10 @@ export class RemoteClone {
       try {
         return await work();
       } catch (error) {
-        throw translateGitError(translateFileError(error, this.#remote.gitdir), this.#seen());
+        throw translateGitError(
+          translateFileError(error, this.#remote.gitdir),
+          this.#errorContext(),
+        );
       } finally {
         await this.#remote.transport.release?.();
       }
@@ -205,10 +211,10 @@ export class RemoteClone {
     );
   }
 
-  async #heldCommitOf(ref: GitRef): Promise<string | undefined> {
+  async #localCommitOf(ref: GitRef): Promise<string | undefined> {
     try {
       const commit = ref.peeled ?? (await peelRef(this.store, ref));
-      return (await holdsCommit(this.store, commit)) ? commit : undefined;
+      return (await hasCommit(this.store, commit)) ? commit : undefined;
     } catch (error) {
       if (error instanceof DamagedStoreError) return undefined;
       throw error;
@@ -219,7 +225,7 @@ export class RemoteClone {
     const { gitdir, limits } = this.#remote;
     const packs = await countPacks(gitdir);
     if (packs === 0 || packs > PACKS_MAX || this.#pushes > PUSHES_MAX) {
-      return await this.#cloneAnew(remoteRef);
+      return await this.#reclone(remoteRef);
     }
     try {
       // With a depth the server sends the whole snapshot, so it is used only when there is no commit to build on.
@@ -228,12 +234,12 @@ export class RemoteClone {
           ? { bytesMax: await this.#historyBytesMax() }
           : { bytesMax: limits.cloneBytesMax, depth: 1 };
       const fetched = await this.#fetch({ remoteRef, ...extent });
-      const tip = fetched && (await this.#heldCommitOf(fetched));
+      const tip = fetched && (await this.#localCommitOf(fetched));
       if (tip !== undefined) return tip;
     } catch (error) {
       if (!isTooLarge(error) && !(error instanceof DamagedStoreError)) throw error;
     }
-    return await this.#cloneAnew(remoteRef);
+    return await this.#reclone(remoteRef);
   }
 
   /**
@@ -249,22 +255,22 @@ export class RemoteClone {
   async #fetchCommit(commit: string): Promise<void> {
     const { url, gitdir, limits } = this.#remote;
     const bytesMax = limits.cloneBytesMax;
-    if (await this.#holds(commit)) return;
+    if (await this.#hasCommit(commit)) return;
     if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
     await this.#fetchById(commit);
-    if (await this.#holds(commit)) return;
+    if (await this.#hasCommit(commit)) return;
     const tag = (await listRemoteRefs(this.#refsRemote(), TAGS)).find(
       ({ peeled }) => peeled === commit,
     );
     if (tag !== undefined) await this.#fetch({ remoteRef: tag.ref, depth: 1, bytesMax });
-    if (await this.#holds(commit)) return;
+    if (await this.#hasCommit(commit)) return;
     const found = await this.#findRef();
     if (found !== undefined) {
       // The commit may have been pushed since the last search.
-      if ((await this.#heldCommitOf(found)) === undefined) this.#deepestFetch = 0;
-      for (const depth of DEEPENINGS) {
+      if ((await this.#localCommitOf(found)) === undefined) this.#deepestFetch = 0;
+      for (const depth of FETCH_DEPTHS) {
         await this.#deepenTo(found.ref, depth, bytesMax);
-        if (await this.#holds(commit)) return;
+        if (await this.#hasCommit(commit)) return;
       }
     }
     const searched =
@@ -279,7 +285,7 @@ export class RemoteClone {
   async #repair(): Promise<void> {
     const { ref, gitdir } = this.#remote;
     if (followsBranch(ref) && ref.mayBeTag !== true) {
-      await this.#cloneAnew(HEADS + ref.branch);
+      await this.#reclone(HEADS + ref.branch);
       return;
     }
     await rm(gitdir, { recursive: true, force: true });
@@ -297,7 +303,7 @@ export class RemoteClone {
   }
 
   /** Clones beside the old clone and swaps, so that a crash leaves one or the other. */
-  async #cloneAnew(remoteRef: string): Promise<string> {
+  async #reclone(remoteRef: string): Promise<string> {
     const { gitdir, limits, url } = this.#remote;
     await removeAbandoned(gitdir);
     const fresh = `${gitdir}.new-${randomUUID()}`;
@@ -311,7 +317,7 @@ export class RemoteClone {
       });
       const store = new ObjectStore(fresh);
       const tip = fetched && (await peelRef(store, fetched));
-      if (tip === undefined || !(await holdsCommit(store, tip))) {
+      if (tip === undefined || !(await hasCommit(store, tip))) {
         throw new SourceError("unreachable", `${url}: the server sent an incomplete pack`);
       }
       await rm(gitdir, { recursive: true, force: true });
@@ -341,7 +347,7 @@ export class RemoteClone {
         bytesMax: this.#remote.limits.cloneBytesMax,
       });
     } catch (error) {
-      const known = translateGitError(error, this.#seen());
+      const known = translateGitError(error, this.#errorContext());
       if (!(known instanceof SourceError) || known.code !== "unreachable") throw error;
     }
   }
@@ -353,7 +359,7 @@ export class RemoteClone {
   }
 
   /** Returns the fetched ref, or `undefined` if the server does not have it. */
-  async #fetch(wish: {
+  async #fetch(request: {
     readonly gitdir?: string;
     readonly remoteRef: string;
     readonly depth?: number;
@@ -361,13 +367,13 @@ export class RemoteClone {
   }): Promise<GitRef | undefined> {
     const { url, ref, transport, limits } = this.#remote;
     const { branch } = ref;
-    const { gitdir = this.#remote.gitdir, remoteRef, depth } = wish;
-    const budget = { responseBytesMax: wish.bytesMax, timeoutMs: limits.packTimeoutMs };
-    const fetched = await fetchIfThere({
+    const { gitdir = this.#remote.gitdir, remoteRef, depth } = request;
+    const requestLimits = { responseBytesMax: request.bytesMax, timeoutMs: limits.packTimeoutMs };
+    const fetched = await fetchIfExists({
       fs: atomicFs,
       gitdir,
       cache: gitdir === this.#remote.gitdir ? this.store.cache : {},
-      http: advertiseHead(transport.client(budget), branch),
+      http: advertiseHead(transport.client(requestLimits), branch),
       url: libraryUrl(url),
       remote: REMOTE,
       // The tracking ref tells the server what is here already; a short name would not be found.
@@ -381,16 +387,16 @@ export class RemoteClone {
     return oid === undefined ? undefined : { ref: remoteRef, oid };
   }
 
-  async #holds(commit: string): Promise<boolean> {
+  async #hasCommit(commit: string): Promise<boolean> {
     try {
-      return await holdsCommit(this.store, commit);
+      return await hasCommit(this.store, commit);
     } catch (error) {
       if (error instanceof DamagedStoreError) return false;
       throw error;
     }
   }
 
-  #seen(): Parameters<typeof translateGitError>[1] {
+  #errorContext(): Parameters<typeof translateGitError>[1] {
     return { url: this.#remote.url, mask: (text) => this.#remote.transport.mask(text) };
   }
 

@@ -3,8 +3,8 @@ import { SourceError } from "../../../core/base/errors.ts";
 import { DamagedStoreError } from "../store/object-store.ts";
 
 const TEXT_MAX = 500;
-const NOT_GIT = [Errors.SmartHttpError, Errors.EmptyServerResponseError, Errors.ParseError];
-const DAMAGE = [Errors.InternalError, Errors.NotFoundError];
+const PROTOCOL_ERRORS = [Errors.SmartHttpError, Errors.EmptyServerResponseError, Errors.ParseError];
+const CORRUPTION_ERRORS = [Errors.InternalError, Errors.NotFoundError];
 
 /**
  * Translates an error of isomorphic-git. Unknown errors are returned unchanged.
@@ -16,32 +16,32 @@ export function translateGitError(
   { url, mask }: { readonly url: string; readonly mask: (text: string) => string },
 ): unknown {
   if (error instanceof SourceError || !(error instanceof Error)) return error;
-  const said = mask(error.message).replace(/\s+/g, " ").slice(0, TEXT_MAX);
-  if (NOT_GIT.some((kind) => error instanceof kind)) {
+  const serverText = mask(error.message).replace(/\s+/g, " ").slice(0, TEXT_MAX);
+  if (PROTOCOL_ERRORS.some((kind) => error instanceof kind)) {
     return new SourceError(
       "not-found",
-      `${url}: the response is not from a Git server; check source.url: ${said}`,
+      `${url}: the response is not from a Git server; check source.url: ${serverText}`,
     );
   }
   if (error instanceof Errors.RemoteCapabilityError) {
     return new SourceError("unsupported", `${url}: the server does not support shallow clones`);
   }
-  if (DAMAGE.some((kind) => error instanceof kind)) {
-    return new DamagedStoreError(said, { cause: error });
+  if (CORRUPTION_ERRORS.some((kind) => error instanceof kind)) {
+    return new DamagedStoreError(serverText, { cause: error });
   }
   // isomorphic-git throws a plain `Error` for a fatal message from the server (side band 3).
   if (error.constructor === Error && !("syscall" in error)) {
-    return new SourceError("unreachable", `${url}: the server aborted the transfer: ${said}`);
+    return new SourceError("unreachable", `${url}: the server aborted the transfer: ${serverText}`);
   }
   return error;
 }
 
 /** Returns `undefined` if the remote does not have the ref. */
-export async function fetchIfThere(
-  wish: Parameters<typeof fetchPack>[0],
+export async function fetchIfExists(
+  request: Parameters<typeof fetchPack>[0],
 ): Promise<FetchResult | undefined> {
   try {
-    return await fetchPack(wish);
+    return await fetchPack(request);
   } catch (error) {
     if (error instanceof Errors.NotFoundError) return undefined;
     throw error;

@@ -2,7 +2,7 @@
 export interface GitLimits {
   readonly connectTimeoutMs: number;
   /** The longest wait for a response to start, and between two of its chunks. */
-  readonly silenceTimeoutMs: number;
+  readonly idleTimeoutMs: number;
   /** For listing refs, or a push. */
   readonly shortTimeoutMs: number;
   /** For a clone or a fetch. */
@@ -18,7 +18,7 @@ export interface GitLimits {
 
 export const DEFAULT_GIT_LIMITS: GitLimits = {
   connectTimeoutMs: 10_000,
-  silenceTimeoutMs: 60_000,
+  idleTimeoutMs: 60_000,
   shortTimeoutMs: 60_000,
   packTimeoutMs: 600_000,
   refsBytesMax: 32 * 1024 * 1024,

@@ -38,19 +38,19 @@ export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   const { gitdir, cache, branch, expected } = request;
   const { commit, made } = request.commit;
   const ref = `refs/heads/${branch}`;
-  const before = await findPushedRef(request, ref);
+  const before = await readRefForPush(request, ref);
   if (before !== expected) return before === commit ? "pushed" : "behind";
   const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...made] });
   if (packfile === undefined) throw new Error("the library made no pack");
-  const refusal = await updateRemoteRef(request, ref, packfile);
-  if (refusal === undefined) return "pushed";
+  const rejection = await updateRemoteRef(request, ref, packfile);
+  if (rejection === undefined) return "pushed";
   const tip = await findRemoteTip(request, branch);
   if (tip === commit) return "pushed";
   if (tip !== expected) return "behind";
-  const words = request.mask(refusal.replace(/\s+/g, " ").trim()).slice(0, TEXT_MAX);
+  const reason = request.mask(rejection.replace(/\s+/g, " ").trim()).slice(0, TEXT_MAX);
   throw new SourceError(
     "push-refused",
-    `${request.url}: the server rejected the push to ${branch}: ${words.replace(/[.\s]+$/, "")}; ${advisePush(words)}`,
+    `${request.url}: the server rejected the push to ${branch}: ${reason.replace(/[.\s]+$/, "")}; ${advisePush(reason)}`,
   );
 }
 
@@ -64,15 +64,16 @@ const CAPABILITIES = "report-status side-band-64k agent=lockstep";
  * @throws {SourceError} `unreachable` if the response is not from Git.
  * @see https://git-scm.com/docs/http-protocol#_smart_server_response
  */
-async function findPushedRef({ url, http }: Remote, ref: string): Promise<string | undefined> {
-  const answer = await http.request({
+async function readRefForPush({ url, http }: Remote, ref: string): Promise<string | undefined> {
+  const response = await http.request({
     url: `${url}/info/refs?service=${SERVICE}`,
     method: "GET",
     headers: {},
   });
-  const lines = parsePktLines(await bytesOf(answer.body)) ?? [];
+  const lines = parsePktLines(await bytesOf(response.body)) ?? [];
   const [first] = lines;
-  if (first === undefined || textOfPkt(first) !== `# service=${SERVICE}`) throw notGit(url);
+  if (first === undefined || textOfPkt(first) !== `# service=${SERVICE}`)
+    throw invalidResponseError(url);
   const refs = lines.slice(1).map((line) => textOfPkt(line).split("\0")[0] ?? "");
   return refs.find((line) => line.slice(NO_COMMIT.length + 1) === ref)?.slice(0, NO_COMMIT.length);
 }
@@ -92,7 +93,7 @@ async function updateRemoteRef(
   pack: Uint8Array,
 ): Promise<string | undefined> {
   const command = `${expected ?? NO_COMMIT} ${commit.commit} ${ref}\0${CAPABILITIES}`;
-  const answer = await http.request({
+  const response = await http.request({
     url: `${url}/${SERVICE}`,
     method: "POST",
     headers: {
@@ -101,13 +102,13 @@ async function updateRemoteRef(
     },
     body: bodyFrom([renderPktLine(command), PKT_FLUSH, pack]),
   });
-  const lines = parsePktLines(await bytesOf(answer.body));
-  if (lines === undefined) throw notGit(url);
-  const { report, said } = splitBands(lines);
+  const lines = parsePktLines(await bytesOf(response.body));
+  if (lines === undefined) throw invalidResponseError(url);
+  const { report, said: serverText } = splitBands(lines);
   const status = parsePktLines(report)?.map(textOfPkt) ?? [];
   if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return undefined;
-  const refusals = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
-  return [...refusals, said].join(" ");
+  const rejections = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
+  return [...rejections, serverText].join(" ");
 }
 
 /**
@@ -118,17 +119,17 @@ async function updateRemoteRef(
  */
 function splitBands(lines: readonly PktLine[]): { report: Buffer; said: string } {
   const report: Buffer[] = [];
-  const said: Buffer[] = [];
+  const serverText: Buffer[] = [];
   for (const line of lines) {
     if (line.kind === "flush") continue;
     const data = line.data.subarray(1);
     if (line.data[0] === 1) report.push(data);
-    else said.push(data);
+    else serverText.push(data);
   }
-  return { report: Buffer.concat(report), said: Buffer.concat(said).toString("utf8") };
+  return { report: Buffer.concat(report), said: Buffer.concat(serverText).toString("utf8") };
 }
 
-function notGit(url: string): SourceError {
+function invalidResponseError(url: string): SourceError {
   return new SourceError(
     "unreachable",
     `${url}: invalid response to a push; check that source.url is a Git repository`,
@@ -152,8 +153,8 @@ const ADVICE: readonly { readonly words: RegExp; readonly advice: string }[] = [
   },
 ];
 
-const ANY = "allow the account to push to that branch";
+const DEFAULT_ADVICE = "allow the account to push to that branch";
 
-function advisePush(words: string): string {
-  return ADVICE.find((each) => each.words.test(words))?.advice ?? ANY;
+function advisePush(reason: string): string {
+  return ADVICE.find((each) => each.words.test(reason))?.advice ?? DEFAULT_ADVICE;
 }

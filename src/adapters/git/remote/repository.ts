@@ -1,6 +1,6 @@
 import { SourceError } from "../../../core/base/errors.ts";
 import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
-import type { Relation, SourcePort } from "../../../ports/source-port.ts";
+import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import type { CommitVerifier } from "../signing/commit-verifier.ts";
 import { relateCommits } from "../store/ancestry.ts";
 import type { GitCommit } from "../store/commit-format.ts";
@@ -33,7 +33,7 @@ export class RemoteRepository implements SourcePort {
   }
 
   async readTree(commit: string, path: string = this.#path): Promise<readonly TreeEntry[]> {
-    return await this.#reading(commit, async () => await this.#reader.readTree(commit, path));
+    return await this.#readVerified(commit, async () => await this.#reader.readTree(commit, path));
   }
 
   async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
@@ -41,39 +41,39 @@ export class RemoteRepository implements SourcePort {
   }
 
   async findFile(commit: string, path: string): Promise<TreeEntry | undefined> {
-    return await this.#reading(commit, async () => await this.#reader.findFile(commit, path));
+    return await this.#readVerified(commit, async () => await this.#reader.findFile(commit, path));
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    return await this.#clone.reading(async () => await this.#reader.readBytes(blob));
+    return await this.#clone.rollout(async () => await this.#reader.readBytes(blob));
   }
 
   async readText(blob: string): Promise<string> {
-    return await this.#clone.reading(async () => await this.#reader.readText(blob));
+    return await this.#clone.rollout(async () => await this.#reader.readText(blob));
   }
 
   async readCommit(commit: string): Promise<GitCommit> {
-    return await this.#reading(commit, async () => await this.#reader.readCommit(commit));
+    return await this.#readVerified(commit, async () => await this.#reader.readCommit(commit));
   }
 
   /**
    * Returns `unknown` for a commit that the remote no longer has. If the history is too short, it
    * is deepened once.
    */
-  async relate(commit: string, other: string): Promise<Relation> {
+  async relate(commit: string, other: string): Promise<CommitRelation> {
     if (commit === other) return "same";
     try {
-      await this.#clone.reading(async () => {
-        await this.#ensure(commit);
-        await this.#ensure(other);
+      await this.#clone.rollout(async () => {
+        await this.#ensureFetched(commit);
+        await this.#ensureFetched(other);
       });
     } catch (error) {
       if (error instanceof SourceError && error.code === "lost-commit") return "unknown";
       throw error;
     }
-    const relation = await this.#relateHere(commit, other);
+    const relation = await this.#relateLocally(commit, other);
     if (relation !== "unknown" || !(await this.#clone.deepen())) return relation;
-    return await this.#relateHere(commit, other);
+    return await this.#relateLocally(commit, other);
   }
 
   /** A remote repository has no change events. */
@@ -86,22 +86,22 @@ export class RemoteRepository implements SourcePort {
   }
 
   /** Every read of a commit passes through here, so none skips the signature check. */
-  async #reading<Result>(commit: string, work: () => Promise<Result>): Promise<Result> {
-    return await this.#clone.reading(async () => {
-      await this.#ensure(commit);
+  async #readVerified<Result>(commit: string, work: () => Promise<Result>): Promise<Result> {
+    return await this.#clone.rollout(async () => {
+      await this.#ensureFetched(commit);
       await this.#verifier?.verify(this.#clone.store, commit);
       return await work();
     });
   }
 
-  async #ensure(commit: string): Promise<void> {
+  async #ensureFetched(commit: string): Promise<void> {
     if ((await this.#reader.findCommit(commit)) === undefined) {
       await this.#clone.fetchCommit(commit);
     }
   }
 
-  async #relateHere(commit: string, other: string): Promise<Relation> {
-    return await this.#clone.reading(
+  async #relateLocally(commit: string, other: string): Promise<CommitRelation> {
+    return await this.#clone.rollout(
       async () =>
         await relateCommits({ commit, other }, async (id) => await this.#reader.readParents(id)),
     );

@@ -5,12 +5,12 @@ import { SourceError } from "../../../core/base/errors.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { errorCode } from "../../files/errors.ts";
 import { parseSigningKey } from "../keys/private-key.ts";
-import { sshNumber, sshString } from "../keys/ssh-wire.ts";
+import { sshMpint, sshString } from "../keys/ssh-wire.ts";
 import type { Committer, SignCommit } from "../store/commit-writer.ts";
 
 const KEY_BYTES_MAX = 64 * 1024;
 
-const MAKE_ONE = `create a key with ssh-keygen -t ed25519 -N ""`;
+const CREATE_KEY_ADVICE = `create a key with ssh-keygen -t ed25519 -N ""`;
 
 const REASONS: ReadonlyMap<unknown, string> = new Map([
   ["ENOENT", "does not exist: check reports.signingKeyFile"],
@@ -30,7 +30,8 @@ const REASONS: ReadonlyMap<unknown, string> = new Map([
 export function openCommitSigner(path: string): SignCommit {
   return async (text) => {
     const signature = signWithSsh(text, await readKey(path));
-    if (signature === undefined) throw refuse(path, `has an unsupported type: ${MAKE_ONE}`);
+    if (signature === undefined)
+      throw keyError(path, `has an unsupported type: ${CREATE_KEY_ADVICE}`);
     return signature;
   };
 }
@@ -41,18 +42,21 @@ async function readKey(path: string): Promise<KeyObject> {
     case "key":
       return parsed.key;
     case "passphrase":
-      throw refuse(
+      throw keyError(
         path,
         `has a passphrase: remove it with ssh-keygen -p -N "", or use another key`,
       );
     case "public":
-      throw refuse(path, "is a public key: set reports.signingKeyFile to the private key");
+      throw keyError(path, "is a public key: set reports.signingKeyFile to the private key");
     case "unknown-type":
-      throw refuse(path, `is of type ${parsed.type}, which is not supported: ${MAKE_ONE}`);
+      throw keyError(
+        path,
+        `is of type ${parsed.type}, which is not supported: ${CREATE_KEY_ADVICE}`,
+      );
     case "damaged":
-      throw refuse(path, `is corrupt: restore it, or ${MAKE_ONE}`);
+      throw keyError(path, `is corrupt: restore it, or ${CREATE_KEY_ADVICE}`);
     case "not-a-key":
-      throw refuse(path, `is not an OpenSSH or PKCS#8 private key: ${MAKE_ONE}`);
+      throw keyError(path, `is not an OpenSSH or PKCS#8 private key: ${CREATE_KEY_ADVICE}`);
   }
 }
 
@@ -68,11 +72,11 @@ async function readText(path: string): Promise<string> {
   } catch (error) {
     const reason = REASONS.get(errorCode(error));
     if (reason === undefined) throw error;
-    throw refuse(path, reason, error);
+    throw keyError(path, reason, error);
   }
 }
 
-function refuse(path: string, what: string, cause?: unknown): SourceError {
+function keyError(path: string, what: string, cause?: unknown): SourceError {
   return new SourceError("no-signature", `the signing key ${path} ${what}`, cause);
 }
 
@@ -120,7 +124,7 @@ interface SshKey {
  * @see https://cvsweb.openbsd.org/src/usr.bin/ssh/PROTOCOL.sshsig
  */
 function signWithSsh(text: string, key: KeyObject): string | undefined {
-  const ssh = describeKey(key);
+  const ssh = toSshKey(key);
   if (ssh === undefined) return undefined;
   const digest = createHash(HASH).update(text, "utf8").digest();
   const header = [sshString(NAMESPACE), sshString(""), sshString(HASH)];
@@ -135,20 +139,20 @@ function signWithSsh(text: string, key: KeyObject): string | undefined {
   return armor(signature.toString("base64"));
 }
 
-function describeKey(key: KeyObject): SshKey | undefined {
-  if (key.asymmetricKeyType === "ed25519") return describeEdwards(key);
-  if (key.asymmetricKeyType === "ec") return describePoint(key);
-  return key.asymmetricKeyType === "rsa" ? describeRsa(key) : undefined;
+function toSshKey(key: KeyObject): SshKey | undefined {
+  if (key.asymmetricKeyType === "ed25519") return toEd25519Key(key);
+  if (key.asymmetricKeyType === "ec") return toEcdsaKey(key);
+  return key.asymmetricKeyType === "rsa" ? toRsaKey(key) : undefined;
 }
 
 function publicJwk(key: KeyObject): JsonWebKey {
   return createPublicKey(key).export({ format: "jwk" });
 }
 
-function describeEdwards(key: KeyObject): SshKey {
+function toEd25519Key(key: KeyObject): SshKey {
   const type = sshString("ssh-ed25519");
   return {
-    publicKey: Buffer.concat([type, sshString(numberOf(publicJwk(key).x))]),
+    publicKey: Buffer.concat([type, sshString(decodeJwkNumber(publicJwk(key).x))]),
     sign: (data) => Buffer.concat([type, sshString(sign(undefined, data, key))]),
   };
 }
@@ -158,13 +162,13 @@ function describeEdwards(key: KeyObject): SshKey {
  *
  * @see https://www.rfc-editor.org/rfc/rfc8332
  */
-function describeRsa(key: KeyObject): SshKey {
+function toRsaKey(key: KeyObject): SshKey {
   const { e, n } = publicJwk(key);
   return {
     publicKey: Buffer.concat([
       sshString("ssh-rsa"),
-      sshNumber(numberOf(e)),
-      sshNumber(numberOf(n)),
+      sshMpint(decodeJwkNumber(e)),
+      sshMpint(decodeJwkNumber(n)),
     ]),
     sign: (data) =>
       Buffer.concat([sshString("rsa-sha2-512"), sshString(sign("sha512", data, key))]),
@@ -178,24 +182,24 @@ const CURVES: ReadonlyMap<string, { readonly name: string; readonly hash: string
   ["P-521", { name: "nistp521", hash: "sha512" }],
 ]);
 
-function describePoint(key: KeyObject): SshKey | undefined {
+function toEcdsaKey(key: KeyObject): SshKey | undefined {
   const { crv = "", x, y } = publicJwk(key);
   const curve = CURVES.get(crv);
   if (curve === undefined) return undefined;
   const type = sshString(`ecdsa-sha2-${curve.name}`);
-  const point = Buffer.concat([Buffer.of(4), numberOf(x), numberOf(y)]);
+  const point = Buffer.concat([Buffer.of(4), decodeJwkNumber(x), decodeJwkNumber(y)]);
   return {
     publicKey: Buffer.concat([type, sshString(curve.name), sshString(point)]),
     sign(data) {
-      const both = sign(curve.hash, data, { key, dsaEncoding: "ieee-p1363" });
-      const half = both.length / 2;
-      const numbers = [sshNumber(both.subarray(0, half)), sshNumber(both.subarray(half))];
+      const signature = sign(curve.hash, data, { key, dsaEncoding: "ieee-p1363" });
+      const half = signature.length / 2;
+      const numbers = [sshMpint(signature.subarray(0, half)), sshMpint(signature.subarray(half))];
       return Buffer.concat([type, sshString(Buffer.concat(numbers))]);
     },
   };
 }
 
-function numberOf(text = ""): Buffer {
+function decodeJwkNumber(text = ""): Buffer {
   return Buffer.from(text, "base64url");
 }
 

@@ -37,14 +37,20 @@ export class CommitVerifier {
     const { keysFile } = this.#options;
     const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
     if (this.#verified.get(commit) === keys) return;
-    const fault = await this.#findFault(splitSignature(await store.read(commit, "commit")), keys);
-    if (fault !== undefined) {
-      throw new SourceError("unverified-commit", `commit ${commit} ${fault}`);
+    const rejection = await this.#findRejection(
+      splitSignature(await store.read(commit, "commit")),
+      keys,
+    );
+    if (rejection !== undefined) {
+      throw new SourceError("unverified-commit", `commit ${commit} ${rejection}`);
     }
     this.#verified.set(commit, keys);
   }
 
-  async #findFault(commit: SignedCommit | undefined, keys: string): Promise<string | undefined> {
+  async #findRejection(
+    commit: SignedCommit | undefined,
+    keys: string,
+  ): Promise<string | undefined> {
     const { keysFile, workDir, searchPath } = this.#options;
     const trusted = parseTrustedKeys(keys, keysFile);
     if (commit === undefined) return "is not signed";
@@ -58,9 +64,9 @@ export class CommitVerifier {
       return `${UNTRUSTED}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
     }
     const program = await requireProgram(isSsh ? "ssh-keygen" : "gpgv", searchPath);
-    const findFault = isSsh ? findSshFault : findOpenPgpFault;
+    const findRejection = isSsh ? findSshRejection : findOpenPgpRejection;
     return await withPrivateFiles(workDir, files, async (cwd) =>
-      findFault(async (...args) => runProgram(program, args, cwd, payload)),
+      findRejection(async (...args) => runProgram(program, args, cwd, payload)),
     );
   }
 }
@@ -81,7 +87,7 @@ function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
 
 type Run = (...args: string[]) => Promise<{ readonly isOk: boolean; readonly stdout: string }>;
 
-async function findSshFault(run: Run): Promise<string | undefined> {
+async function findSshRejection(run: Run): Promise<string | undefined> {
   const found = await run("-Y", "find-principals", "-f", "keys", "-s", "signature");
   const signature = ["-n", "git", "-s", "signature"];
   for (const principal of found.isOk ? found.stdout.trim().split("\n") : []) {
@@ -94,7 +100,7 @@ async function findSshFault(run: Run): Promise<string | undefined> {
 }
 
 /** gpgv can exit with 0 for an expired or revoked key, so its status lines decide. */
-async function findOpenPgpFault(run: Run): Promise<string | undefined> {
+async function findOpenPgpRejection(run: Run): Promise<string | undefined> {
   const { isOk, stdout } = await run(
     "--homedir=.",
     "--keyring=./keys",

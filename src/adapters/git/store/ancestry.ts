@@ -1,4 +1,4 @@
-import type { Relation } from "../../../ports/source-port.ts";
+import type { CommitRelation } from "../../../ports/source-port.ts";
 
 /** Commits walked on each side; farther apart is `unknown`. */
 const COMMITS_MAX = 10_000;
@@ -12,14 +12,14 @@ type ReadParents = (commit: string) => Promise<readonly string[] | undefined>;
 export async function relateCommits(
   pair: { readonly commit: string; readonly other: string },
   readParents: ReadParents,
-): Promise<Relation> {
+): Promise<CommitRelation> {
   const { commit, other } = pair;
   if (commit === other) return "same";
-  const below = await search({ from: other, wanted: commit }, readParents);
-  if (below === "found") return "ancestor";
-  const above = await search({ from: commit, wanted: other }, readParents);
-  if (above === "found") return "descendant";
-  return below === "nowhere" && above === "nowhere" ? "diverged" : "unknown";
+  const inOthersHistory = await search({ from: other, wanted: commit }, readParents);
+  if (inOthersHistory === "found") return "ancestor";
+  const inOwnHistory = await search({ from: commit, wanted: other }, readParents);
+  if (inOwnHistory === "found") return "descendant";
+  return inOthersHistory === "nowhere" && inOwnHistory === "nowhere" ? "diverged" : "unknown";
 }
 
 async function search(

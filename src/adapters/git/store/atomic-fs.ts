@@ -11,9 +11,9 @@ const FILE_MODE = 0o666;
  * or ref. Like Git by default, it does not fsync each object. Temporary names start with `tmp_`, so
  * `git gc` removes them.
  */
-export const atomicFs = { promises: { ...files, writeFile: writeWhole } };
+export const atomicFs = { promises: { ...files, writeFile: writeAtomically } };
 
-async function writeWhole(path: string, data: Uint8Array | string): Promise<void> {
+async function writeAtomically(path: string, data: Uint8Array | string): Promise<void> {
   const temporary = join(dirname(path), `tmp_obj_${randomUUID()}`);
   const mode = path.includes("/objects/") ? OBJECT_MODE : FILE_MODE;
   try {

@@ -44,7 +44,7 @@ function valuesOf(headers: readonly string[], name: string): readonly string[] {
 }
 
 /** Whether the store has the commit with its root tree; the rest came in the same pack, which is checked as a whole. */
-export async function holdsCommit(store: ObjectStore, id: string): Promise<boolean> {
+export async function hasCommit(store: ObjectStore, id: string): Promise<boolean> {
   const found = await store.find(id);
   const commit = found?.type === "commit" ? parseGitCommit(found.bytes) : undefined;
   return commit !== undefined && (await store.find(commit.tree)) !== undefined;

@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
 import { SourceError } from "../../../core/base/errors.ts";
-import { plainFolder, type TreeEntry } from "../../../core/manifest/files/source-tree.ts";
+import { normalizeFolder, type TreeEntry } from "../../../core/manifest/files/source-tree.ts";
 import { checkFileSize, editableText } from "../../files/folder-source.ts";
 import { type GitCommit, parseGitCommit } from "./commit-format.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
@@ -49,7 +49,7 @@ export class CommitReader {
       );
     }
     const { kind, oid } = found;
-    const at = { oid, path: plainFolder(path) };
+    const at = { oid, path: normalizeFolder(path) };
     return kind === "folder" ? await this.#trees.list(at) : [{ ...at, kind }];
   }
 

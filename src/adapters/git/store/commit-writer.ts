@@ -1,6 +1,6 @@
 import { writeBlob, writeObject } from "isomorphic-git";
 import { SourceError } from "../../../core/base/errors.ts";
-import type { LedgerChange } from "../../../ports/ledger-port.ts";
+import type { ReportBranchChange } from "../../../ports/ledger-port.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { parseGitCommit } from "./commit-format.ts";
 import { isTree, parseGitTree, renderGitTree, type StoredEntry, TREE_MODE } from "./git-tree.ts";
@@ -21,10 +21,10 @@ export interface Committer {
 export type SignCommit = (text: string) => Promise<string>;
 
 /** Without a parent, it is a root commit. */
-interface CommitToWrite {
+interface CommitRequest {
   readonly store: ObjectStore;
   readonly parent: string | undefined;
-  readonly change: LedgerChange;
+  readonly change: ReportBranchChange;
   readonly committer: Committer;
   readonly sign: SignCommit | undefined;
   /** Epoch milliseconds. */
@@ -47,20 +47,20 @@ export interface WrittenCommit {
 }
 
 /** Records the ids of the objects that it writes. */
-interface Writing {
+interface ObjectWriter {
   readonly store: ObjectStore;
   readonly made: Set<string>;
 }
 
 /** Entries by name: a string is a file's text, and a map is a folder. */
-type Wanted = ReadonlyMap<string, string | Wanted>;
+type FileTree = ReadonlyMap<string, string | FileTree>;
 
 /**
  * Commits the files on top of the parent's tree.
  *
  * @returns `undefined` if that would change nothing.
  */
-export async function writeCommit(request: CommitToWrite): Promise<WrittenCommit | undefined> {
+export async function writeCommit(request: CommitRequest): Promise<WrittenCommit | undefined> {
   const staged = await stageFiles(request.store, request.parent, request.change.files);
   return staged.isSame ? undefined : await commitTree(request, staged);
 }
@@ -72,31 +72,31 @@ export async function stageFiles(
   files: ReadonlyMap<string, string>,
 ): Promise<StagedTree> {
   const before = parent === undefined ? undefined : await readRootTree(store, parent);
-  const writing: Writing = { store, made: new Set() };
-  const tree = await writeFolder(writing, before, nest(files));
-  return { tree, isSame: tree === before, made: writing.made };
+  const writer: ObjectWriter = { store, made: new Set() };
+  const tree = await writeFolder(writer, before, nest(files));
+  return { tree, isSame: tree === before, made: writer.made };
 }
 
 /** Writes the commit of a staged tree. */
 export async function commitTree(
-  request: CommitToWrite,
+  request: CommitRequest,
   { tree, made }: StagedTree,
 ): Promise<WrittenCommit> {
-  const writing: Writing = { store: request.store, made: new Set(made) };
+  const writer: ObjectWriter = { store: request.store, made: new Set(made) };
   const text = renderCommit(request, tree);
   const signed = request.sign === undefined ? text : addSignature(text, await request.sign(text));
-  const commit = await write(writing, "commit", Buffer.from(signed, "utf8"));
-  return { commit, made: writing.made };
+  const commit = await write(writer, "commit", Buffer.from(signed, "utf8"));
+  return { commit, made: writer.made };
 }
 
 /** @see https://git-scm.com/docs/git-commit-tree#_commit_information */
-function renderCommit({ parent, change, committer, atMs }: CommitToWrite, tree: string): string {
-  const who = `${committer.name} <${committer.email}> ${Math.floor(atMs / 1000)} +0000`;
+function renderCommit({ parent, change, committer, atMs }: CommitRequest, tree: string): string {
+  const identity = `${committer.name} <${committer.email}> ${Math.floor(atMs / 1000)} +0000`;
   return [
     `tree ${tree}`,
     ...(parent === undefined ? [] : [`parent ${parent}`]),
-    `author ${who}`,
-    `committer ${who}`,
+    `author ${identity}`,
+    `committer ${identity}`,
     "",
     `${withTrailers(change.message, committer.trailers ?? [])}\n`,
   ].join("\n");
@@ -114,7 +114,7 @@ function addSignature(text: string, signature: string): string {
 }
 
 async function write(
-  { store, made }: Writing,
+  { store, made }: ObjectWriter,
   type: "commit" | "tree",
   object: Uint8Array,
 ): Promise<string> {
@@ -160,44 +160,44 @@ async function readFileIn(
 }
 
 async function writeFolder(
-  writing: Writing,
+  writer: ObjectWriter,
   before: string | undefined,
-  wanted: Wanted,
+  fileTree: FileTree,
 ): Promise<string> {
-  const old = before === undefined ? [] : await readEntries(writing.store, before);
+  const old = before === undefined ? [] : await readEntries(writer.store, before);
   const replaced = new Map<string, StoredEntry>();
-  for (const [segment, content] of wanted) {
+  for (const [segment, content] of fileTree) {
     const name = bytesOf(segment);
-    const present = old.find((entry) => entry.name === name);
-    replaced.set(name, await writeEntry(writing, { name, present, content }));
+    const existing = old.find((entry) => entry.name === name);
+    replaced.set(name, await writeEntry(writer, { name, present: existing, content }));
   }
   const kept = old.filter(({ name }) => !replaced.has(name));
-  return await write(writing, "tree", renderGitTree([...kept, ...replaced.values()]));
+  return await write(writer, "tree", renderGitTree([...kept, ...replaced.values()]));
 }
 
 async function writeEntry(
-  writing: Writing,
+  writer: ObjectWriter,
   entry: {
     readonly name: string;
     readonly present: StoredEntry | undefined;
-    readonly content: string | Wanted;
+    readonly content: string | FileTree;
   },
 ): Promise<StoredEntry> {
-  const { name, present, content } = entry;
+  const { name, present: existing, content } = entry;
   if (typeof content === "string") {
     const blob = Buffer.from(content, "utf8");
-    const oid = await writeBlob({ fs: atomicFs, gitdir: writing.store.gitdir, blob });
-    writing.made.add(oid);
-    return { mode: modeOf(present), name, oid };
+    const oid = await writeBlob({ fs: atomicFs, gitdir: writer.store.gitdir, blob });
+    writer.made.add(oid);
+    return { mode: modeOf(existing), name, oid };
   }
   // A file at the path of our folder is replaced. It remains in the history.
-  const before = present !== undefined && isTree(present) ? present.oid : undefined;
-  return { mode: TREE_MODE, name, oid: await writeFolder(writing, before, content) };
+  const before = existing !== undefined && isTree(existing) ? existing.oid : undefined;
+  return { mode: TREE_MODE, name, oid: await writeFolder(writer, before, content) };
 }
 
 /** Keeps the executable bit. */
-function modeOf(present: StoredEntry | undefined): string {
-  return present?.mode === EXECUTABLE_MODE ? EXECUTABLE_MODE : FILE_MODE;
+function modeOf(existing: StoredEntry | undefined): string {
+  return existing?.mode === EXECUTABLE_MODE ? EXECUTABLE_MODE : FILE_MODE;
 }
 
 async function readEntries(store: ObjectStore, tree: string): Promise<readonly StoredEntry[]> {
@@ -206,13 +206,13 @@ async function readEntries(store: ObjectStore, tree: string): Promise<readonly S
   return entries;
 }
 
-function nest(files: ReadonlyMap<string, string>): Wanted {
+function nest(files: ReadonlyMap<string, string>): FileTree {
   return group([...files].map(([path, text]) => ({ segments: segmentsOf(path), text })));
 }
 
 function group(
   files: readonly { readonly segments: readonly string[]; readonly text: string }[],
-): Wanted {
+): FileTree {
   const firsts = new Set(files.map(({ segments }) => segments[0] ?? ""));
   return new Map(
     [...firsts].map((first) => {

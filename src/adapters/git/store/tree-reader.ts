@@ -15,7 +15,7 @@ const DEPTH_MAX = 200;
 const CACHED_ENTRIES_MAX = 400_000;
 const CACHED_LISTS_MAX = 4;
 
-interface Named {
+interface FolderEntry {
   readonly name: string;
   readonly storedName?: string;
   readonly kind: TreeEntry["kind"] | "folder";
@@ -32,7 +32,7 @@ interface Folder {
 /** Lists the folders of Git trees; equal trees are read once. */
 export class TreeReader {
   readonly #store: ObjectStore;
-  readonly #folders = new LRUCache<string, readonly Named[]>({
+  readonly #folders = new LRUCache<string, readonly FolderEntry[]>({
     maxSize: CACHED_ENTRIES_MAX,
     sizeCalculation: (entries) => entries.length + 1,
   });
@@ -49,8 +49,8 @@ export class TreeReader {
   }
 
   /** What is at `path` (`.` is the root), or `undefined`. Symlinks are not followed. */
-  async find(root: string, path: string): Promise<Named | undefined> {
-    let found: Named | undefined = { name: "", kind: "folder", oid: root };
+  async find(root: string, path: string): Promise<FolderEntry | undefined> {
+    let found: FolderEntry | undefined = { name: "", kind: "folder", oid: root };
     for (const name of path.split("/").filter((part) => part !== "" && part !== ".")) {
       if (found?.kind !== "folder") return undefined;
       const entries = await this.#read({ prefix: "", oid: found.oid, depth: 0 });
@@ -98,7 +98,7 @@ export class TreeReader {
     return found;
   }
 
-  async #read(folder: Folder): Promise<readonly Named[]> {
+  async #read(folder: Folder): Promise<readonly FolderEntry[]> {
     const known = this.#folders.get(folder.oid);
     if (known !== undefined) return known;
     const stored = parseGitTree(await this.#store.read(folder.oid, "tree"));
@@ -107,9 +107,9 @@ export class TreeReader {
     const entries = stored.map(
       (entry, index) =>
         // Entries after an added or removed file are found by counting from the end.
-        ifSame(previous[index], entry) ??
-        ifSame(previous.at(index - stored.length), entry) ??
-        nameEntry(entry, folder.prefix),
+        reuseIfUnchanged(previous[index], entry) ??
+        reuseIfUnchanged(previous.at(index - stored.length), entry) ??
+        toFolderEntry(entry, folder.prefix),
     );
     this.#latest.set(folder.prefix, folder.oid);
     this.#folders.set(folder.oid, entries);
@@ -117,7 +117,10 @@ export class TreeReader {
   }
 }
 
-function ifSame(known: Named | undefined, entry: StoredEntry): Named | undefined {
+function reuseIfUnchanged(
+  known: FolderEntry | undefined,
+  entry: StoredEntry,
+): FolderEntry | undefined {
   const isSame =
     known?.oid === entry.oid &&
     known.storedName === entry.name &&
@@ -125,7 +128,7 @@ function ifSame(known: Named | undefined, entry: StoredEntry): Named | undefined
   return isSame ? known : undefined;
 }
 
-function nameEntry(entry: StoredEntry, prefix: string): Named {
+function toFolderEntry(entry: StoredEntry, prefix: string): FolderEntry {
   const bytes = Buffer.from(entry.name, "latin1");
   const name = bytes.toString("utf8");
   const isSafe = name !== "" && name !== "." && name !== ".." && !name.includes("/");
@@ -138,7 +141,7 @@ function nameEntry(entry: StoredEntry, prefix: string): Named {
   return { name, storedName: entry.name, kind: kindOf(entry, `${prefix}${name}`), oid: entry.oid };
 }
 
-function kindOf(entry: StoredEntry, path: string): Named["kind"] {
+function kindOf(entry: StoredEntry, path: string): FolderEntry["kind"] {
   if (isTree(entry)) return "folder";
   if (entry.mode.startsWith("100")) return "file";
   if (entry.mode === "120000") return "symlink";

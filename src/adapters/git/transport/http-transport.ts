@@ -6,7 +6,7 @@ import { maskCredentials } from "../../http/credential-mask.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
 import type { HttpResponse } from "../../http/response.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
-import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";
+import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transport.ts";
 
 interface HttpAccess extends NetworkSettings {
   readonly url: string;
@@ -20,7 +20,7 @@ interface HttpAccess extends NetworkSettings {
   readonly caFile: string | undefined;
   readonly connectTimeoutMs: number;
   /** The longest wait for the headers, and between two chunks of the body. */
-  readonly silenceTimeoutMs: number;
+  readonly idleTimeoutMs: number;
 }
 
 const ERROR_BYTES_MAX = 64 * 1024;
@@ -34,7 +34,7 @@ const DEFAULT_USERNAME = "x-access-token";
  * Responses are buffered, because isomorphic-git loses the error of a stream that breaks midway.
  * Network and server errors become `SourceError`.
  */
-export class UndiciHttp implements Transport {
+export class HttpTransport implements Transport {
   readonly #access: HttpAccess;
   readonly #origin: string;
   readonly #http: HttpClient;
@@ -48,8 +48,8 @@ export class UndiciHttp implements Transport {
     this.#origin = new URL(access.url).origin;
   }
 
-  client(budget: ExchangeBudget): GitHttpClient {
-    return { request: async (asked) => await this.#request(asked, budget) };
+  client(requestLimits: RequestLimits): GitHttpClient {
+    return { request: async (request) => await this.#request(request, requestLimits) };
   }
 
   mask(text: string): string {
@@ -60,25 +60,25 @@ export class UndiciHttp implements Transport {
     await this.#http.close();
   }
 
-  async #request(asked: GitHttpRequest, budget: ExchangeBudget): Promise<GitHttpResponse> {
-    const url = new URL(this.#moved(asked.url));
-    const method = asked.method === "POST" ? "POST" : "GET";
-    const body = asked.body === undefined ? undefined : await bytesOf(asked.body);
+  async #request(request: GitHttpRequest, requestLimits: RequestLimits): Promise<GitHttpResponse> {
+    const url = new URL(this.#applyMove(request.url));
+    const method = request.method === "POST" ? "POST" : "GET";
+    const body = request.body === undefined ? undefined : await bytesOf(request.body);
     try {
       const response = await this.#http.send({
         url,
         method,
         headers: async (target) => ({
-          ...asked.headers,
+          ...request.headers,
           "user-agent": "git/2.0 (lockstep)",
           ...(target.origin === this.#origin ? await this.#authorization() : {}),
         }),
         body,
-        signal: AbortSignal.timeout(budget.timeoutMs),
-        idleTimeoutMs: this.#access.silenceTimeoutMs,
+        signal: AbortSignal.timeout(requestLimits.timeoutMs),
+        idleTimeoutMs: this.#access.idleTimeoutMs,
         followRedirect: async (each, redirects) => await this.#followRedirect(each, redirects),
       });
-      return await this.#read(response, method, budget);
+      return await this.#read(response, method, requestLimits);
     } catch (error) {
       if (error instanceof CaFileError) {
         throw new SourceError("not-found", `${error.message}: check source.caFile`, error.cause);
@@ -87,28 +87,28 @@ export class UndiciHttp implements Transport {
     }
   }
 
-  #moved(url: string): string {
+  #applyMove(url: string): string {
     const base = this.#access.url;
-    const isOurs = this.#movedTo !== undefined && url.startsWith(`${base}/`);
-    return isOurs ? `${this.#movedTo}${url.slice(base.length)}` : url;
+    const isMoved = this.#movedTo !== undefined && url.startsWith(`${base}/`);
+    return isMoved ? `${this.#movedTo}${url.slice(base.length)}` : url;
   }
 
   async #read(
     response: HttpResponse,
     method: "GET" | "POST",
-    budget: ExchangeBudget,
+    requestLimits: RequestLimits,
   ): Promise<GitHttpResponse> {
     if (response.status !== 200) {
       throw statusError(response.status, await this.#readErrorText(response), this.#access);
     }
-    const chunks = await response.readChunks(budget.responseBytesMax);
+    const chunks = await response.readChunks(requestLimits.responseBytesMax);
     if (chunks === undefined) {
-      const message = `${this.#access.url}: the response is larger than ${budget.responseBytesMax} bytes`;
+      const message = `${this.#access.url}: the response is larger than ${requestLimits.responseBytesMax} bytes`;
       throw new SourceError("too-large", message);
     }
-    const said = findErrorPacket(chunks);
-    if (said !== undefined) {
-      throw serverError(this.#access.url, this.mask(said), method === "GET");
+    const serverText = findErrorPacket(chunks);
+    if (serverText !== undefined) {
+      throw serverError(this.#access.url, this.mask(serverText), method === "GET");
     }
     if (method === "GET") this.#rememberMove(response.url);
     return {
@@ -169,9 +169,9 @@ export class UndiciHttp implements Transport {
   }
 }
 
-function statusError(status: number, said: string, access: HttpAccess): SourceError {
+function statusError(status: number, serverText: string, access: HttpAccess): SourceError {
   function error(code: SourceError["code"], cause: string, advice?: string): SourceError {
-    const message = `${access.url}: ${cause} (HTTP ${status}${said === "" ? "" : `: ${said}`})`;
+    const message = `${access.url}: ${cause} (HTTP ${status}${serverText === "" ? "" : `: ${serverText}`})`;
     return new SourceError(code, advice === undefined ? message : `${message}; ${advice}`);
   }
   const unset =

@@ -32,12 +32,12 @@ export function findErrorPacket(chunks: readonly Uint8Array[]): string | undefin
  *
  * @param isFirstRequest In later requests, "not found" refers to an object and not the repository.
  */
-export function serverError(url: string, masked: string, isOpening: boolean): SourceError {
+export function serverError(url: string, masked: string, isFirstRequest: boolean): SourceError {
   const message = `${url}: the server reported an error: ${quoteServer(masked)}`;
-  if (isOpening && /not (?:be )?found|cannot find|does not (?:appear|exist)/i.test(masked)) {
+  if (isFirstRequest && /not (?:be )?found|cannot find|does not (?:appear|exist)/i.test(masked)) {
     return new SourceError("not-found", `${message}; check source.url`);
   }
   const isDenied =
-    isOpening && /denied|read.only|not (?:allowed|authorized)|permission/i.test(masked);
+    isFirstRequest && /denied|read.only|not (?:allowed|authorized)|permission/i.test(masked);
   return new SourceError(isDenied ? "forbidden" : "unreachable", message);
 }

@@ -3,12 +3,12 @@ import { SourceError } from "../../../core/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { PKT_FLUSH } from "./pkt-line.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
-import type { ExchangeBudget } from "./transport.ts";
+import type { RequestLimits } from "./transport.ts";
 
 const STDERR_LENGTH_MAX = 16 * 1024;
 /** ssh exits with this code for its own errors, and otherwise with the code of the remote command. */
 const SSH_FAILED = 255;
-const GOODBYE_TIMEOUT_MS = 2_000;
+const EXIT_TIMEOUT_MS = 2_000;
 
 interface SshCommand {
   readonly program: string;
@@ -16,7 +16,7 @@ interface SshCommand {
   readonly cwd: string;
   /** For messages. */
   readonly url: string;
-  readonly silenceTimeoutMs: number;
+  readonly idleTimeoutMs: number;
 }
 
 /** One ssh process that runs a Git service: the server sends its advertisement, then answers one request. */
@@ -45,36 +45,36 @@ export class SshSession {
   }
 
   /** Reads up to the first flush packet. */
-  async readAdvertisement(budget: ExchangeBudget): Promise<readonly Buffer[]> {
+  async readAdvertisement(requestLimits: RequestLimits): Promise<readonly Buffer[]> {
     const chunks: Buffer[] = [];
     let rest = Buffer.alloc(0);
-    for await (const chunk of this.#read(budget)) {
+    for await (const chunk of this.#read(requestLimits)) {
       chunks.push(chunk);
       rest = Buffer.concat([rest, chunk]);
       while (rest.length >= PKT_FLUSH.length) {
         const length = Number(`0x${rest.toString("latin1", 0, PKT_FLUSH.length)}`);
-        if (length === 0) return this.#checked(chunks, true);
+        if (length === 0) return this.#throwOnErrorPacket(chunks, true);
         if (Number.isNaN(length)) {
-          const said = quoteServer(maskCredentials(rest.toString("utf8")));
+          const serverText = quoteServer(maskCredentials(rest.toString("utf8")));
           throw this.abort(
             "unsupported",
-            `the server's login shell printed text instead of Git data: ${said}`,
+            `the server's login shell printed text instead of Git data: ${serverText}`,
           );
         }
         if (length > rest.length) break;
         rest = rest.subarray(length);
       }
     }
-    this.#checked(chunks, true);
+    this.#throwOnErrorPacket(chunks, true);
     throw await this.#failure(true);
   }
 
   /** Sends the only request and reads the response until ssh exits. */
-  async request(body: Buffer, budget: ExchangeBudget): Promise<readonly Buffer[]> {
+  async request(body: Buffer, requestLimits: RequestLimits): Promise<readonly Buffer[]> {
     this.#child.stdin.end(body);
     const chunks: Buffer[] = [];
-    for await (const chunk of this.#read(budget)) chunks.push(chunk);
-    this.#checked(chunks, false);
+    for await (const chunk of this.#read(requestLimits)) chunks.push(chunk);
+    this.#throwOnErrorPacket(chunks, false);
     if ((await this.#exitCode) !== 0) throw await this.#failure(false);
     return chunks;
   }
@@ -84,7 +84,7 @@ export class SshSession {
    */
   async end(): Promise<void> {
     if (this.#child.stdin.writable) this.#child.stdin.end(PKT_FLUSH);
-    const timer = setTimeout(() => this.abort("timed-out", "ssh did not exit"), GOODBYE_TIMEOUT_MS);
+    const timer = setTimeout(() => this.abort("timed-out", "ssh did not exit"), EXIT_TIMEOUT_MS);
     await this.#exitCode;
     clearTimeout(timer);
   }
@@ -98,9 +98,9 @@ export class SshSession {
     return this.#abortReason;
   }
 
-  async *#read({ timeoutMs, responseBytesMax }: ExchangeBudget): AsyncGenerator<Buffer> {
+  async *#read({ timeoutMs, responseBytesMax }: RequestLimits): AsyncGenerator<Buffer> {
     const total = this.#abortAfter(timeoutMs);
-    const silence = this.#abortAfter(this.#command.silenceTimeoutMs);
+    const idle = this.#abortAfter(this.#command.idleTimeoutMs);
     let size = 0;
     try {
       for (
@@ -108,7 +108,7 @@ export class SshSession {
         next.done !== true;
         next = await this.#output.next()
       ) {
-        silence.refresh();
+        idle.refresh();
         size += next.value.length;
         if (size > responseBytesMax) {
           throw this.abort("too-large", `the response is larger than ${responseBytesMax} bytes`);
@@ -120,7 +120,7 @@ export class SshSession {
       throw this.#abortReason ?? error;
     } finally {
       clearTimeout(total);
-      clearTimeout(silence);
+      clearTimeout(idle);
     }
   }
 
@@ -128,18 +128,21 @@ export class SshSession {
     return setTimeout(() => this.abort("timed-out", `timed out after ${delayMs / 1000}s`), delayMs);
   }
 
-  #checked(chunks: readonly Buffer[], isOpening: boolean): readonly Buffer[] {
-    const said = findErrorPacket(chunks);
-    if (said !== undefined) throw serverError(this.#command.url, maskCredentials(said), isOpening);
+  #throwOnErrorPacket(chunks: readonly Buffer[], isFirstRequest: boolean): readonly Buffer[] {
+    const serverText = findErrorPacket(chunks);
+    if (serverText !== undefined)
+      throw serverError(this.#command.url, maskCredentials(serverText), isFirstRequest);
     return chunks;
   }
 
-  async #failure(isOpening: boolean): Promise<SourceError> {
+  async #failure(isFirstRequest: boolean): Promise<SourceError> {
     const { url } = this.#command;
     const code = await this.#exitCode;
     if (this.#abortReason !== undefined) return this.#abortReason;
-    const said = maskCredentials(this.#stderr).trim() || "the connection was closed";
-    return code === SSH_FAILED ? sshError(url, said) : serverError(url, said, isOpening);
+    const serverText = maskCredentials(this.#stderr).trim() || "the connection was closed";
+    return code === SSH_FAILED
+      ? sshError(url, serverText)
+      : serverError(url, serverText, isFirstRequest);
   }
 }
 

@@ -7,7 +7,7 @@ import { parseSigningKey } from "../keys/private-key.ts";
 import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import { PKT_FLUSH, renderPktLine } from "./pkt-line.ts";
 import { SshSession } from "./ssh-session.ts";
-import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";
+import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transport.ts";
 
 interface SshAccess {
   readonly url: string;
@@ -19,7 +19,7 @@ interface SshAccess {
   readonly workDir: string;
   readonly searchPath: string;
   readonly connectTimeoutMs: number;
-  readonly silenceTimeoutMs: number;
+  readonly idleTimeoutMs: number;
 }
 
 /** Options on the command line override ssh_config, so no configuration file can turn the host key check off. */
@@ -58,8 +58,8 @@ export class SshTransport implements Transport {
     this.#access = access;
   }
 
-  client(budget: ExchangeBudget): HttpClient {
-    return { request: async (request) => await this.#request(request, budget) };
+  client(requestLimits: RequestLimits): HttpClient {
+    return { request: async (request) => await this.#request(request, requestLimits) };
   }
 
   mask(text: string): string {
@@ -76,20 +76,20 @@ export class SshTransport implements Transport {
     await this.release();
   }
 
-  async #request(request: GitHttpRequest, budget: ExchangeBudget): Promise<GitHttpResponse> {
+  async #request(request: GitHttpRequest, requestLimits: RequestLimits): Promise<GitHttpResponse> {
     const ok = { url: request.url, statusCode: 200, statusMessage: "" };
     if (request.method === "POST") {
       if (this.#session === undefined) {
         throw new Error("a Git request came before the advertisement");
       }
-      const chunks = await this.#session.request(await bytesOf(request.body), budget);
+      const chunks = await this.#session.request(await bytesOf(request.body), requestLimits);
       return { ...ok, headers: {}, body: bodyFrom(chunks) };
     }
     const service = request.url.endsWith("git-receive-pack")
       ? "git-receive-pack"
       : "git-upload-pack";
     const args = sshArguments(this.#access, service, request.headers?.["Git-Protocol"]);
-    const received = await this.#connect(args, budget);
+    const received = await this.#connect(args, requestLimits);
     const chunks = received[0]?.equals(PKT_FLUSH) === true ? NO_REFS : received;
     return {
       ...ok,
@@ -99,8 +99,18 @@ export class SshTransport implements Transport {
   }
 
   /** ssh ignores a key that others can read, as in a Secret volume, so it gets a private copy until it has logged in. */
-  async #connect(args: readonly string[], budget: ExchangeBudget): Promise<readonly Buffer[]> {
-    const { url, keyFile, knownHostsFile, workDir, searchPath, silenceTimeoutMs } = this.#access;
+  async #connect(
+    args: readonly string[],
+    requestLimits: RequestLimits,
+  ): Promise<readonly Buffer[]> {
+    const {
+      url,
+      keyFile,
+      knownHostsFile,
+      workDir,
+      searchPath,
+      idleTimeoutMs: silenceTimeoutMs,
+    } = this.#access;
     await this.release();
     const program = await requireProgram("ssh", searchPath);
     const files = {
@@ -111,8 +121,8 @@ export class SshTransport implements Transport {
     };
     return await withPrivateFiles(workDir, files, async (cwd) => {
       if (this.#isClosed) throw new SourceError("unreachable", `${url}: the connection is closed`);
-      this.#session = new SshSession({ program, args, cwd, url, silenceTimeoutMs });
-      return await this.#session.readAdvertisement(budget);
+      this.#session = new SshSession({ program, args, cwd, url, idleTimeoutMs: silenceTimeoutMs });
+      return await this.#session.readAdvertisement(requestLimits);
     });
   }
 }

@@ -1,7 +1,7 @@
 import type { HttpClient } from "isomorphic-git";
 import { isSshUrl } from "../../../core/source/address.ts";
 
-export interface ExchangeBudget {
+export interface RequestLimits {
   readonly responseBytesMax: number;
   /** The whole request, redirects included. */
   readonly timeoutMs: number;
@@ -9,7 +9,7 @@ export interface ExchangeBudget {
 
 /** Carries Git's smart HTTP requests, the only kind isomorphic-git makes, to one repository. Throws `SourceError`. */
 export interface Transport {
-  client(budget: ExchangeBudget): HttpClient;
+  client(requestLimits: RequestLimits): HttpClient;
   /** Removes the credentials in use from a text. */
   mask(text: string): string;
   /** Called after each operation, to end a connection that it left open. */

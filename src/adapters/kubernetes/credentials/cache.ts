@@ -4,7 +4,7 @@ import type { Credentials } from "./credentials.ts";
 const TTL_MS = 60_000;
 
 /** A load that is in progress or finished. */
-interface Loading {
+interface CacheEntry {
   readonly promise: Promise<Credentials>;
   expiresAtMs: number;
   /** Set when the load has finished. */
@@ -15,7 +15,7 @@ interface Loading {
 export class CredentialCache {
   readonly #closed = new AbortController();
   readonly #load: (signal: AbortSignal) => Promise<Credentials>;
-  #current: Loading | undefined;
+  #current: CacheEntry | undefined;
 
   constructor(load: (signal: AbortSignal) => Promise<Credentials>) {
     this.#load = load;
@@ -29,15 +29,15 @@ export class CredentialCache {
         credentials: undefined,
       };
     }
-    const loading = this.#current;
-    if (loading.credentials !== undefined) return loading.credentials;
+    const entry = this.#current;
+    if (entry.credentials !== undefined) return entry.credentials;
     try {
-      loading.credentials = await loading.promise;
-      loading.expiresAtMs = loading.credentials.expiresAtMs ?? Date.now() + TTL_MS;
-      return loading.credentials;
+      entry.credentials = await entry.promise;
+      entry.expiresAtMs = entry.credentials.expiresAtMs ?? Date.now() + TTL_MS;
+      return entry.credentials;
     } catch (error) {
       // Failures are not cached, so the next request tries again.
-      if (this.#current === loading) this.#current = undefined;
+      if (this.#current === entry) this.#current = undefined;
       throw error;
     }
   }
@@ -48,7 +48,7 @@ export class CredentialCache {
   }
 
   /** Forgets rejected credentials, unless they have already been replaced. */
-  drop(refused: Credentials): void {
-    if (this.#current?.credentials === refused) this.#current = undefined;
+  drop(rejected: Credentials): void {
+    if (this.#current?.credentials === rejected) this.#current = undefined;
   }
 }

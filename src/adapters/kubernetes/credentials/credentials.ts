@@ -139,10 +139,15 @@ async function runPlugin(
       newUsers([{ name: "chosen", user: fields }]),
     );
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message.trim().split("\n", 1)[0] : "unknown error";
-    throw new ClusterError("unauthorized", `${context.where}: cannot obtain credentials: ${why}`, {
-      cause,
-    });
+    const reason =
+      cause instanceof Error ? cause.message.trim().split("\n", 1)[0] : "unknown error";
+    throw new ClusterError(
+      "unauthorized",
+      `${context.where}: cannot obtain credentials: ${reason}`,
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -211,7 +216,7 @@ function impersonation(user: JsonObject): Credentials["headers"] {
 }
 
 /** The inputs for locating a kubeconfig. */
-export interface KubeconfigPlaces {
+export interface KubeconfigLocations {
   readonly configFolder: string;
   /** `$KUBECONFIG`: paths with `:` between them. */
   readonly environment: string | undefined;
@@ -223,25 +228,26 @@ export interface KubeconfigPlaces {
 /** Chooses the credential source for the configured cluster. */
 export function chooseCredentials(
   cluster: ClusterConfig,
-  places: KubeconfigPlaces,
+  locations: KubeconfigLocations,
 ): CredentialSource {
   const { context, kubeconfig: named } = cluster;
   switch (cluster.connect) {
     case "in-cluster":
       return { kind: "in-cluster" };
     case "embedded":
-      return { kind: "kubeconfig", files: [places.embedded ?? ""], context: undefined };
+      return { kind: "kubeconfig", files: [locations.embedded ?? ""], context: undefined };
     case "kubeconfig":
       return {
         kind: "kubeconfig",
-        files: named === undefined ? standardFiles(places) : [resolve(places.configFolder, named)],
+        files:
+          named === undefined ? standardFiles(locations) : [resolve(locations.configFolder, named)],
         context,
       };
   }
 }
 
 /** kubectl's default: `$KUBECONFIG`, else `~/.kube/config`. */
-function standardFiles({ environment, home }: KubeconfigPlaces): readonly string[] {
+function standardFiles({ environment, home }: KubeconfigLocations): readonly string[] {
   const named = (environment ?? "").split(":").filter((each) => each !== "");
   return named.length > 0 ? named : [join(home, ".kube/config")];
 }

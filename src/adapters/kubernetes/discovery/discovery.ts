@@ -2,11 +2,11 @@ import type { ClusterError } from "../../../core/base/errors.ts";
 import { type JsonObject, textAt } from "../../../core/object/json.ts";
 import { apiVersionOf, kindKey } from "../../../core/object/object-id.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
-import { translateRefusal } from "../http/api-errors.ts";
-import type { HttpClient } from "../http/client.ts";
+import { translateApiError } from "../http/api-errors.ts";
+import type { ApiClient } from "../http/client.ts";
 import {
   type DiscoveredKind,
-  findSilentGroups,
+  findUnavailableGroups,
   indexKinds,
   type KindIndex,
   parseAggregated,
@@ -15,7 +15,7 @@ import {
 } from "./documents.ts";
 
 /** Without `version`, it means the server's preferred version. */
-export interface WantedKind {
+export interface KindQuery {
   readonly group: string;
   readonly kind: string;
   readonly version?: string | undefined;
@@ -25,10 +25,10 @@ const AGGREGATED =
   "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
 
 /** A missing kind reloads discovery at most this often. */
-const ASK_AGAIN_MS = 1_000;
+const MISS_RETRY_MS = 1_000;
 const MISSES_MAX = 1_000;
 
-interface Discovered {
+interface DiscoveryResult {
   readonly index: KindIndex;
   /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */
   readonly apiVersions: readonly string[];
@@ -46,13 +46,13 @@ export interface AllKinds {
 
 /** Caches API discovery until `invalidate` or a miss. A load normally costs two requests. */
 export class Discovery {
-  readonly #client: HttpClient;
-  #index: Promise<Discovered> | undefined;
-  #reload: Promise<Discovered> | undefined;
+  readonly #client: ApiClient;
+  #index: Promise<DiscoveryResult> | undefined;
+  #reload: Promise<DiscoveryResult> | undefined;
   #version: string | undefined;
   readonly #missedAtMs = new Map<string, number>();
 
-  constructor(client: HttpClient) {
+  constructor(client: ApiClient) {
     this.#client = client;
   }
 
@@ -60,12 +60,12 @@ export class Discovery {
    * @throws {ClusterError} if discovery fails, entirely or for the kind's group. A failure does not
    * prove that the kind is missing.
    */
-  async find(wanted: WantedKind): Promise<DiscoveredKind | undefined> {
+  async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
     this.#index ??= this.#load();
     const discovered = await this.#index;
-    const isKnown = choose(discovered.index, wanted) !== undefined;
-    if (isKnown || !this.#mayAskAgain(wanted)) return chooseOrThrow(discovered, wanted);
-    return chooseOrThrow(await this.#loadAgain(), wanted);
+    const isKnown = choose(discovered.index, query) !== undefined;
+    if (isKnown || !this.#mayReload(query)) return chooseOrThrow(discovered, query);
+    return chooseOrThrow(await this.#reloadOnce(), query);
   }
 
   /**
@@ -76,9 +76,9 @@ export class Discovery {
   async all(): Promise<AllKinds> {
     this.#index ??= this.#load();
     let known = await this.#index;
-    if (silentIn(known).length > 0) known = await this.#loadAgain();
+    if (unavailableGroupsOf(known).length > 0) known = await this.#reloadOnce();
     const kinds = [...known.index.values()].flatMap(([preferred]) => preferred ?? []);
-    return { kinds, silent: silentIn(known) };
+    return { kinds, silent: unavailableGroupsOf(known) };
   }
 
   /** @throws {ClusterError} */
@@ -86,12 +86,12 @@ export class Discovery {
     if (isFresh || this.#version === undefined) {
       this.#version = textAt(await this.#get("/version"), "gitVersion") ?? "";
     }
-    const known = await (isFresh || this.#index === undefined ? this.#loadAgain() : this.#index);
+    const known = await (isFresh || this.#index === undefined ? this.#reloadOnce() : this.#index);
 
     return {
       kubeVersion: this.#version,
       apiVersions: known.apiVersions,
-      silentGroups: silentIn(known),
+      unavailableGroups: unavailableGroupsOf(known),
     };
   }
 
@@ -101,18 +101,18 @@ export class Discovery {
     this.#missedAtMs.clear();
   }
 
-  #mayAskAgain(wanted: WantedKind): boolean {
-    const key = `${kindKey(wanted)} ${wanted.version ?? ""}`;
+  #mayReload(query: KindQuery): boolean {
+    const key = `${kindKey(query)} ${query.version ?? ""}`;
     const now = Date.now();
     const missedAtMs = this.#missedAtMs.get(key);
-    if (missedAtMs !== undefined && now - missedAtMs < ASK_AGAIN_MS) return false;
+    if (missedAtMs !== undefined && now - missedAtMs < MISS_RETRY_MS) return false;
     if (this.#missedAtMs.size >= MISSES_MAX) this.#missedAtMs.clear();
     this.#missedAtMs.set(key, now);
     return true;
   }
 
   /** Concurrent misses share one reload. */
-  async #loadAgain(): Promise<Discovered> {
+  async #reloadOnce(): Promise<DiscoveryResult> {
     this.#reload ??= this.#load().finally(() => {
       this.#reload = undefined;
     });
@@ -120,16 +120,16 @@ export class Discovery {
     return this.#reload;
   }
 
-  async #load(): Promise<Discovered> {
+  async #load(): Promise<DiscoveryResult> {
     const failures = new Map<string, ClusterError>();
-    const silent: string[] = [];
+    const unavailable: string[] = [];
     try {
       const [core, groups] = await Promise.all([
-        this.#askCore(failures),
-        this.#askGroups(failures, silent),
+        this.#readCoreGroup(failures),
+        this.#readGroups(failures, unavailable),
       ]);
       const index = indexKinds([...core, ...groups]);
-      return { index, apiVersions: listApiVersions(index), failures, silent };
+      return { index, apiVersions: listApiVersions(index), failures, silent: unavailable };
     } catch (error) {
       // Failures are not cached, so the next call tries again.
       this.#index = undefined;
@@ -137,23 +137,23 @@ export class Discovery {
     }
   }
 
-  async #askCore(failures: Map<string, ClusterError>): Promise<readonly DiscoveredKind[]> {
+  async #readCoreGroup(failures: Map<string, ClusterError>): Promise<readonly DiscoveredKind[]> {
     const aggregated = parseAggregated(await this.#get("/api"));
-    return aggregated ?? this.#askVersion({ group: "", version: "v1" }, failures);
+    return aggregated ?? this.#readGroupVersion({ group: "", version: "v1" }, failures);
   }
 
-  async #askGroups(
+  async #readGroups(
     failures: Map<string, ClusterError>,
-    silent: string[],
+    unavailable: string[],
   ): Promise<readonly DiscoveredKind[]> {
     const body = await this.#get("/apis");
     const aggregated = parseAggregated(body);
     if (aggregated !== undefined) {
-      silent.push(...findSilentGroups(body));
+      unavailable.push(...findUnavailableGroups(body));
       return aggregated;
     }
     const versions = await Promise.all(
-      parseGroupList(body).map(async (each) => this.#askVersion(each, failures)),
+      parseGroupList(body).map(async (each) => this.#readGroupVersion(each, failures)),
     );
     return versions.flat();
   }
@@ -162,24 +162,27 @@ export class Discovery {
    * Records a failure instead of throwing, so that one unavailable APIService neither hides other
    * groups nor looks empty.
    */
-  async #askVersion(
-    at: { group: string; version: string },
+  async #readGroupVersion(
+    groupVersion: { group: string; version: string },
     failures: Map<string, ClusterError>,
   ): Promise<readonly DiscoveredKind[]> {
-    const path = at.group === "" ? `/api/${at.version}` : `/apis/${at.group}/${at.version}`;
-    const answer = await this.#client.send({ method: "GET", path });
-    if (answer.status === 200) return parseResourceList(answer.body, at);
-    if (answer.status !== 404) {
-      const what = `discovery of ${apiVersionOf(at)}`;
-      failures.set(at.group, translateRefusal(answer, { what, isSecret: false }));
+    const path =
+      groupVersion.group === ""
+        ? `/api/${groupVersion.version}`
+        : `/apis/${groupVersion.group}/${groupVersion.version}`;
+    const response = await this.#client.send({ method: "GET", path });
+    if (response.status === 200) return parseResourceList(response.body, groupVersion);
+    if (response.status !== 404) {
+      const what = `discovery of ${apiVersionOf(groupVersion)}`;
+      failures.set(groupVersion.group, translateApiError(response, { what, isSecret: false }));
     }
     return [];
   }
 
   async #get(path: string): Promise<JsonObject> {
-    const answer = await this.#client.send({ method: "GET", path, accept: AGGREGATED });
-    if (answer.status === 200) return answer.body;
-    throw translateRefusal(answer, { what: "discovery", isSecret: false });
+    const response = await this.#client.send({ method: "GET", path, accept: AGGREGATED });
+    if (response.status === 200) return response.body;
+    throw translateApiError(response, { what: "discovery", isSecret: false });
   }
 }
 
@@ -190,28 +193,31 @@ function listApiVersions(index: KindIndex): readonly string[] {
   return [...new Set(names)].toSorted();
 }
 
-function silentIn({ failures, silent }: Discovered): readonly string[] {
-  return [...new Set([...failures.keys(), ...silent])];
+function unavailableGroupsOf({
+  failures,
+  silent: unavailable,
+}: DiscoveryResult): readonly string[] {
+  return [...new Set([...failures.keys(), ...unavailable])];
 }
 
 function chooseOrThrow(
-  { index, failures }: Discovered,
-  wanted: WantedKind,
+  { index, failures }: DiscoveryResult,
+  query: KindQuery,
 ): DiscoveredKind | undefined {
-  const chosen = choose(index, wanted);
-  const failure = chosen === undefined ? failures.get(wanted.group) : undefined;
+  const chosen = choose(index, query);
+  const failure = chosen === undefined ? failures.get(query.group) : undefined;
   if (failure !== undefined) throw failure;
   return chosen;
 }
 
-function choose(index: KindIndex, wanted: WantedKind): DiscoveredKind | undefined {
-  const versions = index.get(kindKey(wanted)) ?? [];
-  if (wanted.version === undefined) return versions[0];
-  return versions.find((each) => each.version === wanted.version);
+function choose(index: KindIndex, query: KindQuery): DiscoveredKind | undefined {
+  const versions = index.get(kindKey(query)) ?? [];
+  if (query.version === undefined) return versions[0];
+  return versions.find((each) => each.version === query.version);
 }
 
 /** Whether objects of this kind change which kinds the server serves. */
-export function servesKinds({ group, kind }: WantedKind): boolean {
+export function changesDiscovery({ group, kind }: KindQuery): boolean {
   return (
     (group === "apiextensions.k8s.io" && kind === "CustomResourceDefinition") ||
     (group === "apiregistration.k8s.io" && kind === "APIService")

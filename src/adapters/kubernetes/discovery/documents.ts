@@ -64,12 +64,12 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
  * The groups with a stale version that lists no resources, because its aggregated API server is
  * down.
  */
-export function findSilentGroups(body: JsonObject): readonly string[] {
+export function findUnavailableGroups(body: JsonObject): readonly string[] {
   return listAt(body, "items").flatMap((item) => {
-    const isSilent = listAt(item, "versions").some(
+    const isUnavailable = listAt(item, "versions").some(
       (each) => textAt(each, "freshness") === "Stale" && listAt(each, "resources").length === 0,
     );
-    return isSilent ? [textAt(item, "metadata", "name") ?? ""] : [];
+    return isUnavailable ? [textAt(item, "metadata", "name") ?? ""] : [];
   });
 }
 
@@ -79,14 +79,14 @@ export function findSilentGroups(body: JsonObject): readonly string[] {
  */
 export function parseResourceList(
   body: JsonObject,
-  at: { readonly group: string; readonly version: string },
+  groupVersion: { readonly group: string; readonly version: string },
 ): readonly DiscoveredKind[] {
   const resources = listAt(body, "resources").filter(isJsonObject);
   const names = new Set(resources.map(nameOf));
   return resources
     .filter((resource) => !nameOf(resource).includes("/"))
     .map((resource) => ({
-      ...at,
+      ...groupVersion,
       kind: textAt(resource, "kind") ?? "",
       plural: nameOf(resource),
       shortNames: textsAt(resource, "shortNames"),

@@ -1,8 +1,8 @@
 import { type Json, listAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { kindKey } from "../../../core/object/object-id.ts";
 import type { KindFacts } from "../../../core/rollout/reading.ts";
-import { translateRefusal } from "../http/api-errors.ts";
-import type { HttpClient } from "../http/client.ts";
+import { translateApiError } from "../http/api-errors.ts";
+import type { ApiClient } from "../http/client.ts";
 import type { DiscoveredKind } from "./documents.ts";
 
 /**
@@ -27,12 +27,12 @@ const BUILT_IN_GROUP =
 
 /** Reads facts about a kind's status from its CRD, once per CRD. */
 export class KindFactsReader {
-  readonly #client: HttpClient;
+  readonly #client: ApiClient;
   readonly #facts = new Map<string, Promise<KindFacts>>();
   /** The keys of `#facts` whose CRD could not be read for lack of permission. */
   readonly #forbidden = new Set<string>();
 
-  constructor(client: HttpClient) {
+  constructor(client: ApiClient) {
     this.#client = client;
   }
 
@@ -45,10 +45,10 @@ export class KindFactsReader {
     const key = keyOf(kind);
     const known = this.#facts.get(key);
     if (known !== undefined) return known;
-    const asked = this.#askCrd(kind);
-    this.#facts.set(key, asked);
-    asked.catch(() => this.#facts.delete(key));
-    return asked;
+    const pending = this.#readCrd(kind);
+    this.#facts.set(key, pending);
+    pending.catch(() => this.#facts.delete(key));
+    return pending;
   }
 
   /** Call it after a CRD has changed. */
@@ -62,7 +62,7 @@ export class KindFactsReader {
     if (this.#forbidden.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
   }
 
-  async #askCrd(kind: DiscoveredKind): Promise<KindFacts> {
+  async #readCrd(kind: DiscoveredKind): Promise<KindFacts> {
     const { hasStatusSubresource } = kind;
     const withoutCrd = {
       hasStatusSubresource,
@@ -70,20 +70,20 @@ export class KindFactsReader {
     };
     if (BUILT_IN_GROUP.test(kind.group)) return withoutCrd;
     const name = `${kind.plural}.${kind.group}`;
-    const answer = await this.#client.send({
+    const response = await this.#client.send({
       method: "GET",
       path: `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${encodeURIComponent(name)}`,
     });
-    if (answer.status === 403) this.#forbidden.add(keyOf(kind));
+    if (response.status === 403) this.#forbidden.add(keyOf(kind));
     // A 404 means that an aggregated API serves the kind.
-    if (answer.status === 404 || answer.status === 403) return withoutCrd;
-    if (answer.status !== 200) {
-      throw translateRefusal(answer, {
+    if (response.status === 404 || response.status === 403) return withoutCrd;
+    if (response.status !== 200) {
+      throw translateApiError(response, {
         what: `CustomResourceDefinition.apiextensions.k8s.io/${name}`,
         isSecret: false,
       });
     }
-    const version = listAt(answer.body, "spec", "versions").find(
+    const version = listAt(response.body, "spec", "versions").find(
       (each) => textAt(each, "name") === kind.version,
     );
     const statusSchema = readStatusSchema(valueAt(version, "schema", "openAPIV3Schema"));

@@ -1,9 +1,9 @@
 import { ClusterError, type ClusterErrorCode } from "../../../core/base/errors.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
-import type { ApiAnswer } from "./client.ts";
+import type { ApiResponse } from "./client.ts";
 
 /** What the failed request was about. */
-export interface RefusedSubject {
+export interface ErrorSubject {
   /** Starts the message: `Deployment.apps/shop/web`, `Pods in shop`. */
   readonly what: string;
   /**
@@ -50,7 +50,7 @@ const IMMUTABLE = new RegExp(
 );
 
 /** kube-apiserver's message, with status 500, for an apply body that does not match the schema. */
-const UNTYPED =
+const TYPED_PATCH_ERROR =
   /^failed to (?:create typed patch object|convert new object)[^:]*?\):? ?(?:to proper version: )?/;
 
 /**
@@ -59,10 +59,10 @@ const UNTYPED =
  *
  * @param response Has a status of 400 or more.
  */
-export function translateRefusal(answer: ApiAnswer, subject: RefusedSubject): ClusterError {
-  const code = codeOf(answer);
-  return new ClusterError(code, `${subject.what}: ${sentenceOf(answer, code, subject)}`, {
-    retryAfterMs: answer.retryAfterMs,
+export function translateApiError(response: ApiResponse, subject: ErrorSubject): ClusterError {
+  const code = codeOf(response);
+  return new ClusterError(code, `${subject.what}: ${describeError(response, code, subject)}`, {
+    retryAfterMs: response.retryAfterMs,
   });
 }
 
@@ -79,16 +79,16 @@ const CODE_BY_STATUS: ReadonlyMap<number, ClusterErrorCode> = new Map([
   [429, "throttled"],
 ]);
 
-function codeOf(answer: ApiAnswer): ClusterErrorCode {
-  const message = messageOf(answer.body);
+function codeOf(response: ApiResponse): ClusterErrorCode {
+  const message = messageOf(response.body);
   if (DENIED.test(message)) return "invalid";
-  const known = CODE_BY_STATUS.get(answer.status);
+  const known = CODE_BY_STATUS.get(response.status);
   if (known !== undefined) return known;
-  if (answer.status === 403) return codeOfForbidden(answer.body, message);
-  if (answer.status === 404) return codeOfNotFound(answer.body);
-  if (answer.status === 422) return codeOfInvalid(answer.body, message);
-  if (answer.status === 503 && answer.retryAfterMs !== undefined) return "throttled";
-  return answer.status < 500 ? "invalid" : codeOfServerError(message);
+  if (response.status === 403) return codeOfForbidden(response.body, message);
+  if (response.status === 404) return codeOfNotFound(response.body);
+  if (response.status === 422) return codeOfInvalid(response.body, message);
+  if (response.status === 503 && response.retryAfterMs !== undefined) return "throttled";
+  return response.status < 500 ? "invalid" : codeOfServerError(message);
 }
 
 function codeOfForbidden(body: JsonObject, message: string): ClusterErrorCode {
@@ -123,25 +123,25 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
   // Other errors may only follow from the immutable field. The dry run of a recreate checks the
   // rest.
-  return causes.some(({ message: why }) => saysImmutable(why)) ? "immutable" : "invalid";
+  return causes.some(({ message: why }) => isImmutableMessage(why)) ? "immutable" : "invalid";
 }
 
 /**
  * Checks only the last part of "Invalid value: <value>: <why>", because the value may contain any
  * text.
  */
-function saysImmutable(message: string): boolean {
+function isImmutableMessage(message: string): boolean {
   return IMMUTABLE.test(firstLine(message).split(": ").at(-1) ?? "");
 }
 
 function codeOfServerError(message: string): ClusterErrorCode {
-  if (UNTYPED.test(message)) return "invalid";
+  if (TYPED_PATCH_ERROR.test(message)) return "invalid";
   if (/failed calling webhook/.test(message)) return "webhook-failed";
   return /request is too large/.test(message) ? "too-large" : "unreachable";
 }
 
 /** Errors whose message may repeat what was sent. */
-const MAY_ECHO: ReadonlySet<ClusterErrorCode> = new Set([
+const MAY_ECHO_VALUES: ReadonlySet<ClusterErrorCode> = new Set([
   "invalid",
   "immutable",
   "too-large",
@@ -149,17 +149,23 @@ const MAY_ECHO: ReadonlySet<ClusterErrorCode> = new Set([
   "unreachable",
 ]);
 
-function sentenceOf(answer: ApiAnswer, code: ClusterErrorCode, subject: RefusedSubject): string {
-  if (subject.isSecret && MAY_ECHO.has(code)) return withoutValues(answer.body, code);
-  const message = messageOf(answer.body);
-  const causes = causesOf(answer.body).filter(({ field }) => field !== "" && field !== "[]");
+function describeError(
+  response: ApiResponse,
+  code: ClusterErrorCode,
+  subject: ErrorSubject,
+): string {
+  if (subject.isSecret && MAY_ECHO_VALUES.has(code)) return withoutValues(response.body, code);
+  const message = messageOf(response.body);
+  const causes = causesOf(response.body).filter(({ field }) => field !== "" && field !== "[]");
   const text =
-    answer.status === 422 && causes.length > 0 ? joinCauses(causes) : message.replace(UNTYPED, "");
-  return clip(plainer(text, answer.status, code));
+    response.status === 422 && causes.length > 0
+      ? joinCauses(causes)
+      : message.replace(TYPED_PATCH_ERROR, "");
+  return clip(withFallback(text, response.status, code));
 }
 
 /** Replaces a terse or empty server message with a useful one. */
-function plainer(text: string, status: number, code: ClusterErrorCode): string {
+function withFallback(text: string, status: number, code: ClusterErrorCode): string {
   if (code === "unauthorized") return "the API server rejected the credentials";
   return text === "" ? `the server returned HTTP ${status}` : text;
 }
@@ -208,7 +214,7 @@ function shorten(message: string): string {
 }
 
 /** Joins strict decoding errors, which come one per line. */
-function joinFaults(message: string): string {
+function joinStrictErrors(message: string): string {
   const lines = message
     .split("\n", STRICT_ERRORS_MAX)
     .map((line) => line.trim())
@@ -218,7 +224,7 @@ function joinFaults(message: string): string {
 
 /** One line of bounded length: some validations append a whole diff. */
 function clip(text: string): string {
-  const line = STRICT_ERRORS.test(text) ? joinFaults(text) : firstLine(text);
+  const line = STRICT_ERRORS.test(text) ? joinStrictErrors(text) : firstLine(text);
   return line.length > MESSAGE_LENGTH_MAX ? `${line.slice(0, MESSAGE_LENGTH_MAX)}…` : line;
 }
 

@@ -7,14 +7,14 @@ import type { Json } from "../../../core/object/json.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 import {
-  type ApiAnswer,
+  type ApiResponse,
   type ApiStream,
   type HttpRequest,
   type SendOptions,
   Transport,
 } from "./transport.ts";
 
-export type { ApiAnswer };
+export type { ApiResponse };
 
 /** One request to the API server. */
 export interface ApiRequest extends SendOptions {
@@ -26,7 +26,7 @@ export interface ApiRequest extends SendOptions {
   readonly accept?: string;
 }
 
-interface HttpClientOptions {
+interface ApiClientOptions {
   readonly credentials: CredentialCache;
   /** `lockstep/<version>`. */
   readonly userAgent: string;
@@ -41,7 +41,7 @@ interface Session {
   transport?: Transport;
 }
 
-interface Derivation {
+interface DerivedOptions {
   readonly session: Session;
   readonly slots?: RequestSlots;
   readonly user?: string;
@@ -56,19 +56,19 @@ const DEFAULT_WAIT_MS = 1_000;
 export const RETRY_AFTER_MS_MAX = 600_000;
 
 /** Sends raw JSON to the API server as one identity, with retries. Only connection failures become errors. */
-export class HttpClient {
-  readonly #options: HttpClientOptions;
+export class ApiClient {
+  readonly #options: ApiClientOptions;
   readonly #session: Session;
   readonly #slots: RequestSlots;
   readonly #user: string | undefined;
   readonly #delaysWrites: boolean;
   /** Responses whose Retry-After has not passed. Repeating such a request does not reach the server. */
-  readonly #throttled = new LRUCache<string, ApiAnswer>({
+  readonly #throttled = new LRUCache<string, ApiResponse>({
     maxSize: 10_000,
     sizeCalculation: () => 1,
   });
 
-  constructor(options: HttpClientOptions, derivation?: Derivation) {
+  constructor(options: ApiClientOptions, derivation?: DerivedOptions) {
     this.#options = options;
     this.#session = derivation?.session ?? {
       counts: { reads: 0, writes: 0, watches: 0 },
@@ -81,13 +81,13 @@ export class HttpClient {
   }
 
   /** A client on the same connections that acts as another user. */
-  impersonating(user: string): HttpClient {
-    return new HttpClient(this.#options, { session: this.#session, slots: this.#slots, user });
+  impersonating(user: string): ApiClient {
+    return new ApiClient(this.#options, { session: this.#session, slots: this.#slots, user });
   }
 
   /** Lease requests never queue behind a sync. Their writes are conditional, so they may wait as long as reads. */
-  forLeases(): HttpClient {
-    return new HttpClient(this.#options, { session: this.#session, delaysWrites: true });
+  forLeases(): ApiClient {
+    return new ApiClient(this.#options, { session: this.#session, delaysWrites: true });
   }
 
   /**
@@ -96,7 +96,7 @@ export class HttpClient {
    *
    * @throws {ClusterError} `unreachable`, `too-large` (the response), `unauthorized` (no credentials).
    */
-  async send(request: ApiRequest): Promise<ApiAnswer> {
+  async send(request: ApiRequest): Promise<ApiResponse> {
     const limits = isRead(request) || this.#delaysWrites ? READ_RETRIES : WRITE_RETRIES;
     const key = `${request.method} ${request.path}`;
     const known = this.#throttled.get(key);
@@ -104,19 +104,19 @@ export class HttpClient {
       return { ...known, retryAfterMs: Math.ceil(this.#throttled.getRemainingTTL(key)) };
     }
     for (let tries = 1, totalMs = 0; ; tries += 1) {
-      const answer = await this.#slots.run(async () => this.#sendAuthorized(request));
-      if (!isBusy(answer)) return answer;
-      const waitMs = answer.retryAfterMs ?? DEFAULT_WAIT_MS;
+      const response = await this.#slots.run(async () => this.#sendAuthorized(request));
+      if (!isThrottled(response)) return response;
+      const waitMs = response.retryAfterMs ?? DEFAULT_WAIT_MS;
       totalMs += waitMs;
       if (tries === limits.triesMax || waitMs > limits.waitMsMax || totalMs > limits.totalMsMax) {
         if (waitMs > 0) {
-          this.#throttled.set(key, answer, { ttl: Math.min(waitMs, RETRY_AFTER_MS_MAX) });
+          this.#throttled.set(key, response, { ttl: Math.min(waitMs, RETRY_AFTER_MS_MAX) });
         }
-        return answer;
+        return response;
       }
       const { signal } = this.#session.closed;
       await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
-      if (signal.aborted) return answer;
+      if (signal.aborted) return response;
     }
   }
 
@@ -152,16 +152,16 @@ export class HttpClient {
     await this.#session.transport?.destroy();
   }
 
-  async #sendAuthorized(request: ApiRequest): Promise<ApiAnswer> {
+  async #sendAuthorized(request: ApiRequest): Promise<ApiResponse> {
     const cache = this.#options.credentials;
     const credentials = await cache.get();
-    const answer = await this.#sendReliably(request, credentials);
-    if (answer.status !== 401) return answer;
+    const response = await this.#sendRetryingClosed(request, credentials);
+    if (response.status !== 401) return response;
     cache.drop(credentials);
-    return this.#sendReliably(request, await cache.get());
+    return this.#sendRetryingClosed(request, await cache.get());
   }
 
-  async #sendReliably(request: ApiRequest, credentials: Credentials): Promise<ApiAnswer> {
+  async #sendRetryingClosed(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
     try {
       return await this.#sendOnce(request, credentials);
     } catch (error) {
@@ -170,7 +170,7 @@ export class HttpClient {
     }
   }
 
-  async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiAnswer> {
+  async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
     const transport = this.#transportFor(credentials);
     this.#session.counts[isRead(request) ? "reads" : "writes"] += 1;
     return transport.send(this.#encode(request, credentials), request);
@@ -209,7 +209,7 @@ function isRead({ method, path }: ApiRequest): boolean {
   return method === "GET" || path.includes("dryRun=All");
 }
 
-function isBusy({ status, retryAfterMs }: ApiAnswer): boolean {
+function isThrottled({ status, retryAfterMs }: ApiResponse): boolean {
   return status === 429 || (status === 503 && retryAfterMs !== undefined);
 }
 

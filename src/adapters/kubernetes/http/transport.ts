@@ -6,7 +6,7 @@ import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 
 /** Any response, errors included. A body that is not a JSON object becomes its `message`. */
-export interface ApiAnswer {
+export interface ApiResponse {
   readonly status: number;
   readonly body: JsonObject;
   readonly retryAfterMs: number | undefined;
@@ -15,7 +15,7 @@ export interface ApiAnswer {
 /** A watch that the server accepted, or its error. */
 export type ApiStream =
   | { readonly kind: "open"; readonly chunks: AsyncIterable<Buffer> }
-  | { readonly kind: "refused"; readonly answer: ApiAnswer };
+  | { readonly kind: "refused"; readonly answer: ApiResponse };
 
 export interface SendOptions {
   readonly signal?: AbortSignal | undefined;
@@ -37,7 +37,7 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 65_000;
 const KEEP_ALIVE_MS = 60_000;
 /** One page of a list holds at most 500 objects; this is far above any page seen. */
-const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Keep-alive connections to one server with one set of certificates. Each request in flight has its own connection. */
 export class Transport {
@@ -67,7 +67,7 @@ export class Transport {
       this.#requests = openPool(url, proxy, options);
       this.#watches = openPool(url, proxy, options);
     } catch (error) {
-      throw translateOutage(error, server) ?? error;
+      throw translateConnectionError(error, server) ?? error;
     }
   }
 
@@ -80,7 +80,7 @@ export class Transport {
   }
 
   /** Uses undici's handler interface, which avoids a stream and an AbortSignal for every request. */
-  async send(request: HttpRequest, options: SendOptions): Promise<ApiAnswer> {
+  async send(request: HttpRequest, options: SendOptions): Promise<ApiResponse> {
     const { signal, mayWrite, timeoutMs = REQUEST_TIMEOUT_MS } = options;
     signal?.throwIfAborted();
     const server = this.#server;
@@ -104,11 +104,11 @@ export class Transport {
       function fail(error: Error): void {
         failure = error;
         cleanUp();
-        reject(translateOutage(error, server) ?? error);
+        reject(translateConnectionError(error, server) ?? error);
         active?.abort(error);
       }
       signal?.addEventListener("abort", cancel);
-      this.#requests.dispatch(this.#address(request), {
+      this.#requests.dispatch(this.#withOrigin(request), {
         onRequestStart(controller) {
           active = controller;
           if (failure !== undefined) controller.abort(failure);
@@ -127,7 +127,7 @@ export class Transport {
         },
         onResponseData(_, chunk) {
           sizeBytes += chunk.length;
-          if (sizeBytes <= ANSWER_BYTES_MAX) chunks.push(chunk);
+          if (sizeBytes <= RESPONSE_BYTES_MAX) chunks.push(chunk);
           else {
             fail(new ClusterError("too-large", `${server}: the response is larger than 256 MiB`));
           }
@@ -151,7 +151,7 @@ export class Transport {
         headers,
         body,
       } = await this.#watches.request({
-        ...this.#address(request),
+        ...this.#withOrigin(request),
         signal,
         bodyTimeout: idleMs,
         headersTimeout: REQUEST_TIMEOUT_MS,
@@ -161,7 +161,7 @@ export class Transport {
       let text = "";
       for await (const chunk of chunks) {
         text += chunk.toString();
-        if (text.length > ANSWER_BYTES_MAX) break;
+        if (text.length > RESPONSE_BYTES_MAX) break;
       }
       return {
         kind: "refused",
@@ -172,7 +172,7 @@ export class Transport {
         },
       };
     } catch (error) {
-      throw translateOutage(error, this.#server) ?? error;
+      throw translateConnectionError(error, this.#server) ?? error;
     }
   }
 
@@ -185,7 +185,7 @@ export class Transport {
     await Promise.all([this.#requests.destroy(), this.#watches.destroy()]);
   }
 
-  #address(request: HttpRequest): HttpRequest & { readonly origin: string } {
+  #withOrigin(request: HttpRequest): HttpRequest & { readonly origin: string } {
     return { ...request, origin: this.#origin, path: this.#basePath + request.path };
   }
 }
@@ -201,7 +201,7 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
       if (Buffer.isBuffer(chunk)) yield chunk;
     }
   } catch (error) {
-    throw translateOutage(error, server) ?? error;
+    throw translateConnectionError(error, server) ?? error;
   }
 }
 
@@ -222,7 +222,7 @@ const NETWORK_CODE =
   /^(?:E(?:CONN(?:REFUSED|RESET|ABORTED)|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH|HOSTDOWN|PIPE|PROTO|ADDRNOTAVAIL)|UND_ERR_.*|ERR_INVALID_PROXY|CERT_.*|ERR_TLS_.*|ERR_SSL_.*|ERR_OSSL_.*|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_.*|HPE_.*)$/;
 
 /** Translates a connection failure. Returns `undefined` for any other error. */
-function translateOutage(error: unknown, server: string): ClusterError | undefined {
+function translateConnectionError(error: unknown, server: string): ClusterError | undefined {
   if (error instanceof ClusterError) return error;
   if (!(error instanceof Error)) return undefined;
   const code = codeOf(error);

@@ -2,38 +2,41 @@ import pLimit from "p-limit";
 import { ClusterError } from "../../../core/base/errors.ts";
 import { groupBy } from "../../../core/base/group-by.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
-import type { Sighting } from "../../../core/object/sighting.ts";
+import type { Observation } from "../../../core/object/sighting.ts";
 
-export interface ManyReader {
+export interface BulkReader {
   readonly concurrency: number;
-  readonly read: (ref: ObjectRef) => Promise<Sighting>;
+  readonly read: (ref: ObjectRef) => Promise<Observation>;
   /** The names of all objects of that kind in that namespace. */
-  readonly listNames: (like: ObjectRef) => Promise<ReadonlySet<string>>;
+  readonly listNames: (sample: ObjectRef) => Promise<ReadonlySet<string>>;
 }
 
 /**
  * With this many reads of one kind and namespace, a list of names first saves the reads of missing
  * objects.
  */
-const READS_WORTH_A_LIST = 20;
+const LIST_THRESHOLD = 20;
 
 /** Reads the objects with bounded concurrency. An API error makes only that object `unreadable`. */
 export async function readMany(
   refs: readonly ObjectRef[],
-  reader: ManyReader,
-): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+  reader: BulkReader,
+): Promise<ReadonlyMap<ObjectKey, Observation>> {
   const limit = pLimit(reader.concurrency);
-  const alike = groupBy(refs, ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`);
+  const byKindAndNamespace = groupBy(
+    refs,
+    ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`,
+  );
   const groups = await Promise.all(
-    [...alike.values()].map(async (group) => {
+    [...byKindAndNamespace.values()].map(async (group) => {
       const names = await findNames(group, reader);
       return Promise.all(
         group.map(async (ref) => {
-          const isGone = names !== undefined && !names.has(ref.id.name);
-          const sighting: Sighting = isGone
+          const isAbsent = names !== undefined && !names.has(ref.id.name);
+          const observation: Observation = isAbsent
             ? { kind: "absent" }
-            : await limit(async () => readOrSay(ref, reader));
-          return [objectKey(ref.id), sighting] as const;
+            : await limit(async () => readOrUnreadable(ref, reader));
+          return [objectKey(ref.id), observation] as const;
         }),
       );
     }),
@@ -44,19 +47,19 @@ export async function readMany(
 /** `undefined` if the group is small or the list fails. Single reads then decide. */
 async function findNames(
   group: readonly ObjectRef[],
-  reader: ManyReader,
+  reader: BulkReader,
 ): Promise<ReadonlySet<string> | undefined> {
-  const [like] = group;
-  if (like === undefined || group.length < READS_WORTH_A_LIST) return undefined;
+  const [sample] = group;
+  if (sample === undefined || group.length < LIST_THRESHOLD) return undefined;
   try {
-    return await reader.listNames(like);
+    return await reader.listNames(sample);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return undefined;
   }
 }
 
-async function readOrSay(ref: ObjectRef, reader: ManyReader): Promise<Sighting> {
+async function readOrUnreadable(ref: ObjectRef, reader: BulkReader): Promise<Observation> {
   try {
     return await reader.read(ref);
   } catch (error) {

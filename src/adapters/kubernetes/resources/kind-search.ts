@@ -2,19 +2,19 @@ import pLimit from "p-limit";
 import { ANY_KIND } from "../../../core/inventory/apply-set.ts";
 import { listAt } from "../../../core/object/json.ts";
 import { kindKey } from "../../../core/object/object-id.ts";
-import type { KindsOf } from "../../../ports/cluster-port.ts";
+import type { KindSearchResult } from "../../../ports/cluster-port.ts";
 import type { AllKinds } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
-import { translateRefusal } from "../http/api-errors.ts";
-import { type HttpClient, isClosedConnection } from "../http/client.ts";
+import { translateApiError } from "../http/api-errors.ts";
+import { type ApiClient, isClosedConnection } from "../http/client.ts";
 import { resourcePath } from "./paths.ts";
 
 /** The `Accept` header for a list of metadata only. */
-export const NAMES_ONLY =
+export const METADATA_ONLY =
   "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
-interface Among {
-  readonly client: HttpClient;
+interface SearchScope {
+  readonly client: ApiClient;
   readonly known: AllKinds;
   /** Restricts the search to one API group. */
   readonly group?: string | undefined;
@@ -33,27 +33,27 @@ export class KindSearch {
   readonly #waiting = new Map<string, Promise<ReadonlySet<string>>>();
 
   /** @param labelSelector `label=value` or `label in (values)`. */
-  async find(labelSelector: string, among: Among): Promise<KindsOf> {
-    if (among.group !== undefined) return findKindsOf(labelSelector, among);
-    if (this.#running === undefined) return this.#run(labelSelector, among);
+  async find(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
+    if (scope.group !== undefined) return findKindsOf(labelSelector, scope);
+    if (this.#running === undefined) return this.#run(labelSelector, scope);
     const label = labelSelector.replace(/[= ].*/, "");
-    const shared = this.#waiting.get(label) ?? this.#findEmpty(label, among);
+    const shared = this.#waiting.get(label) ?? this.#findEmpty(label, scope);
     this.#waiting.set(label, shared);
     const empty = await shared;
-    const kinds = among.known.kinds.filter((each) => !empty.has(kindKey(each)));
-    return findKindsOf(labelSelector, { ...among, known: { ...among.known, kinds } });
+    const kinds = scope.known.kinds.filter((each) => !empty.has(kindKey(each)));
+    return findKindsOf(labelSelector, { ...scope, known: { ...scope.known, kinds } });
   }
 
-  async #findEmpty(label: string, among: Among): Promise<ReadonlySet<string>> {
+  async #findEmpty(label: string, scope: SearchScope): Promise<ReadonlySet<string>> {
     await Promise.allSettled([this.#running]);
     this.#waiting.delete(label);
-    const { kinds, unknown, unanswered } = await this.#run(label, { ...among, namespaces: [] });
+    const { kinds, unknown, unanswered } = await this.#run(label, { ...scope, namespaces: [] });
     const possible = new Set([...kinds, ...unknown, ...unanswered]);
-    return new Set(among.known.kinds.map(kindKey).filter((kind) => !possible.has(kind)));
+    return new Set(scope.known.kinds.map(kindKey).filter((kind) => !possible.has(kind)));
   }
 
-  async #run(labelSelector: string, among: Among): Promise<KindsOf> {
-    const search = findKindsOf(labelSelector, among).finally(() => {
+  async #run(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
+    const search = findKindsOf(labelSelector, scope).finally(() => {
       this.#running = undefined;
     });
     this.#running = search;
@@ -69,68 +69,69 @@ export class KindSearch {
  */
 async function findKindsOf(
   labelSelector: string,
-  { client, known, group, namespaces = [], concurrency }: Among,
-): Promise<KindsOf> {
-  function isMeant(each: string): boolean {
+  { client, known, group, namespaces = [], concurrency }: SearchScope,
+): Promise<KindSearchResult> {
+  function isInScope(each: string): boolean {
     return group === undefined || each === group;
   }
-  const kinds = known.kinds.filter((each) => each.mayHoldMembers && isMeant(each.group));
+  const kinds = known.kinds.filter((each) => each.mayHoldMembers && isInScope(each.group));
   const query = new URLSearchParams({ labelSelector, limit: "1" }).toString();
   const limit = pLimit(concurrency);
-  const answers = await Promise.all(
+  const results = await Promise.all(
     kinds.map(async (kind) => limit(async () => searchKind(client, kind, query, namespaces))),
   );
-  function answered(wanted: KindAnswer): readonly string[] {
+  function kindsWithResult(wanted: ProbeResult): readonly string[] {
     return kinds
-      .filter((_, index) => answers[index] === wanted)
+      .filter((_, index) => results[index] === wanted)
       .map(kindKey)
       .toSorted();
   }
   const unanswered = [
-    ...answered("unanswered"),
-    ...known.silent.filter(isMeant).map(allKindsOf),
+    ...kindsWithResult("unanswered"),
+    ...known.silent.filter(isInScope).map(allKindsOf),
   ].toSorted();
-  return { kinds: answered("some"), unknown: answered("unknown"), unanswered };
+  return { kinds: kindsWithResult("some"), unknown: kindsWithResult("unknown"), unanswered };
 }
 
 function allKindsOf(group: string): string {
   return kindKey({ group, kind: ANY_KIND });
 }
 
-type KindAnswer = "some" | "none" | "unknown" | "unanswered";
+type ProbeResult = "some" | "none" | "unknown" | "unanswered";
 
 async function searchKind(
-  client: HttpClient,
+  client: ApiClient,
   kind: DiscoveredKind,
   query: string,
   namespaces: readonly string[],
-): Promise<KindAnswer> {
-  const whole = await askKind(client, kind, query, "");
-  if (whole !== "unknown" || !kind.isNamespaced) return whole;
+): Promise<ProbeResult> {
+  const clusterWide = await probeKind(client, kind, query, "");
+  if (clusterWide !== "unknown" || !kind.isNamespaced) return clusterWide;
   const parts = await Promise.all(
-    namespaces.map(async (each) => askKind(client, kind, query, each)),
+    namespaces.map(async (each) => probeKind(client, kind, query, each)),
   );
   return (
-    (["some", "unanswered", "none"] as const).find((answer) => parts.includes(answer)) ?? whole
+    (["some", "unanswered", "none"] as const).find((response) => parts.includes(response)) ??
+    clusterWide
   );
 }
 
-async function askKind(
-  client: HttpClient,
+async function probeKind(
+  client: ApiClient,
   kind: DiscoveredKind,
   query: string,
   namespace: string,
-): Promise<KindAnswer> {
+): Promise<ProbeResult> {
   const path = `${resourcePath(kind, { namespace })}?${query}`;
-  const request = { method: "GET", path, accept: NAMES_ONLY } as const;
+  const request = { method: "GET", path, accept: METADATA_ONLY } as const;
   // A failure makes the caller repeat the lists of all kinds, so this one is repeated first.
-  const answer = await client.send(request).catch(async (error: unknown) => {
+  const response = await client.send(request).catch(async (error: unknown) => {
     if (!isClosedConnection(error)) throw error;
     return client.send(request);
   });
-  switch (answer.status) {
+  switch (response.status) {
     case 200:
-      return listAt(answer.body, "items").length > 0 ? "some" : "none";
+      return listAt(response.body, "items").length > 0 ? "some" : "none";
     case 403:
       return "unknown";
     // The kind was removed since discovery, or cannot be listed.
@@ -140,7 +141,7 @@ async function askKind(
     case 429:
       return "unanswered";
     default:
-      if (answer.status >= 500) return "unanswered";
-      throw translateRefusal(answer, { what: `list of ${kindKey(kind)}`, isSecret: false });
+      if (response.status >= 500) return "unanswered";
+      throw translateApiError(response, { what: `list of ${kindKey(kind)}`, isSecret: false });
   }
 }

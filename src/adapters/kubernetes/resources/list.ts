@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../core/base/errors.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
-import { translateRefusal } from "../http/api-errors.ts";
-import type { HttpClient } from "../http/client.ts";
+import { translateApiError } from "../http/api-errors.ts";
+import type { ApiClient } from "../http/client.ts";
 
 export interface ListRequest {
   /** The collection's path, without a query. */
@@ -17,7 +17,7 @@ export interface ListRequest {
   readonly keep: (item: JsonObject) => JsonObject;
 }
 
-export interface Listed {
+export interface ListResult {
   readonly items: readonly JsonObject[];
   /** The version from which a watch continues. */
   readonly resourceVersion: string;
@@ -27,7 +27,7 @@ const PAGE_SIZE = 500;
 /** A stack has at most 100,000 objects, but a cluster may have more of one kind. */
 const PAGES_MAX = 2_000;
 /** A list starts again when its continue token expires. */
-const WALKS_MAX = 3;
+const ATTEMPTS_MAX = 3;
 
 /**
  * Lists in pages. It sends no resource version, so the result is consistent and not from a stale
@@ -37,11 +37,11 @@ const WALKS_MAX = 3;
  * @see
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
  */
-export async function listPages(client: HttpClient, request: ListRequest): Promise<Listed> {
-  for (let walk = 1; ; walk += 1) {
-    const listed = await walkPages(client, request);
+export async function listPages(client: ApiClient, request: ListRequest): Promise<ListResult> {
+  for (let attempt = 1; ; attempt += 1) {
+    const listed = await readAllPages(client, request);
     if (listed !== "expired") return listed;
-    if (walk === WALKS_MAX) {
+    if (attempt === ATTEMPTS_MAX) {
       throw new ClusterError(
         "unreachable",
         `${request.what}: the continue token keeps expiring before the list is complete`,
@@ -50,17 +50,20 @@ export async function listPages(client: HttpClient, request: ListRequest): Promi
   }
 }
 
-async function walkPages(client: HttpClient, request: ListRequest): Promise<Listed | "expired"> {
+async function readAllPages(
+  client: ApiClient,
+  request: ListRequest,
+): Promise<ListResult | "expired"> {
   const items: JsonObject[] = [];
-  let next = "";
+  let continueToken = "";
   for (let page = 0; page < PAGES_MAX; page += 1) {
-    const body = await getPage(client, request, next);
+    const body = await getPage(client, request, continueToken);
     if (body === "expired") return "expired";
     for (const item of listAt(body, "items")) {
       if (isJsonObject(item)) items.push(request.keep(item));
     }
-    next = textAt(body, "metadata", "continue") ?? "";
-    if (next === "") {
+    continueToken = textAt(body, "metadata", "continue") ?? "";
+    if (continueToken === "") {
       return { items, resourceVersion: textAt(body, "metadata", "resourceVersion") ?? "" };
     }
   }
@@ -71,24 +74,24 @@ async function walkPages(client: HttpClient, request: ListRequest): Promise<List
 }
 
 async function getPage(
-  client: HttpClient,
+  client: ApiClient,
   request: ListRequest,
-  next: string,
+  continueToken: string,
 ): Promise<JsonObject | "expired"> {
   const query = new URLSearchParams({ ...request.query, limit: String(PAGE_SIZE) });
-  if (next !== "") query.set("continue", next);
-  const answer = await client.send({
+  if (continueToken !== "") query.set("continue", continueToken);
+  const response = await client.send({
     method: "GET",
     path: `${request.path}?${query.toString()}`,
     signal: request.signal,
     timeoutMs: request.timeoutMs,
     ...(request.accept === undefined ? {} : { accept: request.accept }),
   });
-  if (answer.status === 410 && next !== "") return "expired";
-  if (answer.status !== 200) {
-    throw translateRefusal(answer, { what: request.what, isSecret: false });
+  if (response.status === 410 && continueToken !== "") return "expired";
+  if (response.status !== 200) {
+    throw translateApiError(response, { what: request.what, isSecret: false });
   }
-  if ("items" in answer.body || "metadata" in answer.body) return answer.body;
+  if ("items" in response.body || "metadata" in response.body) return response.body;
   // A proxy's login page or a truncated body must not pass for an empty list.
   throw new ClusterError("unreachable", `${request.what}: the response is not a Kubernetes list`);
 }

@@ -1,6 +1,6 @@
 import { groupOf, type ObjectRef, versionOf } from "../../../core/object/object-id.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
-import type { WantedKind } from "../discovery/discovery.ts";
+import type { KindQuery } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 
 /** The URL path of a kind's objects, of one of them, or of a subresource of one. */
@@ -28,11 +28,11 @@ function escape(segment: string): string {
   return escaped === "." || escaped === ".." ? escaped.replaceAll(".", "%2E") : escaped;
 }
 
-export function wantedOf({ id, apiVersion }: ObjectRef): WantedKind {
+export function kindQueryOf({ id, apiVersion }: ObjectRef): KindQuery {
   return { group: id.group, kind: id.kind, version: versionOf(apiVersion) };
 }
 
-export function wantedOfSelection({ apiVersion, kind }: Selection): WantedKind {
+export function kindQueryOfSelection({ apiVersion, kind }: Selection): KindQuery {
   return { group: groupOf(apiVersion), kind, version: versionOf(apiVersion) };
 }
 

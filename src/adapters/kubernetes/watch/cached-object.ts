@@ -13,11 +13,11 @@ import type { Selection } from "../../../ports/cluster-port.ts";
  * the rollout rules do not read. An object that is selected by name or label, such as a member of a
  * stack, is kept whole.
  */
-export function keepItem(item: JsonObject, selection: Selection): JsonObject {
+export function trimForCache(item: JsonObject, selection: Selection): JsonObject {
   const { apiVersion, kind, labelSelector, name } = selection;
-  const isOneOfMany = labelSelector === "" && name === "";
-  if (isOneOfMany && kind === "Pod" && apiVersion === "v1") return trimPod(item);
-  if (isOneOfMany && apiVersion === "apps/v1") {
+  const isUnfiltered = labelSelector === "" && name === "";
+  if (isUnfiltered && kind === "Pod" && apiVersion === "v1") return trimPod(item);
+  if (isUnfiltered && apiVersion === "apps/v1") {
     return { apiVersion, kind, ...item, metadata: pick(objectAt(item, "metadata"), METADATA) };
   }
   // List items of built-in kinds have no apiVersion or kind.

@@ -1,16 +1,16 @@
 import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
 import { type JsonObject, textAt } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
-import type { Following, Selection, WatchHandler } from "../../../ports/cluster-port.ts";
+import type { ResourceWatch, Selection, WatchHandler } from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
-import type { HttpClient } from "../http/client.ts";
+import type { ApiClient } from "../http/client.ts";
 import { Informer, notify } from "./informer.ts";
 import { SharedWatch } from "./shared-watch.ts";
 import { WATCH_TIMES } from "./watch-stream.ts";
 
 interface PoolOptions {
-  readonly client: HttpClient;
+  readonly client: ApiClient;
   readonly findKind: (selection: Selection) => Promise<DiscoveredKind | undefined>;
   readonly log: LogPort;
 }
@@ -28,7 +28,7 @@ interface Group {
   watch?: SharedWatch;
 }
 
-interface Widening {
+interface SharedSelection {
   readonly wide: Selection;
   /** A wide watch also carries unneeded events, so it pays off only above this many selections. */
   readonly separateMax: number;
@@ -45,7 +45,7 @@ export class InformerPool {
     this.#options = options;
   }
 
-  follow(selection: Selection, onChange: WatchHandler): Following {
+  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
     const { informer, handlers, stop } =
       this.#entries.get(keyOf(selection)) ?? this.#start(selection);
     const handler = { onChange };
@@ -132,7 +132,7 @@ export class InformerPool {
 }
 
 /** Drops the one part in which the selections of different stacks differ: the ApplySet, the name or the namespace. */
-function widen(selection: Selection): Widening {
+function widen(selection: Selection): SharedSelection {
   const { labelSelector, name, namespace } = selection;
   const [, label, applySet] = /^([^=]+)=([\w.-]+)$/.exec(labelSelector) ?? [];
   if (label === CONTROL_KEYS.partOf) {

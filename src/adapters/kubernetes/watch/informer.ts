@@ -1,21 +1,21 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterError } from "../../../core/base/errors.ts";
-import { noteEdits, type SeenEdit } from "../../../core/drift/seen-edits.ts";
+import { recordEdits, type WatchedEdit } from "../../../core/drift/seen-edits.ts";
 import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { idOf, uidOf } from "../../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
 import type {
-  Following,
-  FollowingState,
+  ResourceWatch,
   Selection,
   WatchHandler,
+  WatchState,
 } from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
-import { type HttpClient, RETRY_AFTER_MS_MAX } from "../http/client.ts";
+import { type ApiClient, RETRY_AFTER_MS_MAX } from "../http/client.ts";
 import { listPages } from "../resources/list.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
-import { keepItem, shareEqualParts } from "./cached-object.ts";
+import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import type { SharedWatch } from "./shared-watch.ts";
 import {
   RECONNECT_MS,
@@ -26,17 +26,17 @@ import {
 } from "./watch-stream.ts";
 
 /** The last state of this many deleted Jobs is kept. */
-const GONE_MAX = 100;
+const DELETED_JOBS_MAX = 100;
 
 /**
  * One broken connection is resumed silently. A second failure in a row makes the cache unreadable.
  */
-const OUTAGES_UNNOTICED = 1;
+const TOLERATED_FAILURES = 1;
 
 const SYNCED = { kind: "synced", reason: "", code: undefined } as const;
 
 interface InformerOptions {
-  readonly client: HttpClient;
+  readonly client: ApiClient;
   readonly selection: Selection;
   /** From discovery; `undefined` while the kind is not served. */
   readonly findKind: () => Promise<DiscoveredKind | undefined>;
@@ -50,14 +50,14 @@ interface InformerOptions {
 }
 
 /** A selection kept up to date by list and watch. Every failure becomes a state, and is retried with a back-off. */
-export class Informer implements Following {
+export class Informer implements ResourceWatch {
   readonly selection: Selection;
   readonly #options: InformerOptions;
   readonly #times: WatchTimes;
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  readonly #gone = new Map<ObjectKey, JsonObject>();
-  readonly #edits = new EditMemory();
-  #state: FollowingState;
+  readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
+  readonly #edits = new EditHistory();
+  #state: WatchState;
   #resourceVersion = "";
   #stream: WatchStream | undefined;
   /** Aborts the present list, watch or back-off. */
@@ -76,7 +76,7 @@ export class Informer implements Following {
       kind: "syncing",
       reason: "the initial list has not completed",
       objects: this.#objects,
-      gone: this.#gone,
+      gone: this.#deletedJobs,
       edits: this.#edits.all(),
       resourceVersion: "",
       version: 0,
@@ -86,14 +86,14 @@ export class Informer implements Following {
     setImmediate(() => void this.#run());
   }
 
-  state(): FollowingState {
+  state(): WatchState {
     return { ...this.#state, resourceVersion: this.#resourceVersion };
   }
 
   relist(): void {
     this.#stream = undefined;
     this.#attempt.abort();
-    this.#distrust("the objects are being listed again");
+    this.#markSyncing("the objects are being listed again");
   }
 
   stop(): void {
@@ -111,9 +111,9 @@ export class Informer implements Following {
       this.#attempt = new AbortController();
       const { signal } = this.#attempt;
       const waitMs = await this.#sync(signal).catch((error: unknown) =>
-        signal.aborted ? 0 : this.#failed(error),
+        signal.aborted ? 0 : this.#onFailure(error),
       );
-      this.#expectWatch();
+      this.#startReconnectTimer();
       if (waitMs > 0) await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
     clearTimeout(this.#reconnecting);
@@ -123,13 +123,13 @@ export class Informer implements Following {
   async #sync(signal: AbortSignal): Promise<number> {
     const { client, selection, findKind, findSharedWatch, matches } = this.#options;
     const kind = await findKind();
-    if (kind === undefined) return this.#notServed();
+    if (kind === undefined) return this.#onNotServed();
     if (this.#stream?.canResume === false) this.#stream = undefined;
     const shared = this.#stream === undefined ? await findSharedWatch?.(kind) : undefined;
     let healthyAtMs = Infinity;
     const onOpen = (): void => {
       healthyAtMs = Date.now() + this.#times.shortWatchMs;
-      if (!signal.aborted) this.#opened();
+      if (!signal.aborted) this.#onWatchOpened();
     };
     try {
       if (shared === undefined) {
@@ -141,10 +141,10 @@ export class Informer implements Following {
           );
         signal.throwIfAborted();
         this.#stream = stream;
-        await stream.watch({ onOpen, onEvent: (event) => this.#take(event, true) }, signal);
+        await stream.watch({ onOpen, onEvent: (event) => this.#handleEvent(event, true) }, signal);
       } else {
         const onEvent = (event: WatchEvent): void =>
-          this.#take(event, matches?.(event.object) === true);
+          this.#handleEvent(event, matches?.(event.object) === true);
         await shared.feed({ list: async () => this.#list(kind, signal), onOpen, onEvent }, signal);
       }
     } finally {
@@ -166,73 +166,74 @@ export class Informer implements Following {
     for (const item of items) this.#objects.set(objectKey(idOf(item)), item);
     this.#edits.forgetAll();
     this.#resourceVersion = resourceVersion;
-    this.#expectWatch();
+    this.#startReconnectTimer();
     // After a failure, only an open watch restores trust: the list may work while the watch is forbidden.
-    this.#changed(this.#state.kind === "unreadable" ? {} : SYNCED);
+    this.#updateState(this.#state.kind === "unreadable" ? {} : SYNCED);
     return resourceVersion;
   }
 
-  #expectWatch(): void {
+  #startReconnectTimer(): void {
     this.#reconnecting ??= setTimeout(() => {
       this.#reconnecting = undefined;
-      this.#distrust("the watch is reconnecting");
+      this.#markSyncing("the watch is reconnecting");
     }, RECONNECT_MS).unref();
   }
 
-  #distrust(reason: string): void {
-    if (this.#state.kind === "synced") this.#changed({ kind: "syncing", reason });
+  #markSyncing(reason: string): void {
+    if (this.#state.kind === "synced") this.#updateState({ kind: "syncing", reason });
   }
 
-  #opened(): void {
+  #onWatchOpened(): void {
     clearTimeout(this.#reconnecting);
     this.#reconnecting = undefined;
     this.#outages = 0;
-    if (this.#state.kind !== "synced") this.#changed(SYNCED);
+    if (this.#state.kind !== "synced") this.#updateState(SYNCED);
   }
 
-  #take({ type, key, object, resourceVersion }: WatchEvent, isSelected: boolean): void {
+  #handleEvent({ type, key, object, resourceVersion }: WatchEvent, isSelected: boolean): void {
     this.#resourceVersion = resourceVersion;
     if (type === "BOOKMARK") return;
-    const present = this.#objects.get(key);
+    const current = this.#objects.get(key);
     if (isSelected && type !== "DELETED") {
       const stored = this.#compact(object, key);
-      this.#edits.note(key, type === "MODIFIED" ? present : undefined, stored);
+      this.#edits.note(key, type === "MODIFIED" ? current : undefined, stored);
       this.#objects.set(key, stored);
     } else {
-      if (isSelected) this.#keepGone(key, object);
+      if (isSelected) this.#rememberDeletedJob(key, object);
       // Ignore the deletion of an earlier object with the same name.
-      if (present === undefined || uidOf(present) !== uidOf(object)) return;
+      if (current === undefined || uidOf(current) !== uidOf(object)) return;
       this.#objects.delete(key);
       this.#edits.forget(key);
     }
-    this.#changed({}, key);
+    this.#updateState({}, key);
   }
 
   #compact(item: JsonObject, key?: ObjectKey): JsonObject {
-    const kept = keepItem(item, this.selection);
+    const kept = trimForCache(item, this.selection);
     const similar = this.#objects.get(key ?? objectKey(idOf(kept))) ?? this.#lastStored;
     this.#lastStored = shareEqualParts(kept, similar);
     return this.#lastStored;
   }
 
-  #keepGone(key: ObjectKey, object: JsonObject): void {
+  #rememberDeletedJob(key: ObjectKey, object: JsonObject): void {
     const { apiVersion, kind } = this.selection;
     if (kind !== "Job" || apiVersion !== "batch/v1") return;
-    this.#gone.delete(key);
-    this.#gone.set(key, object);
-    const [oldest] = this.#gone.keys();
-    if (this.#gone.size > GONE_MAX && oldest !== undefined) this.#gone.delete(oldest);
+    this.#deletedJobs.delete(key);
+    this.#deletedJobs.set(key, object);
+    const [oldest] = this.#deletedJobs.keys();
+    if (this.#deletedJobs.size > DELETED_JOBS_MAX && oldest !== undefined)
+      this.#deletedJobs.delete(oldest);
   }
 
-  #notServed(): number {
+  #onNotServed(): number {
     this.#stream = undefined;
     this.#objects.clear();
     const reason = `the cluster does not serve ${this.selection.kind} in ${this.selection.apiVersion}`;
-    if (this.#state.kind !== "not-served") this.#changed({ kind: "not-served", reason });
+    if (this.#state.kind !== "not-served") this.#updateState({ kind: "not-served", reason });
     return Math.min(this.#backOff(), this.#times.notServedMsMax);
   }
 
-  #failed(error: unknown): number {
+  #onFailure(error: unknown): number {
     const { code, retryAfterMs = 0 }: Partial<ClusterError> =
       error instanceof ClusterError ? error : {};
     if (code === undefined) {
@@ -241,13 +242,13 @@ export class Informer implements Following {
         error: stackOf(error),
       });
     }
-    if (code === "unknown-kind") return this.#notServed();
+    if (code === "unknown-kind") return this.#onNotServed();
     this.#outages += 1;
     const reason = error instanceof Error ? error.message : String(error);
-    const isDoubtful =
-      this.#state.kind !== "synced" || code === "forbidden" || this.#outages > OUTAGES_UNNOTICED;
-    const isNews = this.#state.kind !== "unreadable" || this.#state.reason !== reason;
-    if (isDoubtful && isNews) this.#changed({ kind: "unreadable", reason, code });
+    const isStale =
+      this.#state.kind !== "synced" || code === "forbidden" || this.#outages > TOLERATED_FAILURES;
+    const isChanged = this.#state.kind !== "unreadable" || this.#state.reason !== reason;
+    if (isStale && isChanged) this.#updateState({ kind: "unreadable", reason, code });
     return this.#backOff() + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
   }
 
@@ -259,7 +260,7 @@ export class Informer implements Following {
     return fullMs * (0.5 + Math.random() / 2);
   }
 
-  #changed(to: Partial<Pick<FollowingState, "kind" | "reason" | "code">>, key?: ObjectKey): void {
+  #updateState(to: Partial<Pick<WatchState, "kind" | "reason" | "code">>, key?: ObjectKey): void {
     const version = this.#state.version + 1;
     this.#state = { ...this.#state, ...to, version, changedAtMs: Date.now() };
     if (!this.#isStopped) notify(this.#options.onChange, key, this.#options.log);
@@ -283,11 +284,11 @@ function stackOf(error: unknown): string {
 const OBJECTS_MAX = 1_000;
 
 /** The edits that individual writes made to the objects of one uninterrupted watch. */
-class EditMemory {
-  readonly #seen = new Map<ObjectKey, readonly SeenEdit[]>();
+class EditHistory {
+  readonly #editsByKey = new Map<ObjectKey, readonly WatchedEdit[]>();
 
-  all(): ReadonlyMap<ObjectKey, readonly SeenEdit[]> {
-    return this.#seen;
+  all(): ReadonlyMap<ObjectKey, readonly WatchedEdit[]> {
+    return this.#editsByKey;
   }
 
   /** Records the edit between two consecutive versions of an object. */
@@ -297,22 +298,23 @@ class EditMemory {
       return;
     }
     if (hasSameContent(before, after)) return;
-    const known = this.#seen.get(key) ?? [];
-    const next = noteEdits(known, before, after);
+    const known = this.#editsByKey.get(key) ?? [];
+    const next = recordEdits(known, before, after);
     if (next === known) return;
-    this.#seen.delete(key);
-    if (next.length > 0) this.#seen.set(key, next);
-    const [oldest] = this.#seen.keys();
-    if (this.#seen.size > OBJECTS_MAX && oldest !== undefined) this.#seen.delete(oldest);
+    this.#editsByKey.delete(key);
+    if (next.length > 0) this.#editsByKey.set(key, next);
+    const [oldest] = this.#editsByKey.keys();
+    if (this.#editsByKey.size > OBJECTS_MAX && oldest !== undefined)
+      this.#editsByKey.delete(oldest);
   }
 
   forget(key: ObjectKey): void {
-    this.#seen.delete(key);
+    this.#editsByKey.delete(key);
   }
 
   /** Called after a list, because events may have been missed. */
   forgetAll(): void {
-    this.#seen.clear();
+    this.#editsByKey.clear();
   }
 }
 

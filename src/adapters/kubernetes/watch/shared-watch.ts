@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../core/base/errors.ts";
 import { textAt } from "../../../core/object/json.ts";
-import { translateRefusal } from "../http/api-errors.ts";
-import { NAMES_ONLY } from "../resources/kind-search.ts";
+import { translateApiError } from "../http/api-errors.ts";
+import { METADATA_ONLY } from "../resources/kind-search.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 import {
   RECONNECT_MS,
@@ -117,8 +117,8 @@ export class SharedWatch {
     while (stream.canResume && !signal.aborted) {
       const healthyAtMs = Date.now() + target.times.shortWatchMs;
       await stream.watch(listener, signal).catch((error: unknown) => {
-        const isCut = error instanceof ClusterError && error.code === "unreachable";
-        if (!isCut || !stream.canResume || Date.now() < healthyAtMs) throw error;
+        const isDisconnected = error instanceof ClusterError && error.code === "unreachable";
+        if (!isDisconnected || !stream.canResume || Date.now() < healthyAtMs) throw error;
       });
       if (Date.now() < healthyAtMs) return;
       reconnecting = setTimeout(() => this.stop(), RECONNECT_MS).unref();
@@ -132,7 +132,7 @@ async function readResourceVersion(
 ): Promise<string> {
   const query = new URLSearchParams({ ...selectionQuery(selection), limit: "1" });
   const path = `${resourcePath(kind, selection)}?${query.toString()}`;
-  const answer = await client.send({ method: "GET", path, accept: NAMES_ONLY, signal });
-  if (answer.status === 200) return textAt(answer.body, "metadata", "resourceVersion") ?? "";
-  throw translateRefusal(answer, { what: describeSelection(selection), isSecret: false });
+  const response = await client.send({ method: "GET", path, accept: METADATA_ONLY, signal });
+  if (response.status === 200) return textAt(response.body, "metadata", "resourceVersion") ?? "";
+  throw translateApiError(response, { what: describeSelection(selection), isSecret: false });
 }

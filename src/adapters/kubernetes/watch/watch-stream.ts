@@ -10,9 +10,9 @@ import { idOf, resourceVersionOf } from "../../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
-import { translateRefusal } from "../http/api-errors.ts";
-import type { HttpClient } from "../http/client.ts";
-import type { ApiAnswer } from "../http/transport.ts";
+import { translateApiError } from "../http/api-errors.ts";
+import type { ApiClient } from "../http/client.ts";
+import type { ApiResponse } from "../http/transport.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 
 export const WATCH_TIMES = {
@@ -41,7 +41,7 @@ export interface WatchEvent {
 }
 
 export interface WatchTarget {
-  readonly client: HttpClient;
+  readonly client: ApiClient;
   readonly kind: DiscoveredKind;
   readonly selection: Selection;
   readonly times: WatchTimes;
@@ -60,7 +60,7 @@ export interface WatchListener {
 export class WatchStream {
   readonly #target: WatchTarget;
   #resourceVersion: string;
-  #heardAtMs = Date.now();
+  #lastDataAtMs = Date.now();
   #isExpired = false;
 
   constructor(target: WatchTarget, resourceVersion: string) {
@@ -78,7 +78,7 @@ export class WatchStream {
    */
   get canResume(): boolean {
     // undici's idle timer is coarse, and may fire slightly early.
-    return !this.#isExpired && Date.now() - this.#heardAtMs < this.#target.times.idleMs * 0.9;
+    return !this.#isExpired && Date.now() - this.#lastDataAtMs < this.#target.times.idleMs * 0.9;
   }
 
   /** Runs one watch request to its end. @throws {ClusterError} */
@@ -94,11 +94,11 @@ export class WatchStream {
     onOpen();
     const lines = new JsonLines();
     for await (const chunk of stream.chunks) {
-      this.#heardAtMs = Date.now();
+      this.#lastDataAtMs = Date.now();
       for (const line of lines.push(chunk)) {
         signal.throwIfAborted();
         const event = this.#parse(line);
-        if (event.type === "ERROR") return this.#fail(answerOf(event.object));
+        if (event.type === "ERROR") return this.#fail(responseOf(event.object));
         this.#resourceVersion = event.resourceVersion;
         onEvent(event);
       }
@@ -130,17 +130,17 @@ export class WatchStream {
     return { type, key: objectKey(idOf(object)), object, resourceVersion };
   }
 
-  #fail(answer: ApiAnswer): void {
-    this.#isExpired = answer.status !== 429;
-    if (answer.status === 410) return;
-    throw translateRefusal(answer, {
+  #fail(response: ApiResponse): void {
+    this.#isExpired = response.status !== 429;
+    if (response.status === 410) return;
+    throw translateApiError(response, {
       what: describeSelection(this.#target.selection),
       isSecret: false,
     });
   }
 }
 
-function answerOf(status: JsonObject): ApiAnswer {
+function responseOf(status: JsonObject): ApiResponse {
   const retryAfterMs = (numberAt(status, "details", "retryAfterSeconds") ?? 0) * 1_000 || undefined;
   return { status: numberAt(status, "code") ?? 500, body: status, retryAfterMs };
 }

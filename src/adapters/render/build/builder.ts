@@ -8,7 +8,7 @@ import { type Exit, findProgram, type Host, type Program, runProgram } from "../
 import { withScratch } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
 import { unpackChart } from "./archive.ts";
-import { type Files, type Inputs, REPOSITORY } from "./inputs.ts";
+import { type BuildInputs, type Files, REPOSITORY } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
 
 const BUILDS_AT_ONCE = 2;
@@ -22,7 +22,7 @@ interface Build {
   readonly program: string;
   /** Paths are relative to the scratch folder. */
   readonly args: readonly string[];
-  readonly inputs: Inputs;
+  readonly inputs: BuildInputs;
   /** Templates can generate values, so the build runs twice. */
   readonly hasTemplates: boolean;
   /** The file and line that an error message of the program names. */

@@ -21,11 +21,11 @@ const WRITES_PER_TURN = 200;
 export const REPOSITORY = "repository";
 
 /** Decryption applies only to SOPS files. `unpack` turns a chart archive into a folder. */
-export type Treatment = "copy" | "decrypt" | "decrypt-template" | "unpack";
+export type InputHandling = "copy" | "decrypt" | "decrypt-template" | "unpack";
 
 export type Files = ReadonlyMap<string, Buffer>;
 
-interface Loaded {
+interface LoadedInputs {
   /** The contents as stored in Git. */
   readonly files: Files;
   readonly decrypted: Files;
@@ -35,9 +35,12 @@ interface Loaded {
 }
 
 /** The files that one build may read, by their path in its scratch folder. Collecting them reads and downloads nothing. */
-export class Inputs {
+export class BuildInputs {
   readonly #where: string;
-  readonly #files = new Map<string, { readonly file: TreeFile; readonly treatment: Treatment }>();
+  readonly #files = new Map<
+    string,
+    { readonly file: TreeFile; readonly treatment: InputHandling }
+  >();
   readonly #encryptedOrigins = new Set<string>();
   readonly #links = new Map<string, string>();
 
@@ -45,10 +48,10 @@ export class Inputs {
     this.#where = where;
   }
 
-  add(path: string, file: TreeFile, treatment: Treatment = "copy"): void {
+  add(path: string, file: TreeFile, handling: InputHandling = "copy"): void {
     // A chart that is used twice copies its folder again, including a values file that must be decrypted.
     if (this.#files.get(path)?.treatment === "decrypt") return;
-    this.#files.set(path, { file, treatment });
+    this.#files.set(path, { file, treatment: handling });
     if (this.#files.size > FILES_MAX) throw this.#tooLarge(`${FILES_MAX} files`);
   }
 
@@ -83,32 +86,32 @@ export class Inputs {
     return sha256Hex(JSON.stringify([args, files, [...this.#links]]));
   }
 
-  async load(sops: Pick<Sops, "decrypt">): Promise<Loaded> {
+  async load(sops: Pick<Sops, "decrypt">): Promise<LoadedInputs> {
     const files = new Map<string, Buffer>();
     const decrypted = new Map<string, Buffer>();
     const pointers = new Map<string, Buffer>();
     const limit = pLimit(READS_AT_ONCE);
     let totalBytes = 0;
-    const reads = Array.from(this.#files, async ([path, { file, treatment }]) =>
+    const reads = Array.from(this.#files, async ([path, { file, treatment: handling }]) =>
       limit(async () => {
         const bytes = await file.read();
-        if (treatment !== "copy" || !isInert(file.path)) rejectLfsPointer(file.path, bytes);
+        if (handling !== "copy" || !isInert(file.path)) rejectLfsPointer(file.path, bytes);
         else if (isLfsPointer(bytes)) pointers.set(file.path, bytes);
         const parts =
-          treatment === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
+          handling === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
         for (const [name, part] of parts) {
           totalBytes += part.length;
           if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLarge(`${MIB_MAX} MiB`);
           files.set(posix.join(path, name), part);
         }
-        const plain = treatment.startsWith("decrypt")
+        const plain = handling.startsWith("decrypt")
           ? await sops.decrypt(file.path, bytes)
           : undefined;
         if (plain === undefined) return [];
         this.#encryptedOrigins.add(file.path);
         decrypted.set(
           path,
-          treatment === "decrypt" ? plain.bytes : escapeTemplate(bytes, plain.bytes),
+          handling === "decrypt" ? plain.bytes : escapeTemplate(bytes, plain.bytes),
         );
         return plain.secrets;
       }),

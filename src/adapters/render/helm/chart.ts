@@ -4,7 +4,7 @@ import semver from "semver";
 import { type Json, listAt, textAt } from "../../../core/object/json.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { locateText, readMappings } from "../build/document.ts";
-import type { Inputs, Treatment } from "../build/inputs.ts";
+import type { BuildInputs, InputHandling } from "../build/inputs.ts";
 import type { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 
@@ -13,11 +13,11 @@ export const CHART_NAME = /^\w[\w.+-]{0,200}$/;
 
 interface Collector {
   readonly tree: Tree;
-  readonly inputs: Inputs;
+  readonly inputs: BuildInputs;
   readonly downloads: Downloads;
 }
 
-interface Place {
+interface ChartLocation {
   /** The chart's folder in the repository. */
   readonly folder: string;
   /** The chart's folder in the build. */
@@ -34,11 +34,11 @@ interface ChartFile {
 }
 
 /** Adds a chart's files, and the dependencies that `helm dependency build` would put into `charts/`. Returns Chart.yaml. */
-export async function addChart(collector: Collector, place: Place): Promise<Json> {
+export async function addChart(collector: Collector, location: ChartLocation): Promise<Json> {
   const { tree } = collector;
-  const { folder } = place;
-  const trail = extendTrail(place);
-  await addFolder(collector, { ...place, trail: [] }, await readHelmIgnore(tree, place));
+  const { folder } = location;
+  const ancestors = extendAncestors(location);
+  await addFolder(collector, { ...location, trail: [] }, await readHelmIgnore(tree, location));
   const chart = await readChartFile(tree, folder, "Chart.yaml");
   const legacy = await readChartFile(tree, folder, "requirements.yaml");
   const list = legacy.value === null ? chart : legacy;
@@ -57,14 +57,14 @@ export async function addChart(collector: Collector, place: Place): Promise<Json
     if (repository === "" || !CHART_NAME.test(name)) continue;
     if (vendored.some((each) => each.name === name && satisfies(each.version, range))) continue;
     const where = locateText(list.path, list.text, `name: ${name}`);
-    const target = posix.join(place.target, "charts", name);
+    const target = posix.join(location.target, "charts", name);
     if (vendored.some((each) => each.name === name)) {
       const what = `the copy of ${name} in charts/ does not have version ${range}`;
       throw new RenderError({ where, what, expected: "an up-to-date copy, or none" });
     }
     if (repository.startsWith("file://")) {
       const found = await tree.get(folder, repository.slice("file://".length), where);
-      await addChart(collector, { folder: found.path, target, trail });
+      await addChart(collector, { folder: found.path, target, trail: ancestors });
     } else {
       const archive = collector.downloads.chart({ repository, name, version }, where);
       collector.inputs.add(`${target}-${version}.tgz`, archive);
@@ -112,37 +112,48 @@ async function listVendored(
 
 async function addFolder(
   collector: Collector,
-  place: Place,
+  location: ChartLocation,
   isIgnored: (target: string) => boolean,
 ): Promise<void> {
   const { tree, inputs } = collector;
-  const trail = extendTrail(place);
-  for (const name of tree.namesIn(place.folder)) {
-    const target = posix.join(place.target, name);
+  const ancestors = extendAncestors(location);
+  for (const name of tree.namesIn(location.folder)) {
+    const target = posix.join(location.target, name);
     if (isIgnored(target)) continue;
-    const { path, file } = await tree.get(place.folder, name, posix.join(place.folder, name));
+    const { path, file } = await tree.get(location.folder, name, posix.join(location.folder, name));
     if (file === undefined) {
-      const isTemplates = place.isTemplates === true || name === "templates";
-      await addFolder(collector, { folder: path, target, trail, isTemplates }, isIgnored);
+      const isTemplates = location.isTemplates === true || name === "templates";
+      await addFolder(
+        collector,
+        { folder: path, target, trail: ancestors, isTemplates },
+        isIgnored,
+      );
     } else {
-      inputs.add(target, file, treatmentOf(name, place, tree));
+      inputs.add(target, file, handlingOf(name, location, tree));
     }
   }
 }
 
 /** A chart often holds the encrypted values of other environments, whose keys we lack, so not every file is decrypted. */
-function treatmentOf(name: string, { folder, isTemplates }: Place, tree: Tree): Treatment {
+function handlingOf(
+  name: string,
+  { folder, isTemplates }: ChartLocation,
+  tree: Tree,
+): InputHandling {
   if (isTemplates === true) return "decrypt-template";
   return name === "values.yaml" && tree.namesIn(folder).includes("Chart.yaml") ? "decrypt" : "copy";
 }
 
 /** Ignored files are not inputs. Helm treats `!` differently from Git, so a file that uses it is left to Helm. */
-async function readHelmIgnore(tree: Tree, place: Place): Promise<(target: string) => boolean> {
-  const found = await tree.find(place.folder, ".helmignore", place.folder);
+async function readHelmIgnore(
+  tree: Tree,
+  location: ChartLocation,
+): Promise<(target: string) => boolean> {
+  const found = await tree.find(location.folder, ".helmignore", location.folder);
   const text = String((await found?.file?.read()) ?? "");
   if (/^\s*!/m.test(text)) return () => false;
   const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(text);
-  return (target) => rules.ignores(target.slice(place.target.length + 1));
+  return (target) => rules.ignores(target.slice(location.target.length + 1));
 }
 
 async function readChartFile(tree: Tree, folder: string, name: string): Promise<ChartFile> {
@@ -151,8 +162,8 @@ async function readChartFile(tree: Tree, folder: string, name: string): Promise<
   return { path, text, value: readMappings(path, text)[0] ?? null };
 }
 
-function extendTrail({ folder, trail = [] }: Place): readonly string[] {
-  if (!trail.includes(folder)) return [...trail, folder];
+function extendAncestors({ folder, trail: ancestors = [] }: ChartLocation): readonly string[] {
+  if (!ancestors.includes(folder)) return [...ancestors, folder];
   const what = "the chart includes itself through a symlink or a file:// dependency";
   throw new RenderError({ where: folder, what, expected: "no cycle" });
 }

@@ -6,7 +6,7 @@ import type { RenderedFile } from "../../../core/render/rendered-file.ts";
 import type { HelmSettings } from "../../../core/render/settings.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
-import { Inputs, REPOSITORY } from "../build/inputs.ts";
+import { BuildInputs, REPOSITORY } from "../build/inputs.ts";
 import { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { addChart } from "./chart.ts";
@@ -39,7 +39,7 @@ async function prepare(
     });
   }
   const tree = Tree.of(await context.entries(), context.source);
-  const inputs = new Inputs(where);
+  const inputs = new BuildInputs(where);
   const folder = folderOf(where);
   const target = posix.join(REPOSITORY, folder);
   const chart = await addChart({ tree, inputs, downloads }, { folder, target });
@@ -97,7 +97,7 @@ async function prepare(
 /** Returns the files' paths in the build. They get plain names, because Helm splits `--values` at commas. */
 async function addValues(
   tree: Tree,
-  inputs: Inputs,
+  inputs: BuildInputs,
   folder: string,
   settings: HelmSettings,
 ): Promise<readonly string[]> {

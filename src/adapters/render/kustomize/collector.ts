@@ -4,7 +4,7 @@ import type { Json } from "../../../core/object/json.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { locateText, readMappings } from "../build/document.ts";
-import type { Inputs } from "../build/inputs.ts";
+import type { BuildInputs } from "../build/inputs.ts";
 import { rejectLfsPointer } from "../build/lfs.ts";
 import type { Resolved, Tree, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
@@ -48,7 +48,7 @@ export interface Remotes {
 
 /** Follows a kustomization to everything that it reads. Remote entries are replaced by local copies. */
 export class Collector {
-  readonly #inputs: Inputs;
+  readonly #inputs: BuildInputs;
   readonly #remotes: Remotes;
   readonly #visited = new Set<string>();
   #hasCharts = false;
@@ -56,7 +56,7 @@ export class Collector {
   /** A kustomization that changes plugin configurations, so that we cannot know their final fields. */
   #pluginOverlay: string | undefined;
 
-  constructor(inputs: Inputs, remotes: Remotes) {
+  constructor(inputs: BuildInputs, remotes: Remotes) {
     this.#inputs = inputs;
     this.#remotes = remotes;
   }
@@ -73,9 +73,9 @@ export class Collector {
     return { hasCharts: this.#hasCharts, hasRemotes: this.#hasRemotes };
   }
 
-  /** @param pluginUser Set if the folder's resources configure plugins for that other folder. */
-  async #addFolder(folder: Folder, where: string, pluginUser: Folder | undefined): Promise<void> {
-    const key = `${targetOf(folder)}\0${pluginUser === undefined ? "" : targetOf(pluginUser)}`;
+  /** @param pluginOwner Set if the folder's resources configure plugins for that other folder. */
+  async #addFolder(folder: Folder, where: string, pluginOwner: Folder | undefined): Promise<void> {
+    const key = `${targetOf(folder)}\0${pluginOwner === undefined ? "" : targetOf(pluginOwner)}`;
     if (this.#visited.has(key)) return;
     this.#visited.add(key);
     if (this.#visited.size > FOLDERS_MAX) {
@@ -91,7 +91,7 @@ export class Collector {
       throw new RenderError({ where, what, expected: "a folder with one kustomization.yaml" });
     }
     const file = await folder.tree.getFile(folder.path, name, where);
-    const text = await this.#addKustomization(folder, file, pluginUser);
+    const text = await this.#addKustomization(folder, file, pluginOwner);
     this.#inputs.addText(targetOf(folder, name), text);
   }
 
@@ -99,7 +99,7 @@ export class Collector {
   async #addKustomization(
     folder: Folder,
     file: TreeFile,
-    pluginUser: Folder | undefined,
+    pluginOwner: Folder | undefined,
   ): Promise<string> {
     const bytes = await file.read();
     rejectLfsPointer(file.path, bytes);
@@ -109,13 +109,13 @@ export class Collector {
     const isListOnly = Object.keys(value).every((key) =>
       ["apiVersion", "kind", "resources"].includes(key),
     );
-    if (pluginUser !== undefined && !isListOnly) this.#pluginOverlay = file.path;
+    if (pluginOwner !== undefined && !isListOnly) this.#pluginOverlay = file.path;
     const copies = new Map<string, string>();
     for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
-      const user = PLUGIN_FIELDS.includes(field) ? folder : pluginUser;
+      const owner = PLUGIN_FIELDS.includes(field) ? folder : pluginOwner;
       for (const entry of stringsAt(value, field)) {
-        if (isRemote(entry)) copies.set(entry, await this.#addRemote(from, entry, user));
-        else await this.#addLocal(from, entry, user);
+        if (isRemote(entry)) copies.set(entry, await this.#addRemote(from, entry, owner));
+        else await this.#addLocal(from, entry, owner);
       }
     }
     await this.#addFiles(from, kustomizationFiles(value));
@@ -131,23 +131,27 @@ export class Collector {
     throw new RenderError({ where: file.path, what, expected: "the URL itself, without an alias" });
   }
 
-  async #addLocal(from: Referrer, entry: string, pluginUser: Folder | undefined): Promise<void> {
+  async #addLocal(from: Referrer, entry: string, pluginOwner: Folder | undefined): Promise<void> {
     const { folder } = from;
     const where = from.locate(entry);
-    if (pluginUser !== undefined && isInline(entry)) {
-      return this.#addPlugins(pluginUser, where, entry);
+    if (pluginOwner !== undefined && isInline(entry)) {
+      return this.#addPlugins(pluginOwner, where, entry);
     }
     const { path, file } = await this.#addPath(folder, entry, where);
-    if (file === undefined) return this.#addFolder({ ...folder, path }, where, pluginUser);
-    if (pluginUser === undefined) return;
+    if (file === undefined) return this.#addFolder({ ...folder, path }, where, pluginOwner);
+    if (pluginOwner === undefined) return;
     const bytes = await file.read();
     // Decryption changes a plugin's fields after we have checked them.
     if (bytes.includes("ENC[AES256_GCM,")) this.#pluginOverlay = path;
-    await this.#addPlugins(pluginUser, path, decodeText(bytes).text);
+    await this.#addPlugins(pluginOwner, path, decodeText(bytes).text);
   }
 
   /** Returns the path of the local copy, relative to the kustomization. */
-  async #addRemote(from: Referrer, entry: string, pluginUser: Folder | undefined): Promise<string> {
+  async #addRemote(
+    from: Referrer,
+    entry: string,
+    pluginOwner: Folder | undefined,
+  ): Promise<string> {
     this.#hasRemotes = true;
     const where = from.locate(entry);
     const base = parseRemoteBase(entry);
@@ -155,15 +159,15 @@ export class Collector {
       const file = this.#remotes.downloads.file(entry, where);
       const name = `remote-${sha256Hex(entry).slice(0, 16)}.yaml`;
       this.#inputs.add(targetOf(from.folder, name), file);
-      if (pluginUser !== undefined) {
-        await this.#addPlugins(pluginUser, file.path, decodeText(await file.read()).text);
+      if (pluginOwner !== undefined) {
+        await this.#addPlugins(pluginOwner, file.path, decodeText(await file.read()).text);
       }
       return name;
     }
     const { tree, commit } = await this.#remotes.repositories.open(base, where);
     const { path } = await tree.get(".", base.folder, where);
     const folder = { tree, mount: `remote/${commit}`, path };
-    await this.#addFolder(folder, where, pluginUser);
+    await this.#addFolder(folder, where, pluginOwner);
     return posix.relative(targetOf(from.folder), targetOf(folder));
   }
 
@@ -210,8 +214,8 @@ export class Collector {
     } else {
       const local = (await this.#addPath(folder, path, where)).path;
       await folder.tree.getFile(local, "Chart.yaml", where);
-      const place = { folder: local, target: posix.join(folder.mount, local) };
-      await addChart({ tree: folder.tree, inputs: this.#inputs, downloads }, place);
+      const location = { folder: local, target: posix.join(folder.mount, local) };
+      await addChart({ tree: folder.tree, inputs: this.#inputs, downloads }, location);
     }
     await this.#addFiles(from, stringsAt(chart, "valuesFile", "additionalValuesFiles"));
   }

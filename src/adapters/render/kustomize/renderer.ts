@@ -2,7 +2,7 @@ import { basename, posix } from "node:path";
 import { folderOf } from "../../../core/manifest/files/source-tree.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
-import { Inputs, REPOSITORY } from "../build/inputs.ts";
+import { BuildInputs, REPOSITORY } from "../build/inputs.ts";
 import { Tree } from "../build/tree.ts";
 import { assumeCapabilities, HELM } from "../helm/program.ts";
 import type { Program } from "../process/program.ts";
@@ -28,7 +28,7 @@ export function kustomizeRenderer(tools: Tools): Renderer {
 async function prepare(where: string, context: RenderContext, tools: Tools): Promise<RenderJob> {
   const { builder } = tools;
   const tree = Tree.of(await context.entries(), context.source);
-  const inputs = new Inputs(where);
+  const inputs = new BuildInputs(where);
   const root = { tree, mount: REPOSITORY, path: folderOf(where) };
   const { hasCharts, hasRemotes } = await new Collector(inputs, tools).collect(root, where);
   const options = [

@@ -1,6 +1,6 @@
 const cleanups = new Set<() => void>();
 
-/** Registers `cleanup` for `abandonRenders`, until the returned function is called. */
+/** Registers `cleanup` for `abortRenders`, until the returned function is called. */
 export function atExit(cleanup: () => void): () => void {
   cleanups.add(cleanup);
   return () => {
@@ -9,6 +9,6 @@ export function atExit(cleanup: () => void): () => void {
 }
 
 /** Kills running programs and removes their folders. Synchronous, so that it can run in an exit handler. */
-export function abandonRenders(): void {
+export function abortRenders(): void {
   for (const cleanup of [...cleanups].toReversed()) cleanup();
 }

@@ -7,7 +7,7 @@ import type { Variables } from "../process/program.ts";
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "ssh:": 22 };
 
 /** Which hosts a stack may download from, and with which credentials. */
-export class Access {
+export class RemoteAccess {
   readonly #settings: RemoteSettings;
   readonly #configFolder: string;
   readonly #variables: Variables;

@@ -1,7 +1,7 @@
 import { parse } from "yaml";
 import { isJsonObject, type Json, listAt, textAt } from "../../../core/object/json.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { bodyOf, type Download, downloadError, followUrl, type Http } from "./http.ts";
+import { bodyOf, type Download, type Downloader, downloadError, resolveLink } from "./http.ts";
 
 const MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
 /** The second one is what Helm pushed before 3.7. */
@@ -19,11 +19,11 @@ interface Chart {
 }
 
 /** Downloads a chart that the repository's `index.yaml` lists. */
-export async function pullFromIndex(http: Http, chart: Chart): Promise<Buffer> {
+export async function pullFromIndex(http: Downloader, chart: Chart): Promise<Buffer> {
   const { name, version, where } = chart;
   const index = { url: new URL("index.yaml", chart.url), where };
   const text = String(await http.read(index));
-  const entry = listAt(parseAnswer(narrowIndex(text, name), index), "entries", name).find(
+  const entry = listAt(parseResponse(narrowIndex(text, name), index), "entries", name).find(
     (each) => textAt(each, "version")?.replace(/^v/, "") === version.replace(/^v/, ""),
   );
   const link = textAt(entry, "urls", 0);
@@ -32,19 +32,19 @@ export async function pullFromIndex(http: Http, chart: Chart): Promise<Buffer> {
   if (registry !== undefined && tag !== undefined) {
     return pullFromRegistry(http, {
       ...chart,
-      url: followUrl(registry, chart.url, where),
+      url: resolveLink(registry, chart.url, where),
       version: tag,
     });
   }
   return readVerified(
     http,
-    { url: followUrl(link, chart.url, where), where },
+    { url: resolveLink(link, chart.url, where), where },
     textAt(entry, "digest"),
   );
 }
 
 /** Downloads a chart by the OCI distribution protocol. */
-export async function pullFromRegistry(http: Http, chart: Chart): Promise<Buffer> {
+export async function pullFromRegistry(http: Downloader, chart: Chart): Promise<Buffer> {
   const { name, version, where } = chart;
   const base = new URL(`/v2${chart.url.pathname}${name}/`, chart.url);
   if (base.host === "docker.io") base.host = "registry-1.docker.io";
@@ -59,7 +59,7 @@ export async function pullFromRegistry(http: Http, chart: Chart): Promise<Buffer
   const body = needsToken
     ? await http.read({ ...manifest, url: first.url, bearer })
     : bodyOf(first, where);
-  const layer = listAt(parseAnswer(String(body), manifest), "layers").find((each) =>
+  const layer = listAt(parseResponse(String(body), manifest), "layers").find((each) =>
     CHART_LAYER_TYPES.has(textAt(each, "mediaType") ?? ""),
   );
   const digest = textAt(layer, "digest") ?? "";
@@ -71,24 +71,24 @@ export async function pullFromRegistry(http: Http, chart: Chart): Promise<Buffer
 }
 
 async function requestToken(
-  http: Http,
+  http: Downloader,
   challenge: string,
   from: Download,
 ): Promise<string | undefined> {
   const fields = new Map(
     Array.from(challenge.matchAll(/(\w+)="([^"]*)"/g), ([, key, value]) => [key, value]),
   );
-  const url = followUrl(fields.get("realm") ?? "", from.url, from.where);
+  const url = resolveLink(fields.get("realm") ?? "", from.url, from.where);
   for (const key of ["service", "scope"]) {
     const value = fields.get(key);
     if (value !== undefined) url.searchParams.set(key, value);
   }
   const download = { url, where: from.where };
-  const answer = parseAnswer(String(await http.read(download)), download);
-  return textAt(answer, "token") ?? textAt(answer, "access_token");
+  const response = parseResponse(String(await http.read(download)), download);
+  return textAt(response, "token") ?? textAt(response, "access_token");
 }
 
-async function readVerified(http: Http, download: Download, digest = ""): Promise<Buffer> {
+async function readVerified(http: Downloader, download: Download, digest = ""): Promise<Buffer> {
   const bytes = await http.read(download);
   if (digest !== "" && digest.replace(/^sha256:/, "") !== sha256Hex(bytes)) {
     throw downloadError(download, "the content does not match its published digest");
@@ -108,7 +108,7 @@ function narrowIndex(text: string, name: string): string {
   return `entries:${text.slice(start, length < 0 ? undefined : start + length + 1)}`;
 }
 
-function parseAnswer(text: string, download: Download): Json {
+function parseResponse(text: string, download: Download): Json {
   try {
     const value: unknown = text.startsWith('{"')
       ? JSON.parse(text)

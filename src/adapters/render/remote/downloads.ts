@@ -2,10 +2,10 @@ import semver from "semver";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { TreeFile } from "../build/tree.ts";
-import { type Access, invalidUrl } from "./access.ts";
+import { invalidUrl, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 import { pullFromIndex, pullFromRegistry } from "./charts.ts";
-import type { Http } from "./http.ts";
+import type { Downloader } from "./http.ts";
 
 /** A version number or a commit. */
 const PIN = /\d+\.\d+|\b[0-9a-f]{40}\b/;
@@ -18,11 +18,11 @@ interface ChartReference {
 
 /** Pinned charts and files. Each is downloaded when a build first reads it. */
 export class Downloads {
-  readonly #access: Access;
-  readonly #http: Http;
+  readonly #access: RemoteAccess;
+  readonly #http: Downloader;
   readonly #cache: DownloadCache;
 
-  constructor(access: Access, http: Http, cache: DownloadCache) {
+  constructor(access: RemoteAccess, http: Downloader, cache: DownloadCache) {
     this.#access = access;
     this.#http = http;
     this.#cache = cache;

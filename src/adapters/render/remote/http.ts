@@ -4,7 +4,7 @@ import { RenderError } from "../../../core/render/error.ts";
 import { errorCode } from "../../files/errors.ts";
 import { HttpClient } from "../../http/client.ts";
 import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
-import type { Access } from "./access.ts";
+import type { RemoteAccess } from "./access.ts";
 
 const REDIRECTS_MAX = 5;
 const BODY_MIB_MAX = 128;
@@ -23,7 +23,7 @@ export interface Download {
   readonly bearer?: string | undefined;
 }
 
-interface Answer {
+interface DownloadResponse {
   readonly url: URL;
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
@@ -31,11 +31,11 @@ interface Answer {
 }
 
 /** GET requests. Every hop of a redirect must be an allowed host, and receives only its own credentials. */
-export class Http {
-  readonly #access: Access;
+export class Downloader {
+  readonly #access: RemoteAccess;
   readonly #network: Network;
 
-  constructor(access: Access, network: Network) {
+  constructor(access: RemoteAccess, network: Network) {
     this.#access = access;
     this.#network = network;
   }
@@ -44,14 +44,14 @@ export class Http {
     return bodyOf(await this.get(download), download.where);
   }
 
-  async get(download: Download): Promise<Answer> {
+  async get(download: Download): Promise<DownloadResponse> {
     let { url } = download;
     for (let hops = 0; hops <= REDIRECTS_MAX; hops += 1) {
       this.#access.check(url, download.where);
-      const answer = await this.#send(url, download);
-      const { location } = answer.headers;
-      if (Math.floor(answer.status / 100) !== 3 || typeof location !== "string") return answer;
-      url = followUrl(location, url, download.where);
+      const response = await this.#send(url, download);
+      const { location } = response.headers;
+      if (Math.floor(response.status / 100) !== 3 || typeof location !== "string") return response;
+      url = resolveLink(location, url, download.where);
     }
     throw downloadError(download, `more than ${REDIRECTS_MAX} redirects`);
   }
@@ -70,7 +70,7 @@ export class Http {
   }
 
   /** Each hop has its own client and timeout, because the CA file depends on the host. */
-  async #send(url: URL, download: Download): Promise<Answer> {
+  async #send(url: URL, download: Download): Promise<DownloadResponse> {
     const { where, accept } = download;
     const authorization = await this.#authorization(url, download);
     const caFile = this.#access.caFileFor(url);
@@ -105,13 +105,13 @@ export class Http {
 }
 
 /** Resolves a link in a server's response. It may not lead from HTTPS to HTTP. */
-export function followUrl(link: string, url: URL, where: string): URL {
+export function resolveLink(link: string, url: URL, where: string): URL {
   const next = URL.canParse(link, url.href) ? new URL(link, url) : undefined;
   if (next !== undefined && [url.protocol, "https:"].includes(next.protocol)) return next;
   throw downloadError({ url, where }, "it points to an address that is not HTTPS");
 }
 
-export function bodyOf({ url, status, body }: Answer, where: string): Buffer {
+export function bodyOf({ url, status, body }: DownloadResponse, where: string): Buffer {
   if (status === 200) return body;
   if (status === 429 || status >= 500) {
     throw new SourceError("unreachable", `${where}: ${describe(url, `HTTP ${status}`)}`);

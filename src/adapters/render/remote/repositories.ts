@@ -5,9 +5,9 @@ import { checkTag } from "../../../core/config/values/git.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { parseSshAddress } from "../../../core/source/address.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import { openSource, type SourceSurroundings } from "../../git/source.ts";
+import { openSource, type SourceOptions } from "../../git/source.ts";
 import { Tree } from "../build/tree.ts";
-import { type Access, invalidUrl } from "./access.ts";
+import { invalidUrl, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 
 const OPEN_MAX = 100;
@@ -18,28 +18,28 @@ interface Revision {
   readonly ref: string;
 }
 
-interface Parts {
+interface RepositoriesOptions {
   /** The stack's own source. Its SSH key serves all hosts, and its token its own host. */
   readonly source: SourceConfig;
-  readonly surroundings: SourceSurroundings;
-  readonly access: Access;
+  readonly surroundings: SourceOptions;
+  readonly access: RemoteAccess;
   readonly cache: DownloadCache;
 }
 
 /** Other Git repositories, each at a tag or a commit. A tag is resolved once and then remembered. */
 export class Repositories {
-  readonly #parts: Parts;
+  readonly #options: RepositoriesOptions;
   readonly #open = new LRUCache<string, SourcePort>({ max: OPEN_MAX });
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(parts: RepositoriesOptions) {
+    this.#options = parts;
   }
 
   async open(
     revision: Revision,
     where: string,
   ): Promise<{ readonly tree: Tree; readonly commit: string }> {
-    const { access, cache } = this.#parts;
+    const { access, cache } = this.#options;
     const server = serverOf(revision.url);
     if (server === undefined) throw invalidUrl(where, "an HTTPS or SSH");
     access.check(server, where);
@@ -72,9 +72,9 @@ export class Repositories {
   #connect(
     { url, ref }: Revision,
     server: URL,
-    local: Pick<SourceSurroundings, "workDir" | "token">,
+    local: Pick<SourceOptions, "workDir" | "token">,
   ): SourcePort {
-    const { source, surroundings, access } = this.#parts;
+    const { source, surroundings: options, access } = this.#options;
     const own = serverOf(source.url)?.href === server.href ? source : undefined;
     const credentials = access.credentialsFor(server) ?? own;
     const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
@@ -95,9 +95,9 @@ export class Repositories {
         knownHostsFile,
       },
       {
-        ...surroundings,
+        ...options,
         workDir: local.workDir,
-        token: credentials === source ? surroundings.token : local.token,
+        token: credentials === source ? options.token : local.token,
         checkRedirect(target) {
           if (access.allows(target)) return;
           throw new SourceError(

@@ -4,12 +4,12 @@ import type { ReleasedObject } from "../../../core/documents/release-document.ts
 import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
 import { type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
-import { planLetGo } from "../../../core/ownership/release.ts";
+import { planObjectRelease } from "../../../core/ownership/release.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../../runtime/errors.ts";
 
-interface LetGoOptions {
+interface ReleaseOptions {
   readonly cluster: ClusterPort;
   readonly clock: ClockPort;
   /** Our field manager, and its earlier names. */
@@ -24,44 +24,47 @@ interface LetGoOptions {
  * annotations, and keeps all other values. An absent or unmanaged object is not an error. Never
  * throws `ClusterError`.
  */
-export async function letGo(ref: ObjectRef, options: LetGoOptions): Promise<ReleasedObject> {
+export async function releaseObject(
+  ref: ObjectRef,
+  options: ReleaseOptions,
+): Promise<ReleasedObject> {
   const id = objectKey(ref.id);
   for (let tries = 1; ; tries += 1) {
     try {
-      return { id, ...(await letGoOnce(ref, options)) };
+      return { id, ...(await releaseOnce(ref, options)) };
     } catch (error) {
-      if (!mayBeOver(error) || tries === CONFLICTS_MAX) return refusedRelease(id, error);
+      if (!isRetryable(error) || tries === CONFLICTS_MAX) return failedRelease(id, error);
     }
   }
 }
 
 type Outcome = Omit<ReleasedObject, "id">;
 
-async function letGoOnce(ref: ObjectRef, options: LetGoOptions): Promise<Outcome> {
+async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Outcome> {
   const { cluster, clock, managers, isDryRun } = options;
   const live = liveOrThrow(await cluster.read(ref));
   if (live === undefined) return { outcome: "gone", message: "not found in the cluster" };
   const time = `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
-  if (!options.isOurs(live)) return { outcome: "not-ours", message: ownerOf(live) };
-  const patch = planLetGo({ live, managers, time });
+  if (!options.isOurs(live)) return { outcome: "not-ours", message: describeOwner(live) };
+  const patch = planObjectRelease({ live, managers, time });
   if (patch.length === 0) return { outcome: "not-ours", message: "not managed by Lockstep" };
   if (isDryRun) return RELEASED;
   const after = await cluster.patchOwnership({ ref, patch });
   // A mutating webhook may have changed the object in the same request, so check what was stored.
-  const isGone = planLetGo({ live: after, managers, time }).length === 0;
-  return isGone ? RELEASED : PUT_BACK;
+  const isReleased = planObjectRelease({ live: after, managers, time }).length === 0;
+  return isReleased ? RELEASED : LABELS_RESTORED;
 }
 
 const RELEASED: Outcome = { outcome: "released", message: "" };
 
-const PUT_BACK: Outcome = {
+const LABELS_RESTORED: Outcome = {
   outcome: "refused",
   message:
     "its Lockstep labels were restored during the update, probably by a mutating admission webhook; disable the webhook, then retry",
 };
 
 /** Names the object's current owner from its labels. */
-function ownerOf(live: JsonObject): string {
+function describeOwner(live: JsonObject): string {
   const owner = labelOf(live, CONTROL_KEYS.stack) ?? labelOf(live, CONTROL_KEYS.partOf) ?? "";
   return `it is now managed by ${owner}`;
 }
@@ -70,18 +73,18 @@ function ownerOf(live: JsonObject): string {
  * If another client has removed a label, the server rejects the patch as invalid before it compares
  * resource versions. So both errors indicate a race.
  */
-function mayBeOver(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   return error instanceof ClusterError && (error.code === "conflict" || error.code === "invalid");
 }
 
 /** An API error as the outcome for an object. Any other error is thrown again. */
-export function refusedRelease(id: string, error: unknown): ReleasedObject {
+export function failedRelease(id: string, error: unknown): ReleasedObject {
   if (!(error instanceof ClusterError)) throw error;
-  return { id, outcome: "refused", message: explainRefusedRelease(error) };
+  return { id, outcome: "refused", message: explainFailedRelease(error) };
 }
 
 /** The error's message, followed by advice for the user. */
-function explainRefusedRelease({ code, message, retry }: ClusterError): string {
+function explainFailedRelease({ code, message, retry }: ClusterError): string {
   const help = HELP.get(code) ?? (retry === "after-wait" ? "try again later" : undefined);
   return help === undefined ? message : `${message}; ${help}`;
 }

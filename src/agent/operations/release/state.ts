@@ -1,11 +1,11 @@
 import { ClusterError } from "../../../core/base/errors.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import {
-  isForeignParent,
-  isParentOf,
+  isForeignApplySet,
+  isStateConfigMapOf,
   leaseRef,
-  parentId,
-  readParent,
+  readStoredState,
+  stateConfigMapId,
 } from "../../../core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
@@ -14,10 +14,10 @@ import type { LeasePort } from "../../../ports/lease-port.ts";
 import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 import { inputsSecretId, isInputsSecret } from "../../source/input-history.ts";
-import { refusedRelease } from "./object.ts";
+import { failedRelease } from "./object.ts";
 
 /** A stack that is released in whole or in part. It may already have left the configuration. */
-export interface LeavingStack {
+export interface StackToRelease {
   readonly name: string;
   readonly applySetId: string;
   readonly earlierSets: ReadonlySet<string>;
@@ -31,7 +31,7 @@ export interface LeavingStack {
   };
 }
 
-interface SeenParents {
+interface StateConfigMaps {
   /** The one for the current name comes first. */
   readonly parents: readonly JsonObject[];
   /** Failed reads of the state ConfigMaps of earlier names. */
@@ -42,29 +42,29 @@ interface SeenParents {
  * Reads the state ConfigMaps of the stack's current and earlier names. @throws {ClusterError} like
  * `readOwnState`.
  */
-export async function readParents(stack: LeavingStack): Promise<SeenParents> {
-  const own = await readOwnParent(stack);
-  const parents: JsonObject[] = own === undefined ? [] : [own];
-  const unseen: ReleasedObject[] = [];
-  for (const id of earlierParents(stack)) {
+export async function readStateConfigMaps(stack: StackToRelease): Promise<StateConfigMaps> {
+  const own = await readOwnState(stack);
+  const configMaps: JsonObject[] = own === undefined ? [] : [own];
+  const readFailures: ReleasedObject[] = [];
+  for (const id of earlierStateIds(stack)) {
     try {
-      const live = await readEarlierParent(stack, id);
-      if (live !== undefined) parents.push(live);
+      const live = await readEarlierState(stack, id);
+      if (live !== undefined) configMaps.push(live);
     } catch (error) {
-      unseen.push(refusedRelease(objectKey(id), error));
+      readFailures.push(failedRelease(objectKey(id), error));
     }
   }
-  return { parents, unseen };
+  return { parents: configMaps, unseen: readFailures };
 }
 
-function earlierParents({ earlierNames, stateId }: LeavingStack): readonly ObjectId[] {
-  return earlierNames.map((name) => parentId(name, stateId.namespace));
+function earlierStateIds({ earlierNames, stateId }: StackToRelease): readonly ObjectId[] {
+  return earlierNames.map((name) => stateConfigMapId(name, stateId.namespace));
 }
 
 /** @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool. */
-export async function readOwnParent(stack: LeavingStack): Promise<JsonObject | undefined> {
+export async function readOwnState(stack: StackToRelease): Promise<JsonObject | undefined> {
   const live = await readConfigMap(stack, stack.stateId);
-  if (live !== undefined && isForeignParent(live, stack.applySetId)) {
+  if (live !== undefined && isForeignApplySet(live, stack.applySetId)) {
     const message = `${objectKey(stack.stateId)}: this ConfigMap is the ApplySet parent of another tool`;
     throw new ClusterError("not-ours", message);
   }
@@ -75,25 +75,25 @@ export async function readOwnParent(stack: LeavingStack): Promise<JsonObject | u
  * Ignores a ConfigMap of that name that is not this stack's. @throws {ClusterError} if it cannot be
  * read.
  */
-async function readEarlierParent(
-  stack: LeavingStack,
+async function readEarlierState(
+  stack: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
   const live = await readConfigMap(stack, id);
-  return live !== undefined && isParentOf(live, stack.earlierSets) ? live : undefined;
+  return live !== undefined && isStateConfigMapOf(live, stack.earlierSets) ? live : undefined;
 }
 
 async function readConfigMap(
-  { ports }: LeavingStack,
+  { ports }: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
   return liveOrThrow(await ports.ownCluster.read({ id, apiVersion: "v1" }), `${objectKey(id)}: `);
 }
 
 /** The stored status as JSON, or an empty string if there is none. @throws {ClusterError} */
-export async function readParentStatus(stack: LeavingStack): Promise<string> {
-  const live = await readOwnParent(stack);
-  return live === undefined ? "" : readParent(live).status;
+export async function readStatusJson(stack: StackToRelease): Promise<string> {
+  const live = await readOwnState(stack);
+  return live === undefined ? "" : readStoredState(live).status;
 }
 
 /**
@@ -102,16 +102,16 @@ export async function readParentStatus(stack: LeavingStack): Promise<string> {
  *
  * @returns the deletes that failed.
  */
-export async function forgetStack(stack: LeavingStack): Promise<readonly ReleasedObject[]> {
-  const refused: ReleasedObject[] = [];
+export async function deleteStackState(stack: StackToRelease): Promise<readonly ReleasedObject[]> {
+  const failures: ReleasedObject[] = [];
   for (const { id, remove } of removals(stack)) {
     try {
       await remove();
     } catch (error) {
-      refused.push(refusedRelease(objectKey(id), error));
+      failures.push(failedRelease(objectKey(id), error));
     }
   }
-  return refused;
+  return failures;
 }
 
 interface Removal {
@@ -123,37 +123,37 @@ interface Removal {
  * The current state ConfigMap is deleted after the other state, so that an interrupted release can
  * be found and repeated.
  */
-function removals(stack: LeavingStack): readonly Removal[] {
+function removals(stack: StackToRelease): readonly Removal[] {
   const { stateId, ports } = stack;
-  const earlier = earlierParents(stack);
+  const earlier = earlierStateIds(stack);
   function guarded(id: ObjectId, read: Reader): Removal {
-    return { id, remove: async () => deleteParent(stack, id, read) };
+    return { id, remove: async () => deleteIfUnchanged(stack, id, read) };
   }
   return [
     ...[...earlier, stateId].map((id) => guarded(inputsSecretId(id), readInputsSecret)),
-    ...earlier.map((id) => guarded(id, readEarlierParent)),
-    guarded(stateId, readOwnParent),
+    ...earlier.map((id) => guarded(id, readEarlierState)),
+    guarded(stateId, readOwnState),
     ...[...earlier, stateId]
       .map(leaseRef)
       .map(({ id }) => ({ id, remove: async () => ports.lease.remove(id.name) })),
   ];
 }
 
-type Reader = (stack: LeavingStack, id: ObjectId) => Promise<JsonObject | undefined>;
+type Reader = (stack: StackToRelease, id: ObjectId) => Promise<JsonObject | undefined>;
 
 /** A stack of plain manifests has no inputs Secret, so a forbidden read is not an error. */
 async function readInputsSecret(
-  { ports }: LeavingStack,
+  { ports }: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const sighting = await ports.ownCluster.read({ id, apiVersion: "v1" });
-  return sighting.kind === "present" && isInputsSecret(sighting.object)
-    ? sighting.object
+  const observation = await ports.ownCluster.read({ id, apiVersion: "v1" });
+  return observation.kind === "present" && isInputsSecret(observation.object)
+    ? observation.object
     : undefined;
 }
 
 /** Deletes exactly the version that was read and found to be ours. @throws {ClusterError} */
-async function deleteParent(stack: LeavingStack, id: ObjectId, read: Reader): Promise<void> {
+async function deleteIfUnchanged(stack: StackToRelease, id: ObjectId, read: Reader): Promise<void> {
   await retryConflicts(async () => {
     const live = await read(stack, id);
     if (live === undefined) return;

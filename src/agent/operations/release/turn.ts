@@ -4,16 +4,16 @@ import { readStatus } from "../../../core/inventory/status-text.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import { LeaderElector } from "../../leader/elector.ts";
 import { pause } from "../../runtime/timers.ts";
-import { type LeavingStack, readParentStatus } from "./state.ts";
+import { readStatusJson, type StackToRelease } from "./state.ts";
 
 const POLL_MS = 500;
 
-interface TurnOptions {
+interface ExclusiveAccessOptions {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
   readonly log: LogPort;
   /** Whether a running agent's status shows that it no longer manages the objects. */
-  readonly isLeftBy: (status: StackStatus) => boolean;
+  readonly isIgnoredByAgent: (status: StackStatus) => boolean;
 }
 
 /**
@@ -23,10 +23,10 @@ interface TurnOptions {
  * @param work Must call its argument before each write.
  * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.
  */
-export async function withTurn<Result>(
-  stack: LeavingStack,
-  options: TurnOptions,
-  work: (check: () => void) => Promise<Result>,
+export async function withExclusiveAccess<Result>(
+  stack: StackToRelease,
+  options: ExclusiveAccessOptions,
+  work: (assertLeader: () => void) => Promise<Result>,
 ): Promise<Result> {
   const { clock, lease } = stack.ports;
   const elector = new LeaderElector({
@@ -35,7 +35,7 @@ export async function withTurn<Result>(
     log: options.log,
     onChange: () => undefined,
   });
-  function check(): void {
+  function assertLeader(): void {
     if (!elector.isLeader) {
       throw new ClusterError(
         "conflict",
@@ -46,9 +46,9 @@ export async function withTurn<Result>(
   const deadlineMs = clock.now() + options.timeoutMs;
   for (;;) {
     const state = await elector.acquire(lease);
-    if (state.kind === "held") return elector.whileLeading(lease, async () => work(check));
-    const status = readStatus(await readParentStatus(stack));
-    if (status !== undefined && options.isLeftBy(status)) return work(() => undefined);
+    if (state.kind === "held") return elector.whileLeading(lease, async () => work(assertLeader));
+    const status = readStatus(await readStatusJson(stack));
+    if (status !== undefined && options.isIgnoredByAgent(status)) return work(() => undefined);
     if (clock.now() >= deadlineMs || options.signal.aborted) {
       throw new ClusterError(
         "conflict",

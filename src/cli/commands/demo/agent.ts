@@ -1,6 +1,6 @@
 import { runStack } from "../../../agent/reconcile/loop.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
-import type { OpenedStack, Outside } from "../../context/outside.ts";
+import type { CommandContext, OpenedStack } from "../../context/outside.ts";
 
 /** The real agent, which the demo starts during the first act. */
 export interface DemoAgent {
@@ -13,16 +13,16 @@ export interface DemoAgent {
 
 export function openDemoAgent(
   { stack, lease }: OpenedStack,
-  { feed, outside }: { readonly feed: StatusFeed; readonly outside: Outside },
+  { feed, outside: context }: { readonly feed: StatusFeed; readonly outside: CommandContext },
 ): DemoAgent {
-  const ending = new AbortController();
+  const stopping = new AbortController();
   const failure = new AbortController();
   let running: Promise<void> = Promise.resolve();
   return {
     start() {
       running = runStack(stack, {
-        signal: ending.signal,
-        schedule: outside.schedule,
+        signal: stopping.signal,
+        schedule: context.schedule,
         lease,
         onStatus: (status) => {
           feed.take(status);
@@ -39,13 +39,13 @@ export function openDemoAgent(
         failure.signal.addEventListener("abort", () => reject(failure.signal.reason));
       }),
     async stop() {
-      ending.abort();
+      stopping.abort();
       await running;
     },
   };
 }
 
-type Follower = (status: StackStatus) => void;
+type Listener = (status: StackStatus) => void;
 
 /** A stream of a running stack's statuses. */
 export interface StatusFeed {
@@ -53,37 +53,37 @@ export interface StatusFeed {
   /** The latest status. */
   current(): StackStatus | undefined;
   /** @returns the stop function. */
-  follow(follower: Follower): () => void;
+  watch(listener: Listener): () => void;
   /** Resolves with the first status that matches, starting with the current one. */
-  until(isIt: (status: StackStatus) => boolean): Promise<StackStatus>;
+  until(predicate: (status: StackStatus) => boolean): Promise<StackStatus>;
 }
 
 export function openStatusFeed(): StatusFeed {
-  const followers = new Set<Follower>();
+  const listeners = new Set<Listener>();
   let last: StackStatus | undefined;
 
-  function follow(follower: Follower): () => void {
-    followers.add(follower);
+  function watch(listener: Listener): () => void {
+    listeners.add(listener);
     return () => {
-      followers.delete(follower);
+      listeners.delete(listener);
     };
   }
 
   return {
     take(status) {
       last = status;
-      for (const follower of followers) follower(status);
+      for (const listener of listeners) listener(status);
     },
     current: () => last,
-    follow,
-    until: async (isIt) =>
+    watch,
+    until: async (predicate) =>
       new Promise((resolve) => {
-        if (last !== undefined && isIt(last)) {
+        if (last !== undefined && predicate(last)) {
           resolve(last);
           return;
         }
-        const stop = follow((status) => {
-          if (!isIt(status)) return;
+        const stop = watch((status) => {
+          if (!predicate(status)) return;
           stop();
           resolve(status);
         });

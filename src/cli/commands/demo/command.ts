@@ -4,27 +4,27 @@ import type { AgentConfig, StackConfig } from "../../../core/config/agent-config
 import { parseConfig } from "../../../core/config/parsing/parser.ts";
 import { describeState } from "../../../core/messages/stack-state.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { Outside } from "../../context/outside.ts";
+import type { CommandContext } from "../../context/outside.ts";
 import { withStacks } from "../../context/stacks.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { openDemoAgent, openStatusFeed } from "./agent.ts";
-import { playFight, playForeignEdit } from "./drift-scenes.ts";
+import { runFight, runManualEdit } from "./drift-scenes.ts";
 import { openNarrator } from "./narrator.ts";
-import type { Playing } from "./playing.ts";
-import { playInstall, playUpgrade } from "./rollout-scenes.ts";
+import type { DemoContext } from "./playing.ts";
+import { runInstall, runUpgrade } from "./rollout-scenes.ts";
 
 /** One part of the demo. */
 interface Act {
   readonly title: string;
   /** @returns a message if the act failed. */
-  readonly play: (playing: Playing) => Promise<string | undefined>;
+  readonly play: (demo: DemoContext) => Promise<string | undefined>;
 }
 
 const ACTS: readonly Act[] = [
-  { title: "Act 1: install", play: playInstall },
-  { title: "Act 2: upgrade everything in one commit", play: playUpgrade },
-  { title: "Act 3: revert a manual edit", play: playForeignEdit },
-  { title: "Act 4: a fight with another controller", play: playFight },
+  { title: "Act 1: install", play: runInstall },
+  { title: "Act 2: upgrade everything in one commit", play: runUpgrade },
+  { title: "Act 3: revert a manual edit", play: runManualEdit },
+  { title: "Act 4: a fight with another controller", play: runFight },
 ];
 
 const OPENING = [
@@ -50,73 +50,76 @@ const LOG_LINES_MAX = 100;
  */
 export async function runDemo(
   { isFast }: { readonly isFast: boolean },
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const log: string[] = [];
-  const restoreLog = outside.redirectLog((line) => {
+  const restoreLog = context.redirectLog((line) => {
     log.push(line);
     if (log.length > LOG_LINES_MAX) log.shift();
   });
-  const wrong = await playAll(isFast, outside).finally(restoreLog);
-  if (wrong === undefined) return EXIT_CODES.inSync;
-  if (!outside.signal.aborted) outside.stderr.write(log.join(""));
-  outside.stderr.write(`${wrong}\n`);
+  const failure = await runOnEmbeddedCluster(isFast, context).finally(restoreLog);
+  if (failure === undefined) return EXIT_CODES.inSync;
+  if (!context.signal.aborted) context.stderr.write(log.join(""));
+  context.stderr.write(`${failure}\n`);
   return EXIT_CODES.open;
 }
 
-async function playAll(isFast: boolean, outside: Outside): Promise<string | undefined> {
-  const stage = await outside.openDemo();
+async function runOnEmbeddedCluster(
+  isFast: boolean,
+  context: CommandContext,
+): Promise<string | undefined> {
+  const stage = await context.openDemo();
   const podStartMs = isFast ? POD_START_FAST_MS : POD_START_MS;
   const { config, stack } = demoConfig({ folder: stage.folder, podStartMs });
   const { branch, url: repository } = stack.source;
   await stage.makeRepository({ repository, branch });
-  const { kubeconfig } = await outside.openEmbedded(config);
-  const [wrong] = await withStacks({ config, stacks: [stack] }, outside, async (opened) => {
+  const { kubeconfig } = await context.openEmbedded(config);
+  const [failure] = await withStacks({ config, stacks: [stack] }, context, async (opened) => {
     const feed = openStatusFeed();
-    const agent = openDemoAgent(opened, { feed, outside });
-    const pause = pauseUntil(outside.signal, opened.stack.setup.ports.clock);
+    const agent = openDemoAgent(opened, { feed, outside: context });
+    const pause = pauseUntil(context.signal, opened.stack.setup.ports.clock);
     const narrator = openNarrator({
-      print: outside.stdout,
-      palette: outside.palette,
-      columns: columnsOf(outside),
-      now: outside.now,
+      print: context.stdout,
+      palette: context.palette,
+      columns: columnsOf(context),
+      now: context.now,
       pause: isFast ? async () => Promise.resolve() : pause,
     });
-    const { now } = outside;
-    const { stack: played } = opened;
+    const { now } = context;
+    const { stack: reconciler } = opened;
     try {
-      return await playActs(
-        { stage, repository, kubeconfig, stack: played, agent, feed, narrator, now, pause },
-        outside.signal,
+      return await runActs(
+        { stage, repository, kubeconfig, stack: reconciler, agent, feed, narrator, now, pause },
+        context.signal,
       );
     } finally {
       await agent.stop();
     }
   });
-  return wrong;
+  return failure;
 }
 
-async function playActs(playing: Playing, signal: AbortSignal): Promise<string | undefined> {
+async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string | undefined> {
   const stopped = whenAborted(signal);
-  await Promise.race([playing.narrator.say(OPENING), stopped]);
+  await Promise.race([demo.narrator.say(OPENING), stopped]);
   for (const { title, play } of ACTS) {
     if (signal.aborted) return STOPPED;
-    playing.narrator.title(title);
-    const wrong = await Promise.race([
-      play(playing),
+    demo.narrator.title(title);
+    const failure = await Promise.race([
+      play(demo),
       stopped,
-      playing.agent.failed(),
-      whenLate(playing),
+      demo.agent.failed(),
+      actTimeout(demo),
     ]);
-    if (wrong !== undefined) return wrong === STOPPED ? wrong : `${title}: ${wrong}`;
+    if (failure !== undefined) return failure === STOPPED ? failure : `${title}: ${failure}`;
   }
-  await Promise.race([playing.narrator.say(CLOSING), stopped]);
+  await Promise.race([demo.narrator.say(CLOSING), stopped]);
   return undefined;
 }
 
 const STOPPED = "The demo was stopped and its temporary files were removed.";
 
-async function whenLate({ feed, stack }: Playing): Promise<string> {
+async function actTimeout({ feed, stack }: DemoContext): Promise<string> {
   await new Promise<void>((resolve) => {
     stack.setup.ports.clock.after(ACT_MS_MAX, resolve);
   });
@@ -141,7 +144,7 @@ function pauseUntil(signal: AbortSignal, clock: ClockPort): (delayMs: number) =>
     });
 }
 
-function columnsOf({ stderr }: Outside): number {
+function columnsOf({ stderr }: CommandContext): number {
   return stderr.isTerminal ? Math.min(COLUMNS_MAX, stderr.columns()) : COLUMNS_MAX;
 }
 

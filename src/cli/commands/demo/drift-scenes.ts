@@ -2,7 +2,7 @@ import { isJsonEqual, type JsonObject, objectAt } from "../../../core/object/jso
 import type { ObjectRef } from "../../../core/object/object-id.ts";
 import { reportPaths } from "../../../core/report/plan.ts";
 import type { Line } from "../../terminal/line.ts";
-import { type Playing, tellUntil } from "./playing.ts";
+import { type DemoContext, narrateUntil } from "./playing.ts";
 
 const EDITOR = "kubectl-edit";
 
@@ -32,20 +32,20 @@ const PATCH: JsonObject = {
 };
 
 /** Act 3: a manual edit of a live object is reverted. */
-export async function playForeignEdit(playing: Playing): Promise<undefined> {
-  const { narrator, feed } = playing;
+export async function runManualEdit(demo: DemoContext): Promise<undefined> {
+  const { narrator, feed } = demo;
   await narrator.say(BEFORE_EDIT);
   narrator.command("kubectl -n shop edit deployment web");
   narrator.show(EDIT);
   narrator.mark();
   const before = feed.current();
-  const tookMs = await writeAndWait(playing, { manager: EDITOR, patch: PATCH });
+  const tookMs = await writeAndWait(demo, { manager: EDITOR, patch: PATCH });
   await feed.until(({ drift }) => drift.some(({ manager }) => manager === EDITOR));
-  await tellUntil(playing, before, ({ inSync }) => inSync);
+  await narrateUntil(demo, before, ({ inSync }) => inSync);
   await narrator.say([
     `${tookMs} ms after the edit, the Deployment matched Git again. The added variable is gone too, which a plain “kubectl apply” would have kept. The agent also commits a drift report to a separate branch. Who changed what, and when, comes from the object's managedFields:`,
   ]);
-  const { command, text } = await readReport(playing, EDITOR);
+  const { command, text } = await readReport(demo, EDITOR);
   narrator.command(command);
   narrator.quote(excerptReport(text));
   await narrator.say([
@@ -57,7 +57,7 @@ export async function playForeignEdit(playing: Playing): Promise<undefined> {
 const SCALER = "night-scaler";
 const WRITES = 6;
 /** The pause between two writes, about as fast as a controller reacts to a revert. */
-const BETWEEN_MS = 400;
+const WRITE_INTERVAL_MS = 400;
 
 const BEFORE_FIGHT = [
   `This time another controller, ${SCALER}, makes the change. Git specifies three replicas of web, but the controller sets one, and does so again after every revert:`,
@@ -68,12 +68,12 @@ const AFTER_FIGHT = [
 ];
 
 /** Act 4: another controller keeps writing the same field, until it exceeds the fight budget. */
-export async function playFight(playing: Playing): Promise<undefined> {
-  const { narrator, feed, pause } = playing;
+export async function runFight(demo: DemoContext): Promise<undefined> {
+  const { narrator, feed, pause } = demo;
   await narrator.say(BEFORE_FIGHT);
   narrator.mark();
   for (let count = 1; count <= WRITES; count += 1) {
-    const tookMs = await writeAndWait(playing, {
+    const tookMs = await writeAndWait(demo, {
       manager: SCALER,
       patch: { spec: { replicas: 1 } },
     });
@@ -84,11 +84,11 @@ export async function playFight(playing: Playing): Promise<undefined> {
         text: `${SCALER} sets replicas to 1; reverted to 3 after ${tookMs} ms`,
       },
     ]);
-    await pause(BETWEEN_MS);
+    await pause(WRITE_INTERVAL_MS);
   }
   narrator.show([]);
   await narrator.say(AFTER_FIGHT);
-  const { command, text } = await readReport(playing, SCALER);
+  const { command, text } = await readReport(demo, SCALER);
   narrator.command(command);
   narrator.quote(rowsNaming(SCALER, text).join("\n"));
   await feed.until(({ inSync }) => inSync);
@@ -96,7 +96,7 @@ export async function playFight(playing: Playing): Promise<undefined> {
 }
 
 /** How often to check for the revert. The printed time is too high by at most this much. */
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 /**
  * Patches the Deployment `web` as another field manager, and waits until its spec is reverted.
@@ -104,15 +104,15 @@ const LOOK_MS = 5;
  * @returns the milliseconds from the response to the revert.
  */
 async function writeAndWait(
-  playing: Playing,
+  demo: DemoContext,
   write: { readonly manager: string; readonly patch: JsonObject },
 ): Promise<number> {
-  const { stage, kubeconfig, now, pause } = playing;
-  const before = await readWebSpec(playing);
+  const { stage, kubeconfig, now, pause } = demo;
+  const before = await readWebSpec(demo);
   await stage.patchAs({ ...write, kubeconfig, target: WEB_TARGET });
   const writtenAtMs = now();
-  while (!isJsonEqual(await readWebSpec(playing), before)) {
-    await pause(LOOK_MS);
+  while (!isJsonEqual(await readWebSpec(demo), before)) {
+    await pause(POLL_MS);
   }
   return now() - writtenAtMs;
 }
@@ -132,13 +132,13 @@ const WEB: ObjectRef = {
 };
 
 /** Returns `undefined` if the Deployment does not exist. */
-async function readWebSpec({ stack }: Playing): Promise<JsonObject | undefined> {
-  const seen = await stack.setup.ports.cluster.read(WEB);
-  return seen.kind === "present" ? objectAt(seen.object, "spec") : undefined;
+async function readWebSpec({ stack }: DemoContext): Promise<JsonObject | undefined> {
+  const observed = await stack.setup.ports.cluster.read(WEB);
+  return observed.kind === "present" ? objectAt(observed.object, "spec") : undefined;
 }
 
 /** How often to read the report branch. */
-const REPORT_LOOK_MS = 50;
+const REPORT_POLL_MS = 50;
 
 /** The Markdown report at the tip of the report branch, and the command that prints it. */
 interface ShownReport {
@@ -147,14 +147,14 @@ interface ShownReport {
 }
 
 /** Waits until the report names a field manager. Only the act's time-out limits the wait. */
-async function readReport(playing: Playing, manager: string): Promise<ShownReport> {
-  const { config, clusterName, ports } = playing.stack.setup;
+async function readReport(demo: DemoContext, manager: string): Promise<ShownReport> {
+  const { config, clusterName, ports } = demo.stack.setup;
   const { branch, path } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   for (;;) {
     const text = (await ports.ledger.readFiles([markdown])).get(markdown) ?? "";
     if (text.includes(manager)) return { command: `git show ${branch}:${markdown}`, text };
-    await playing.pause(REPORT_LOOK_MS);
+    await demo.pause(REPORT_POLL_MS);
   }
 }
 

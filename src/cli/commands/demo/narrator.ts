@@ -1,7 +1,7 @@
 import { wrapText } from "../../terminal/fit.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
-import type { News } from "./news.ts";
+import type { DemoEvent } from "./news.ts";
 
 /** Prints the demo's text. */
 export interface Narrator {
@@ -18,10 +18,10 @@ export interface Narrator {
   /** Restarts the clock for the times of events. */
   mark(): void;
   /** Prints events, each with the time since `mark`. */
-  news(news: readonly News[]): void;
+  news(events: readonly DemoEvent[]): void;
 }
 
-interface Stage {
+interface NarratorOptions {
   readonly print: (text: string) => void;
   readonly palette: Palette;
   readonly columns: number;
@@ -34,7 +34,7 @@ const WORD_MS = 130;
 const LABEL_COLUMNS = 7;
 const TIME_COLUMNS = 7;
 
-export function openNarrator({ print, palette, columns, now, pause }: Stage): Narrator {
+export function openNarrator({ print, palette, columns, now, pause }: NarratorOptions): Narrator {
   let startedAtMs = now();
 
   function write(lines: readonly Line[]): void {
@@ -51,7 +51,7 @@ export function openNarrator({ print, palette, columns, now, pause }: Stage): Na
     return [[bar, first], ...more.map((line): Line => [bar, "  ", line])];
   }
 
-  function newsLines({ label, text, tone }: News): readonly Line[] {
+  function eventLines({ label, text, tone }: DemoEvent): readonly Line[] {
     const time = `${((now() - startedAtMs) / 1000).toFixed(1)}s`.padStart(TIME_COLUMNS);
     const head: Line = [
       { text: `${time} `, tone: "faint" },
@@ -84,8 +84,8 @@ export function openNarrator({ print, palette, columns, now, pause }: Stage): Na
     mark() {
       startedAtMs = now();
     },
-    news(news) {
-      write(news.flatMap(newsLines));
+    news(events) {
+      write(events.flatMap(eventLines));
     },
   };
 }

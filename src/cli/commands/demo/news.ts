@@ -3,42 +3,45 @@ import type { ObjectStatus, StackStatus } from "../../../core/documents/status-d
 import { isSettled } from "../../../core/documents/status-predicates.ts";
 import { explainBlocker } from "../../../core/messages/blockers.ts";
 import { explainAction, explainChange } from "../../../core/messages/drift.ts";
-import { groupByTier, type Naming, nameObjects } from "../../../core/messages/objects.ts";
+import { groupByTier, nameObjects, type ObjectNamer } from "../../../core/messages/objects.ts";
 import { driftState, findNew } from "../../status/descriptions.ts";
 import type { Tone } from "../../terminal/palette.ts";
 
 /** One line of the demo's event log. */
-export interface News {
+export interface DemoEvent {
   readonly label: "running" | "applied" | "waits" | "drift" | "stalled" | "in sync";
   readonly text: string;
   readonly tone: Tone;
 }
 
-interface NewsStep {
+interface StatusChange {
   readonly before: ReadonlyMap<string, ObjectStatus>;
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
-  readonly name: Naming;
+  readonly name: ObjectNamer;
 }
 
 /**
  * Describes the changes between two statuses for a newcomer: causes before effects, objects that
  * changed together on one line, and each wait once, when it begins.
  */
-export function tellNews(previous: StackStatus | undefined, next: StackStatus): readonly News[] {
+export function findEvents(
+  previous: StackStatus | undefined,
+  next: StackStatus,
+): readonly DemoEvent[] {
   const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
   const step = { before, previous, next, name: nameObjects(next) };
   return [
-    ...tellSettled(step),
-    ...tellApplied(step),
-    ...tellWaits(step),
-    ...tellTrouble(step),
-    ...tellDrift(step),
-    ...tellEnd(step),
+    ...settledEvents(step),
+    ...appliedEvents(step),
+    ...waitEvents(step),
+    ...stallEvents(step),
+    ...driftEvents(step),
+    ...inSyncEvents(step),
   ];
 }
 
-function tellSettled({ before, next, name }: NewsStep): readonly News[] {
+function settledEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, members]) => {
     const settled = members.filter((object) => {
       const earlier = before.get(object.id);
@@ -47,16 +50,16 @@ function tellSettled({ before, next, name }: NewsStep): readonly News[] {
     return joined(
       "running",
       "good",
-      settled.map(({ id, version }) => versioned(name(id), version)),
+      settled.map(({ id, version }) => withVersion(name(id), version)),
     );
   });
 }
 
-function versioned(name: string, { declared }: ObjectStatus["version"]): string {
+function withVersion(name: string, { declared }: ObjectStatus["version"]): string {
   return declared === null ? name : `${name} ${declared}`;
 }
 
-function tellApplied({ before, next, name }: NewsStep): readonly News[] {
+function appliedEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, members]) => {
     const applied = members.filter(
       ({ id, appliedRevision }) => appliedRevision !== (before.get(id)?.appliedRevision ?? ""),
@@ -64,23 +67,31 @@ function tellApplied({ before, next, name }: NewsStep): readonly News[] {
     return joined(
       "applied",
       "strong",
-      applied.map((object) => moved(name(object.id), object, before.get(object.id))),
+      applied.map((object) => withVersionChange(name(object.id), object, before.get(object.id))),
     );
   });
 }
 
 /** Adds the old and the new version to the name, if they differ. */
-function moved(name: string, { version }: ObjectStatus, before: ObjectStatus | undefined): string {
+function withVersionChange(
+  name: string,
+  { version }: ObjectStatus,
+  before: ObjectStatus | undefined,
+): string {
   const from = before?.version.running.join(" and ") ?? "";
   const to = version.declared ?? "";
   return from === "" || to === "" || from === to ? name : `${name} ${from} → ${to}`;
 }
 
-function joined(label: News["label"], tone: Tone, names: readonly string[]): readonly News[] {
+function joined(
+  label: DemoEvent["label"],
+  tone: Tone,
+  names: readonly string[],
+): readonly DemoEvent[] {
   return names.length === 0 ? [] : [{ label, tone, text: names.join(", ") }];
 }
 
-function tellWaits({ before, next, name }: NewsStep): readonly News[] {
+function waitEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
   return next.objects
     .filter(({ id }) => (before.get(id)?.blockers.length ?? 0) === 0)
     .flatMap(({ id, blockers }) =>
@@ -92,7 +103,7 @@ function tellWaits({ before, next, name }: NewsStep): readonly News[] {
     );
 }
 
-function tellTrouble({ before, next, name }: NewsStep): readonly News[] {
+function stallEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
   const stalled = next.objects.filter(
     ({ id, phase }) => phase === "Stalled" && before.get(id)?.phase !== "Stalled",
   );
@@ -103,7 +114,7 @@ function tellTrouble({ before, next, name }: NewsStep): readonly News[] {
   }));
 }
 
-function tellDrift({ previous, next, name }: NewsStep): readonly News[] {
+function driftEvents({ previous, next, name }: StatusChange): readonly DemoEvent[] {
   return findNew(next.drift, previous?.drift, driftState).map((each) => ({
     label: "drift",
     tone: "bad",
@@ -111,10 +122,10 @@ function tellDrift({ previous, next, name }: NewsStep): readonly News[] {
   }));
 }
 
-function tellEnd({ previous, next }: NewsStep): readonly News[] {
+function inSyncEvents({ previous, next }: StatusChange): readonly DemoEvent[] {
   const { inSync, objects, revision } = next;
-  const isNews = previous?.inSync !== true || previous.revision !== revision;
-  if (!inSync || !isNews) return [];
+  const isNew = previous?.inSync !== true || previous.revision !== revision;
+  if (!inSync || !isNew) return [];
   const text = `at ${shortCommit(revision)}, ${countText(objects.length, "object")}`;
   return [{ label: "in sync", tone: "good", text }];
 }

@@ -1,13 +1,13 @@
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
-import type { DemoStage } from "../../../ports/demo-stage.ts";
+import type { DemoEnvironment } from "../../../ports/demo-stage.ts";
 import type { DemoAgent, StatusFeed } from "./agent.ts";
 import type { Narrator } from "./narrator.ts";
-import { tellNews } from "./news.ts";
+import { findEvents } from "./news.ts";
 
 /** What the acts of the demo use. */
-export interface Playing {
-  readonly stage: DemoStage;
+export interface DemoContext {
+  readonly stage: DemoEnvironment;
   readonly repository: string;
   readonly kubeconfig: string;
   readonly stack: Reconciler;
@@ -27,20 +27,20 @@ export interface Playing {
  *
  * @param since The last status that was printed. Changes since then are printed first.
  */
-export async function tellUntil(
-  { feed, narrator }: Playing,
+export async function narrateUntil(
+  { feed, narrator }: DemoContext,
   since: StackStatus | undefined,
-  isIt: (status: StackStatus) => boolean,
+  predicate: (status: StackStatus) => boolean,
 ): Promise<StackStatus> {
-  let told = since;
-  function tell(next: StackStatus): void {
-    if (next !== told) narrator.news(tellNews(told, next));
-    told = next;
+  let last = since;
+  function narrate(next: StackStatus): void {
+    if (next !== last) narrator.news(findEvents(last, next));
+    last = next;
   }
   const present = feed.current();
-  if (present !== undefined) tell(present);
-  const stop = feed.follow(tell);
-  const status = await feed.until(isIt);
+  if (present !== undefined) narrate(present);
+  const stop = feed.watch(narrate);
+  const status = await feed.until(predicate);
   stop();
   narrator.show([]);
   return status;

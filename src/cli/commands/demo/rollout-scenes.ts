@@ -9,7 +9,7 @@ import {
 } from "../../../core/rollout/versions/version.ts";
 import type { EditedFile } from "../../../ports/demo-stage.ts";
 import type { Line } from "../../terminal/line.ts";
-import { type Playing, tellUntil } from "./playing.ts";
+import { type DemoContext, narrateUntil } from "./playing.ts";
 
 const BEFORE_INSTALL = [
   "The agent starts on an empty cluster. The repository contains two small applications; an arrow means “depends on”:",
@@ -29,14 +29,14 @@ const AFTER_INSTALL = [
 ];
 
 /** Act 1: the agent installs the example on an empty cluster. */
-export async function playInstall(playing: Playing): Promise<undefined> {
-  const { agent, narrator } = playing;
+export async function runInstall(demo: DemoContext): Promise<undefined> {
+  const { agent, narrator } = demo;
   await narrator.say(BEFORE_INSTALL);
   narrator.show(ORDER);
   await narrator.say(WATCH);
   narrator.mark();
   agent.start();
-  await tellUntil(playing, undefined, ({ inSync }) => inSync);
+  await narrateUntil(demo, undefined, ({ inSync }) => inSync);
   await narrator.say(AFTER_INSTALL);
   return undefined;
 }
@@ -49,14 +49,14 @@ const BEFORE_UPGRADE = [
 ];
 
 /** Act 2: everything gets a new version in one commit. */
-export async function playUpgrade(playing: Playing): Promise<string | undefined> {
-  const { stage, narrator, repository, feed } = playing;
+export async function runUpgrade(demo: DemoContext): Promise<string | undefined> {
+  const { stage, narrator, repository, feed } = demo;
   await narrator.say(BEFORE_UPGRADE);
-  const edges = edgesOf(playing);
+  const edges = edgesOf(demo);
   const ahead = new Set<string>();
-  let looks = 0;
-  const stop = feed.follow((status) => {
-    looks += 1;
+  let checks = 0;
+  const stop = feed.watch((status) => {
+    checks += 1;
     for (const id of findAhead(status, edges)) ahead.add(id);
   });
   const before = feed.current();
@@ -68,16 +68,16 @@ export async function playUpgrade(playing: Playing): Promise<string | undefined>
   narrator.mark();
   narrator.command(`git commit -am "${MESSAGE}"`);
   narrator.show(changedLines(changes));
-  await tellUntil(playing, before, ({ inSync, revision }) => inSync && revision === commit);
+  await narrateUntil(demo, before, ({ inSync, revision }) => inSync && revision === commit);
   stop();
   if (ahead.size > 0) return `${[...ahead].join(", ")} ran a newer version than its dependency`;
   await narrator.say([
-    `In ${looks} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
+    `In ${checks} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
   ]);
   return undefined;
 }
 
-function edgesOf({ stack }: Playing): GraphDocument["edges"] {
+function edgesOf({ stack }: DemoContext): GraphDocument["edges"] {
   return stack.source.desired === undefined ? [] : describeGraph(stack.source.desired.graph).edges;
 }
 

@@ -1,22 +1,26 @@
-import { letGo } from "../../../agent/operations/release/object.ts";
-import { type LeftStack, letGoOfStack, ownersOf } from "../../../agent/operations/release/stack.ts";
-import { withTurn } from "../../../agent/operations/release/turn.ts";
+import { releaseObject } from "../../../agent/operations/release/object.ts";
+import {
+  ownershipOf,
+  type ReleaseResult,
+  releaseStack,
+} from "../../../agent/operations/release/stack.ts";
+import { withExclusiveAccess } from "../../../agent/operations/release/turn.ts";
 import { countText } from "../../../core/base/text.ts";
 import type { ReleaseDocument, ReleasedObject } from "../../../core/documents/release-document.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
 import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { Outside } from "../../context/outside.ts";
+import type { CommandContext } from "../../context/outside.ts";
 import { printContext } from "../../context/target.ts";
 import { showDocument } from "../../output/document.ts";
-import { showProblems } from "../../output/errors.ts";
+import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
-import { findReleased, type Released } from "./targets.ts";
+import { findReleaseTarget, type ReleaseTarget } from "./targets.ts";
 
-type Releasing = CommandOf<"release">;
+type ReleaseCommand = CommandOf<"release">;
 
 /**
  * Releases an object or a whole stack. It refuses if the agent would manage the object again, so
@@ -25,21 +29,21 @@ type Releasing = CommandOf<"release">;
  * @throws {ClusterError} for an API error, or if a running agent does not stop managing it in time.
  */
 export async function releaseObjects(
-  command: Releasing,
+  command: ReleaseCommand,
   loaded: LoadedConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<number> {
   const [first] = loaded.stacks;
   if (first === undefined) return EXIT_CODES.problem;
-  const opened = await outside.openStack(loaded.config, first, {});
+  const opened = await context.openStack(loaded.config, first, {});
   try {
-    await printContext(loaded.config, outside);
-    const found = await findReleased(command.target, { loaded, opened, outside });
-    if (!found.ok) return showProblems(command, found.problems, outside);
-    const { objects, isUnknown } = await release(found.value, command, outside);
+    await printContext(loaded.config, context);
+    const found = await findReleaseTarget(command.target, { loaded, opened, outside: context });
+    if (!found.ok) return showValidationErrors(command, found.problems, context);
+    const { objects, isUnknown } = await release(found.value, command, context);
     const stack = found.value.kind === "nothing" ? "" : found.value.stack.name;
     const document = { stack, dryRun: command.isDryRun, objects };
-    showDocument(command, document, outside, (_, { palette }) => renderRelease(document, palette));
+    showDocument(command, document, context, (_, { palette }) => renderRelease(document, palette));
     if (isUnknown) return EXIT_CODES.refused;
     const hasFailed = objects.some(({ outcome }) => outcome === "refused");
     return hasFailed ? EXIT_CODES.open : EXIT_CODES.inSync;
@@ -49,21 +53,21 @@ export async function releaseObjects(
 }
 
 async function release(
-  released: Released,
-  { isDryRun, timeoutMs }: Releasing,
-  { log, signal }: Outside,
-): Promise<LeftStack> {
+  released: ReleaseTarget,
+  { isDryRun, timeoutMs }: ReleaseCommand,
+  { log, signal }: CommandContext,
+): Promise<ReleaseResult> {
   if (released.kind === "nothing") {
     const { id, outcome, message } = released;
     return { objects: [{ id, outcome, message }], isUnknown: false };
   }
   const { stack, revision } = released;
   const ref = released.kind === "object" ? released.ref : undefined;
-  async function run(keep?: () => void): Promise<LeftStack> {
+  async function run(assertLeader?: () => void): Promise<ReleaseResult> {
     if (ref === undefined) {
-      return letGoOfStack(stack, { isDryRun, beforeEach: async () => keep?.() });
+      return releaseStack(stack, { isDryRun, beforeEach: async () => assertLeader?.() });
     }
-    const object = await letGo(ref, { ...stack.ports, ...ownersOf(stack), isDryRun });
+    const object = await releaseObject(ref, { ...stack.ports, ...ownershipOf(stack), isDryRun });
     return { objects: [object], isUnknown: false };
   }
   if (isDryRun) return run();
@@ -71,23 +75,24 @@ async function release(
     log,
     signal,
     timeoutMs,
-    isLeftBy: (status: StackStatus) => isLeftBy(status, ref && objectKey(ref.id), revision),
+    isIgnoredByAgent: (status: StackStatus) =>
+      isIgnoredByAgent(status, ref && objectKey(ref.id), revision),
   };
-  return withTurn(stack, options, run);
+  return withExclusiveAccess(stack, options, run);
 }
 
 /**
  * Whether the agent ignores the object, or the whole stack if there is no key. With `wanted`, the
  * agent must be at that revision.
  */
-function isLeftBy(
+function isIgnoredByAgent(
   { objects, revision }: StackStatus,
   key: ObjectKey | undefined,
   wanted: string | undefined,
 ): boolean {
   if (wanted !== undefined && revision !== wanted) return false;
-  const concerned = objects.filter(({ id }) => key === undefined || id === key);
-  return concerned.every(({ mode }) => mode === "off");
+  const affected = objects.filter(({ id }) => key === undefined || id === key);
+  return affected.every(({ mode }) => mode === "off");
 }
 
 /** Prints one line for each object, and then the count. */

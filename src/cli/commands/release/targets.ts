@@ -1,17 +1,17 @@
-import { requireStack, type StackTraces } from "../../../agent/operations/presence.ts";
+import { requireStackInCluster, type StackIdentity } from "../../../agent/operations/presence.ts";
 import {
-  type LeavingStack,
-  readOwnParent,
-  readParentStatus,
+  readOwnState,
+  readStatusJson,
+  type StackToRelease,
 } from "../../../agent/operations/release/state.ts";
 import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
 import type { Parsed } from "../../../core/base/problem.ts";
 import { suggestionText, suggestKey } from "../../../core/base/spelling.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
-import { parentId } from "../../../core/inventory/stack-parent.ts";
+import { stateConfigMapId } from "../../../core/inventory/stack-parent.ts";
 import { readStatus } from "../../../core/inventory/status-text.ts";
-import { type Manifest, placeText } from "../../../core/manifest/manifest.ts";
+import { formatLocation, type Manifest } from "../../../core/manifest/manifest.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
 import {
@@ -22,73 +22,78 @@ import {
   objectKey,
   parseObjectId,
 } from "../../../core/object/object-id.ts";
-import type { Sighting } from "../../../core/object/sighting.ts";
+import type { Observation } from "../../../core/object/sighting.ts";
 import { isOwnEntry, readManagerEntries } from "../../../core/ownership/fields/manager-entry.ts";
 import { invalid } from "../../arguments/problems.ts";
 import { checkOutAll, modeInStack } from "../../context/checkouts.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { OpenedStack, Outside } from "../../context/outside.ts";
+import type { CommandContext, OpenedStack } from "../../context/outside.ts";
 
 /**
  * A target that has passed the checks for a release. `revision` is the commit that it was checked
  * against.
  */
-export type Released =
-  | { readonly kind: "stack"; readonly stack: LeavingStack; readonly revision: undefined }
+export type ReleaseTarget =
+  | { readonly kind: "stack"; readonly stack: StackToRelease; readonly revision: undefined }
   | {
       readonly kind: "object";
-      readonly stack: LeavingStack;
+      readonly stack: StackToRelease;
       readonly ref: ObjectRef;
       readonly revision: string | undefined;
     }
   | ({ readonly kind: "nothing" } & ReleasedObject);
 
-interface Scene {
+interface Lookup {
   readonly loaded: LoadedConfig;
   /** Any stack of the configuration: its connection to the cluster is used. */
   readonly opened: OpenedStack;
-  readonly outside: Outside;
+  readonly outside: CommandContext;
 }
 
 /**
  * Resolves the argument of `release`, and rejects a target that the agent would manage again.
  * @throws {ClusterError}
  */
-export async function findReleased(target: string, scene: Scene): Promise<Parsed<Released>> {
-  if (STACK_NAME.test(target)) return findStack(target, scene);
+export async function findReleaseTarget(
+  target: string,
+  lookup: Lookup,
+): Promise<Parsed<ReleaseTarget>> {
+  if (STACK_NAME.test(target)) return findStack(target, lookup);
   const id = parseObjectId(target);
   if (id === undefined) {
     const expected = "an object ID such as Deployment.apps/shop/web, or the name of a stack";
     return invalid("arguments", `invalid object ID "${target}"`, expected);
   }
-  const found = await findObject(id, scene);
+  const found = await findObject(id, lookup);
   // On the wrong cluster every object is absent or unmanaged.
   if (found.ok && found.value.kind === "nothing" && found.value.outcome !== "refused") {
-    await requireStack(scene.loaded.config.stacks.map(({ name }) => tracesOf(name, scene)));
+    await requireStackInCluster(
+      lookup.loaded.config.stacks.map(({ name }) => identityOf(name, lookup)),
+    );
   }
   return found;
 }
 
-function tracesOf(name: string, scene: Scene): StackTraces {
-  const { applySetId, earlierNames, earlierSets, stateId, ports } = leavingStack(name, scene);
-  const stateIds = [name, ...earlierNames].map((each) => parentId(each, stateId.namespace));
+function identityOf(name: string, lookup: Lookup): StackIdentity {
+  const { applySetId, earlierNames, earlierSets, stateId, ports } = stackToRelease(name, lookup);
+  const stateIds = [name, ...earlierNames].map((each) => stateConfigMapId(each, stateId.namespace));
   return { name, stateIds, applySets: [applySetId, ...earlierSets], ports };
 }
 
 /** A valid stack name. An object id never matches, because it contains a slash. */
 const STACK_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/;
 
-async function findStack(name: string, scene: Scene): Promise<Parsed<Released>> {
-  const config = scene.loaded.config.stacks.find((each) => each.name === name);
+async function findStack(name: string, lookup: Lookup): Promise<Parsed<ReleaseTarget>> {
+  const config = lookup.loaded.config.stacks.find((each) => each.name === name);
   if (config !== undefined && config.mode !== "off") {
     const what = `the stack ${name} is still configured with mode ${config.mode}, so the agent would manage it again`;
     const expected =
       "the stack to have mode: off, or to be removed from the configuration; neither deletes anything";
     return invalid(`stacks: ${name}`, what, expected);
   }
-  if (config !== undefined) await requireStack([tracesOf(name, scene)]);
-  const stack = leavingStack(name, scene);
-  const names = scene.loaded.config.stacks.map((each) => each.name);
+  if (config !== undefined) await requireStackInCluster([identityOf(name, lookup)]);
+  const stack = stackToRelease(name, lookup);
+  const names = lookup.loaded.config.stacks.map((each) => each.name);
   const unknown = config === undefined ? await findUnknownStack(stack, names) : undefined;
   return unknown ?? { ok: true, value: { kind: "stack", stack, revision: undefined } };
 }
@@ -96,8 +101,8 @@ async function findStack(name: string, scene: Scene): Promise<Parsed<Released>> 
 /** A stack that left the configuration has the agent's identity. `allow` does not apply, since members may predate it. */
 function clusterOf(
   name: string | undefined,
-  { loaded, opened }: Scene,
-): LeavingStack["ports"]["cluster"] {
+  { loaded, opened }: Lookup,
+): StackToRelease["ports"]["cluster"] {
   const { config, clusterFor } = opened.stack.setup;
   const stack = loaded.config.stacks.find((each) => each.name === name) ?? {
     ...config,
@@ -107,31 +112,31 @@ function clusterOf(
 }
 
 /** The object's stack is not known yet, and perhaps only its service account may read it. */
-async function readAsAnyStack(ref: ObjectRef, scene: Scene): Promise<Sighting> {
-  const own = await clusterOf(undefined, scene).read(ref);
+async function readAsAnyStack(ref: ObjectRef, lookup: Lookup): Promise<Observation> {
+  const own = await clusterOf(undefined, lookup).read(ref);
   if (own.kind !== "unreadable") return own;
-  for (const { name, serviceAccount } of scene.loaded.config.stacks) {
-    const seen = serviceAccount === undefined ? own : await clusterOf(name, scene).read(ref);
-    if (seen.kind !== "unreadable") return seen;
+  for (const { name, serviceAccount } of lookup.loaded.config.stacks) {
+    const observed = serviceAccount === undefined ? own : await clusterOf(name, lookup).read(ref);
+    if (observed.kind !== "unreadable") return observed;
   }
   return own;
 }
 
-function leavingStack(name: string, scene: Scene): LeavingStack {
-  const { loaded, opened } = scene;
+function stackToRelease(name: string, lookup: Lookup): StackToRelease {
+  const { loaded, opened } = lookup;
   const { agent, stacks } = loaded.config;
-  const { ports, setOf } = opened.stack.setup;
+  const { ports, applySetIdOf: setOf } = opened.stack.setup;
   const earlier = stacks.find((each) => each.name === name)?.renamedFrom ?? [];
   return {
     name,
     applySetId: setOf(name),
     earlierSets: new Set(earlier.map(setOf)),
-    stateId: parentId(name, agent.namespace),
+    stateId: stateConfigMapId(name, agent.namespace),
     earlierNames: earlier,
     manager: agent.name,
     renamedFrom: agent.renamedFrom,
     ports: {
-      cluster: clusterOf(name, scene),
+      cluster: clusterOf(name, lookup),
       ownCluster: ports.ownCluster,
       lease: opened.lease,
       clock: ports.clock,
@@ -139,8 +144,8 @@ function leavingStack(name: string, scene: Scene): LeavingStack {
   };
 }
 
-async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>> {
-  const { cluster } = scene.opened.stack.setup.ports;
+async function findObject(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseTarget>> {
+  const { cluster } = lookup.opened.stack.setup.ports;
   const served = await cluster.findKind(id);
   if (served === undefined) {
     const what = `the cluster does not serve the kind ${kindKey(id)}`;
@@ -153,16 +158,16 @@ async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
     return invalid("arguments", `${objectKey(id)} does not match the scope of its kind`, expected);
   }
   const ref = { id, apiVersion: apiVersionOf(served) };
-  const seen = await readAsAnyStack(ref, scene);
+  const observed = await readAsAnyStack(ref, lookup);
   const nothing = { kind: "nothing", id: objectKey(id) } as const;
-  switch (seen.kind) {
+  switch (observed.kind) {
     case "unreadable":
-      return { ok: true, value: { ...nothing, outcome: "refused", message: seen.reason } };
+      return { ok: true, value: { ...nothing, outcome: "refused", message: observed.reason } };
     case "absent":
     case "not-served":
-      return findAbsent(id, scene);
+      return findAbsent(id, lookup);
     case "present":
-      return findPresent(ref, seen.object, scene);
+      return findPresent(ref, observed.object, lookup);
   }
 }
 
@@ -170,11 +175,11 @@ async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
  * An absent object is not an error if Git or a stored status knows it. Otherwise its id is probably
  * mistyped.
  */
-async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>> {
-  const { config } = scene.loaded;
+async function findAbsent(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseTarget>> {
+  const { config } = lookup.loaded;
   const gone = { outcome: "gone", message: "not found in the cluster" } as const;
   const value = { kind: "nothing", id: objectKey(id), ...gone } as const;
-  const checked = await checkOutAll(config.stacks, config, scene.outside);
+  const checked = await checkOutAll(config.stacks, config, lookup.outside);
   const known: ObjectId[] = [];
   for (const [index, each] of checked.entries()) {
     const stack = config.stacks[index];
@@ -189,20 +194,20 @@ async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
     }
     known.push(...manifests.map((one) => one.id));
   }
-  const told = await Promise.all(
-    config.stacks.map(async ({ name }) => listToldIds(leavingStack(name, scene))),
+  const stored = await Promise.all(
+    config.stacks.map(async ({ name }) => listStoredIds(stackToRelease(name, lookup))),
   );
-  if (told.flat().includes(objectKey(id))) return { ok: true, value };
-  const toldIds = told.flat().flatMap((text) => parseObjectId(text) ?? []);
-  return findUnknownObject(id, [...known, ...toldIds]);
+  if (stored.flat().includes(objectKey(id))) return { ok: true, value };
+  const storedIds = stored.flat().flatMap((text) => parseObjectId(text) ?? []);
+  return findUnknownObject(id, [...known, ...storedIds]);
 }
 
 async function findPresent(
   ref: ObjectRef,
   live: JsonObject,
-  scene: Scene,
-): Promise<Parsed<Released>> {
-  const owner = findLiveOwner(live, scene);
+  lookup: Lookup,
+): Promise<Parsed<ReleaseTarget>> {
+  const owner = findLiveOwner(live, lookup);
   const id = objectKey(ref.id);
   if (owner.kind === "nobody") {
     const message = "not managed by Lockstep";
@@ -212,12 +217,12 @@ async function findPresent(
     const what = `it belongs to ${owner.name}, which another agent syncs`;
     return invalid(id, what, "the configuration of that agent (--config)");
   }
-  const stack = leavingStack(owner.name, scene);
-  const config = scene.loaded.config.stacks.find((each) => each.name === owner.name);
+  const stack = stackToRelease(owner.name, lookup);
+  const config = lookup.loaded.config.stacks.find((each) => each.name === owner.name);
   if (config === undefined || config.mode === "off") {
     return { ok: true, value: { kind: "object", stack, ref, revision: undefined } };
   }
-  return findInGit({ kind: "object", stack, ref, revision: undefined }, config, scene);
+  return findInGit({ kind: "object", stack, ref, revision: undefined }, config, lookup);
 }
 
 type LiveOwner =
@@ -228,9 +233,9 @@ type LiveOwner =
  * Finds the owner from the object's labels. Without them, it uses Lockstep's managedFields entry
  * and the selected stack.
  */
-function findLiveOwner(live: JsonObject, { loaded, opened }: Scene): LiveOwner {
+function findLiveOwner(live: JsonObject, { loaded, opened }: Lookup): LiveOwner {
   const { stacks } = loaded.config;
-  const { setOf } = opened.stack.setup;
+  const { applySetIdOf: setOf } = opened.stack.setup;
   const set = labelOf(live, CONTROL_KEYS.partOf);
   const named = labelOf(live, CONTROL_KEYS.stack);
   if (set === undefined) return findUnlabelledOwner(live, named, loaded);
@@ -257,11 +262,11 @@ function findUnlabelledOwner(
 
 /** Rejects an object that is still managed in Git, because the next pass would take it back. */
 async function findInGit(
-  released: Extract<Released, { readonly kind: "object" }>,
+  released: Extract<ReleaseTarget, { readonly kind: "object" }>,
   config: StackConfig,
-  { loaded, outside }: Scene,
-): Promise<Parsed<Released>> {
-  const [checked] = await checkOutAll([config], loaded.config, outside);
+  { loaded, outside: context }: Lookup,
+): Promise<Parsed<ReleaseTarget>> {
+  const [checked] = await checkOutAll([config], loaded.config, context);
   if (checked?.ok !== true) return { ok: false, problems: checked?.problems ?? [] };
   const { manifests, revision } = checked.value.desired;
   const { id } = released.ref;
@@ -272,8 +277,8 @@ async function findInGit(
   return stillInGit(manifest, id);
 }
 
-function stillInGit({ place }: Manifest, id: ObjectId): Parsed<never> {
-  const where = placeText(place);
+function stillInGit({ location: place }: Manifest, id: ObjectId): Parsed<never> {
+  const where = formatLocation(place);
   const what = `${objectKey(id)} is still in Git, so the agent would manage it again`;
   const expected = `the annotation ${CONTROL_KEYS.mode}: "off" in its manifest; once released, it can be removed from Git without being pruned`;
   return invalid(where, what, expected);
@@ -284,8 +289,8 @@ function stillInGit({ place }: Manifest, id: ObjectId): Parsed<never> {
  * a cluster-scoped object.
  */
 function isSameObject(inGit: ObjectId, live: ObjectId): boolean {
-  const isSamePlace = live.namespace === "" || inGit.namespace === live.namespace;
-  return kindKey(inGit) === kindKey(live) && inGit.name === live.name && isSamePlace;
+  const isSameNamespace = live.namespace === "" || inGit.namespace === live.namespace;
+  return kindKey(inGit) === kindKey(live) && inGit.name === live.name && isSameNamespace;
 }
 
 /**
@@ -295,10 +300,10 @@ function isSameObject(inGit: ObjectId, live: ObjectId): boolean {
  * @throws {ClusterError} if its state ConfigMap cannot be read, or belongs to another tool.
  */
 async function findUnknownStack(
-  stack: LeavingStack,
+  stack: StackToRelease,
   configured: readonly string[],
 ): Promise<Parsed<never> | undefined> {
-  if ((await readOwnParent(stack)) !== undefined) return undefined;
+  if ((await readOwnState(stack)) !== undefined) return undefined;
   const { kinds, unanswered } = await stack.ports.cluster.findKindsOf(
     `${CONTROL_KEYS.partOf}=${stack.applySetId}`,
   );
@@ -315,23 +320,23 @@ async function findUnknownStack(
  */
 function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Parsed<never> {
   const key = objectKey(id);
-  const beside = known.filter(
+  const sameScope = known.filter(
     ({ group, kind, namespace }) =>
       group === id.group && kind === id.kind && namespace === id.namespace,
   );
   const name = suggestKey(
     id.name,
-    beside.map((each) => each.name),
+    sameScope.map((each) => each.name),
   );
-  const near =
+  const suggestion =
     name === undefined ? suggestKey(key, known.map(objectKey)) : objectKey({ ...id, name });
-  const what = `object ${key} not found in the cluster or in Git${suggestionText(near)}`;
+  const what = `object ${key} not found in the cluster or in Git${suggestionText(suggestion)}`;
   const expected = "the ID of a managed object, as shown by `lockstep status`";
   return invalid("arguments", what, expected);
 }
 
 /** The object ids in a stack's stored status. @throws {ClusterError} like `readOwnState`. */
-async function listToldIds(stack: LeavingStack): Promise<readonly string[]> {
-  const status = readStatus(await readParentStatus(stack));
+async function listStoredIds(stack: StackToRelease): Promise<readonly string[]> {
+  const status = readStatus(await readStatusJson(stack));
   return [...(status?.objects ?? []), ...(status?.orphans ?? [])].map(({ id }) => id);
 }

@@ -1,5 +1,5 @@
 import { stringify } from "yaml";
-import { holdsRole } from "../../../agent/install/grants.ts";
+import { hasAllPermissionsOfRole } from "../../../agent/install/grants.ts";
 import { permissionsOf, type StackContent } from "../../../agent/install/permissions.ts";
 import { AgentError } from "../../../core/base/errors.ts";
 import { countText, shortCommit } from "../../../core/base/text.ts";
@@ -10,13 +10,13 @@ import {
   type Permission,
   rulesByNamespace,
 } from "../../../core/install/rbac.ts";
-import { describeProblem, describeRefusal } from "../../../core/messages/errors.ts";
+import { describeApiError, describeValidationError } from "../../../core/messages/errors.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { isRemoteUrl } from "../../../core/source/address.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { Outside } from "../../context/outside.ts";
+import type { CommandContext } from "../../context/outside.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
@@ -46,10 +46,10 @@ type Verdict = Omit<Finding, keyof Subject>;
 export async function checkSetup(
   command: Check,
   loaded: LoadedConfig,
-  outside: Outside,
+  commandContext: CommandContext,
 ): Promise<number> {
-  const config = await localConfig(loaded.config, outside);
-  const inspector = await outside.inspect(config);
+  const config = await localConfig(loaded.config, commandContext);
+  const inspector = await commandContext.inspect(config);
   const cluster = await attempt({ check: "cluster" }, async () => {
     const { kubeVersion } = await inspector.cluster.readCapabilities(true);
     const { server, context } = await inspector.findTarget();
@@ -60,11 +60,11 @@ export async function checkSetup(
   const checks = [cluster];
   const contents: StackContent[] = [];
   for (const stack of loaded.stacks) {
-    const remote = await checkRepository(stack, config, outside);
+    const remote = await checkRepository(stack, config, commandContext);
     checks.push(...remote);
     if (cluster.result !== "ok" || remote[0]?.result !== "ok") continue;
     const manifests = await attempt({ check: "manifests", stack: stack.name }, async () => {
-      const survey = await surveyStack(stack, config, outside);
+      const survey = await surveyStack(stack, config, commandContext);
       if (survey.ok) contents.push(survey.value);
       const problems = survey.ok
         ? [...survey.value.desired.graph.refused.values()].flat()
@@ -72,15 +72,15 @@ export async function checkSetup(
       if (survey.ok && problems.length === 0) {
         return ok(`rendered ${countText(survey.value.desired.manifests.length, "object")}`);
       }
-      return { result: "failed", message: problems.map(describeProblem).join("\n") };
+      return { result: "failed", message: problems.map(describeValidationError).join("\n") };
     });
     checks.push(manifests);
   }
   // The embedded cluster allows everything.
   if (contents.length > 0 && config.cluster.connect !== "embedded") {
-    checks.push(...(await checkPermissions(command, contents, config, outside)));
+    checks.push(...(await checkPermissions(command, contents, config, commandContext)));
   }
-  showDocument(command, { checks }, outside, (_, { palette }) =>
+  showDocument(command, { checks }, commandContext, (_, { palette }) =>
     paintLines(checks.flatMap(linesOf), palette),
   );
   return Math.max(...checks.map(exitCodeOf));
@@ -89,11 +89,11 @@ export async function checkSetup(
 async function checkRepository(
   stack: StackConfig,
   config: AgentConfig,
-  outside: Outside,
+  commandContext: CommandContext,
 ): Promise<readonly Finding[]> {
   const { name, source, reports } = stack;
   const git = await attempt({ check: "git", stack: name }, async () => {
-    const repository = outside.openSource(config, stack);
+    const repository = commandContext.openSource(config, stack);
     try {
       return ok(`${source.url} is at ${shortCommit(await repository.findTip())}`);
     } finally {
@@ -103,7 +103,7 @@ async function checkRepository(
   const findings = [git];
   if (git.result === "ok" && isRemoteUrl(source.url)) {
     const push = await attempt({ check: "push", stack: name }, async () => {
-      await outside.checkPush(config, stack);
+      await commandContext.checkPush(config, stack);
       return ok("the credentials may push drift reports");
     });
     const message = `drift reports cannot be pushed: ${push.message}`;
@@ -112,7 +112,7 @@ async function checkRepository(
   const { pullRequest } = reports;
   if (pullRequest === undefined) return findings;
   const forge = await attempt({ check: "forge", stack: name }, async () => {
-    const api = outside.openForge(pullRequest);
+    const api = commandContext.openForge(pullRequest);
     try {
       await api.findPullRequest({ head: pullRequest.branch, base: source.branch });
     } finally {
@@ -127,10 +127,10 @@ async function checkPermissions(
   command: Check,
   contents: readonly StackContent[],
   config: AgentConfig,
-  outside: Outside,
+  commandContext: CommandContext,
 ): Promise<readonly Finding[]> {
-  const inspector = await outside.inspect(config);
-  const resources = await findResources(contents, inspector, outside);
+  const inspector = await commandContext.inspect(config);
+  const resources = await findResources(contents, inspector, commandContext);
   const needs = contents.map((each) => ({
     stack: each.stack,
     ...permissionsOf(each, config.agent, resources, contents),
@@ -140,7 +140,7 @@ async function checkPermissions(
       const user = command.isSelf
         ? undefined
         : (command.user ?? (await findInstalledAccount(config, inspector)));
-      return review(
+      return reviewPermissions(
         needs.flatMap(({ agent }) => agent),
         user,
         contents,
@@ -153,7 +153,7 @@ async function checkPermissions(
     if (serviceAccount === undefined) continue;
     findings.push(
       await attempt({ check: "permissions", stack: name }, async () =>
-        review(tenant, userOf(serviceAccount), contents, inspector),
+        reviewPermissions(tenant, userOf(serviceAccount), contents, inspector),
       ),
     );
   }
@@ -178,7 +178,7 @@ function userOf(account: { readonly namespace: string; readonly name: string }):
   return `system:serviceaccount:${account.namespace}:${account.name}`;
 }
 
-async function review(
+async function reviewPermissions(
   permissions: readonly Permission[],
   user: string | undefined,
   contents: readonly StackContent[],
@@ -186,14 +186,15 @@ async function review(
 ): Promise<Verdict> {
   const needed = minimalPermissions(permissions);
   const manifests = contents.flatMap(({ desired }) => desired.manifests);
-  const answers = await Promise.all(
+  const allowed = await Promise.all(
     needed.map(
       async (each) =>
         (await inspector.isAllowed(each, user)) ||
-        (["escalate", "bind"].includes(each.verb) && holdsRole(each, user, manifests, inspector)),
+        (["escalate", "bind"].includes(each.verb) &&
+          hasAllPermissionsOfRole(each, user, manifests, inspector)),
     ),
   );
-  const denied = needed.filter((_, index) => answers[index] !== true);
+  const denied = needed.filter((_, index) => allowed[index] !== true);
   const who = user ?? "the current user";
   if (denied.length === 0) return ok(`${who} has all ${needed.length} permissions`);
   const isOptional = denied.every((each) => each.isOptional === true);
@@ -218,7 +219,7 @@ async function attempt(subject: Subject, test: () => Promise<Verdict>): Promise<
       ...subject,
       result: "failed",
       code,
-      message: describeRefusal({ id: "", code, message }),
+      message: describeApiError({ id: "", code, message }),
     };
   }
 }

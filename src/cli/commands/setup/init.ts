@@ -9,58 +9,58 @@ import { parseFile } from "../../../core/manifest/parsing/file.ts";
 import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { apiVersionOf, parseKind } from "../../../core/object/object-id.ts";
 import { isRemoteUrl } from "../../../core/source/address.ts";
-import type { TypedSource } from "../../../ports/source-locator.ts";
+import type { SourceArgument } from "../../../ports/source-locator.ts";
 import { type CommandOf, DEFAULT_CONFIG } from "../../arguments/command.ts";
 import { invalid } from "../../arguments/problems.ts";
-import type { Outside } from "../../context/outside.ts";
-import { configOf, describeTypedStack } from "../../context/typed-source.ts";
+import type { CommandContext } from "../../context/outside.ts";
+import { configOf, describeAdHocStack } from "../../context/typed-source.ts";
 import { renderJson } from "../../output/document.ts";
-import { showProblems } from "../../output/errors.ts";
+import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
-import { shellText } from "../../terminal/shell-quote.ts";
+import { shellQuote } from "../../terminal/shell-quote.ts";
 
 type Init = CommandOf<"init">;
 type Draft = Imported & { readonly context: string | undefined };
 
 /** Writes a configuration file, and never replaces one. @returns the exit code. @throws {AgentError} */
-export async function initConfig(command: Init, outside: Outside): Promise<number> {
+export async function initConfig(command: Init, commandContext: CommandContext): Promise<number> {
   const { source, config: file, isDryRun } = command;
   const draft = await (source === undefined
-    ? draftImport(command, outside)
-    : draftSource({ ...command, source }, outside));
-  if (!draft.ok) return showProblems(command, draft.problems, outside);
+    ? draftImport(command, commandContext)
+    : draftSource({ ...command, source }, commandContext));
+  if (!draft.ok) return showValidationErrors(command, draft.problems, commandContext);
   const { context, stacks, unmapped } = draft.value;
   const text = renderDraft(
     { context, kubeconfig: command.kubeconfig && resolve(command.kubeconfig) },
     stacks,
   );
-  const problems = isDryRun ? [] : await outside.createFile(file, text);
-  if (problems.length > 0) return showProblems(command, problems, outside);
+  const problems = isDryRun ? [] : await commandContext.createFile(file, text);
+  if (problems.length > 0) return showValidationErrors(command, problems, commandContext);
   if (command.output === "json") {
-    outside.stdout(renderJson({ file, dryRun: isDryRun, config: text, unmapped }));
+    commandContext.stdout(renderJson({ file, dryRun: isDryRun, config: text, unmapped }));
     return EXIT_CODES.inSync;
   }
   const notes = unmapped.map(({ object, stack, what }) => [
     `${stack === undefined ? "skipped" : "not mapped:"} ${object}: ${what}`,
   ]);
-  outside.stderr.write(paintLines(notes, outside.stderr.palette));
-  const flag = file === DEFAULT_CONFIG ? "" : ` --config ${shellText(file)}`;
+  commandContext.stderr.write(paintLines(notes, commandContext.stderr.palette));
+  const flag = file === DEFAULT_CONFIG ? "" : ` --config ${shellQuote(file)}`;
   const summary = [
     [
       `wrote ${file} with ${countText(stacks.length, "stack")}${source === undefined ? " in observe mode" : ""}`,
     ],
     [`next: lockstep check${flag}, then lockstep plan${flag}`],
   ];
-  outside.stdout(isDryRun ? text : paintLines(summary, outside.palette));
+  commandContext.stdout(isDryRun ? text : paintLines(summary, commandContext.palette));
   return EXIT_CODES.inSync;
 }
 
 async function draftSource(
-  command: Init & { readonly source: TypedSource },
-  outside: Outside,
+  command: Init & { readonly source: SourceArgument },
+  commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
-  const typed = await describeTypedStack(command, "committed", outside);
+  const typed = await describeAdHocStack(command, "committed", commandContext);
   if (!typed.ok) return typed;
   const { settings, located, context } = typed.value;
   const url = isRemoteUrl(located.url)
@@ -70,12 +70,12 @@ async function draftSource(
   return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
 }
 
-async function draftImport(command: Init, outside: Outside): Promise<Parsed<Draft>> {
+async function draftImport(command: Init, commandContext: CommandContext): Promise<Parsed<Draft>> {
   const importer = command.from === "flux" ? FLUX_IMPORTER : ARGO_CD_IMPORTER;
   const { filename } = command;
   const found = await (filename === undefined
-    ? listObjects(importer, command, outside)
-    : readObjects(filename, outside));
+    ? listObjects(importer, command, commandContext)
+    : readObjects(filename, commandContext));
   if (!found.ok) return found;
   const imported = importStacks(importer, found.value.objects, command.namespace);
   if (imported.stacks.length > 0) {
@@ -95,11 +95,11 @@ interface Found {
 async function listObjects(
   { kinds }: Importer,
   command: Init,
-  outside: Outside,
+  commandContext: CommandContext,
 ): Promise<Parsed<Found>> {
-  const config = await configOf({ name: "stack", source: { url: "." } }, command, outside);
+  const config = await configOf({ name: "stack", source: { url: "." } }, command, commandContext);
   if (!config.ok) return config;
-  const inspector = await outside.inspect(config.value);
+  const inspector = await commandContext.inspect(config.value);
   const { cluster } = inspector;
   const lists = kinds.map(async (kind) => {
     const served = await cluster.findKind(parseKind(kind));
@@ -117,8 +117,8 @@ async function listObjects(
   return { ok: true, value: { objects, context: (await inspector.findTarget()).context } };
 }
 
-async function readObjects(path: string, outside: Outside): Promise<Parsed<Found>> {
-  const read = await outside.readConfig(path);
+async function readObjects(path: string, commandContext: CommandContext): Promise<Parsed<Found>> {
+  const read = await commandContext.readConfig(path);
   if (!read.ok) return read;
   if (read.value === undefined) {
     return invalid(path, "there is no such file", "Kubernetes objects in YAML or JSON");

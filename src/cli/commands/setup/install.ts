@@ -14,12 +14,12 @@ import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { Outside } from "../../context/outside.ts";
+import type { CommandContext } from "../../context/outside.ts";
 import { renderJson } from "../../output/document.ts";
-import { showProblems } from "../../output/errors.ts";
+import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
-import { shellText } from "../../terminal/shell-quote.ts";
+import { shellQuote } from "../../terminal/shell-quote.ts";
 import { findResources, localConfig, surveyStack } from "./survey.ts";
 
 type Install = CommandOf<"install">;
@@ -31,21 +31,21 @@ const STYLE = { compat: "yaml-1.1", aliasDuplicateObjects: false, lineWidth: 0 }
 export async function printInstall(
   command: Install,
   loaded: LoadedConfig,
-  outside: Outside,
+  commandContext: CommandContext,
 ): Promise<number> {
   const podProblems = findPodProblems(loaded.config);
-  if (podProblems.length > 0) return showProblems(command, podProblems, outside);
-  const text = await outside.readConfig(command.config);
-  if (!text.ok) return showProblems(command, text.problems, outside);
-  const config = await localConfig(loaded.config, outside);
-  const inspector = await outside.inspect(config);
+  if (podProblems.length > 0) return showValidationErrors(command, podProblems, commandContext);
+  const text = await commandContext.readConfig(command.config);
+  if (!text.ok) return showValidationErrors(command, text.problems, commandContext);
+  const config = await localConfig(loaded.config, commandContext);
+  const inspector = await commandContext.inspect(config);
   const surveys = await Promise.all(
-    config.stacks.map(async (stack) => surveyStack(stack, config, outside)),
+    config.stacks.map(async (stack) => surveyStack(stack, config, commandContext)),
   );
   const problems = surveys.flatMap((each) => (each.ok ? [] : each.problems));
-  if (problems.length > 0) return showProblems(command, problems, outside);
+  if (problems.length > 0) return showValidationErrors(command, problems, commandContext);
   const contents = surveys.flatMap((each) => (each.ok ? [each.value] : []));
-  const resources = await findResources(contents, inspector, outside);
+  const resources = await findResources(contents, inspector, commandContext);
   const permissions = contents.flatMap(
     (each) => permissionsOf(each, config.agent, resources, contents).agent,
   );
@@ -53,11 +53,11 @@ export async function printInstall(
     ...podConfigOf(text.value ?? "", config),
     name: installName(config),
     namespace: config.agent.namespace,
-    image: command.image ?? `lockstep:${outside.version}`,
+    image: command.image ?? `lockstep:${commandContext.version}`,
     rules: rulesByNamespace(permissions),
   };
   const namespaces = await findMissingNamespaces(install, inspector.cluster);
-  outside.stdout(render(command, install, namespaces));
+  commandContext.stdout(render(command, install, namespaces));
   const { context } = await inspector.findTarget();
   const notes = [
     ...(context === undefined
@@ -73,15 +73,15 @@ export async function printInstall(
       : []),
     ...(command.format === "helm-values"
       ? namespaces.map(
-          (name) => `Before installing, run: kubectl create namespace ${shellText(name)}`,
+          (name) => `Before installing, run: kubectl create namespace ${shellQuote(name)}`,
         )
       : []),
     ...(await describeCredentials(install, command, inspector.cluster)),
   ];
-  outside.stderr.write(
+  commandContext.stderr.write(
     paintLines(
       notes.map((note) => [note]),
-      outside.stderr.palette,
+      commandContext.stderr.palette,
     ),
   );
   return EXIT_CODES.inSync;
@@ -94,11 +94,11 @@ async function findMissingNamespaces(
 ): Promise<readonly string[]> {
   const missing: string[] = [];
   for (const name of [...rules.keys()].filter(Boolean)) {
-    const seen = await cluster.read({
+    const observed = await cluster.read({
       apiVersion: "v1",
       id: { group: "", kind: "Namespace", namespace: "", name },
     });
-    if (seen.kind === "absent") missing.push(name);
+    if (observed.kind === "absent") missing.push(name);
   }
   return missing;
 }
@@ -122,18 +122,20 @@ async function describeCredentials(
   const { credentials, namespace } = install;
   if (credentials.length === 0) return [];
   const name = credentialsName(install);
-  const seen = await cluster.read({
+  const observed = await cluster.read({
     apiVersion: "v1",
     id: { group: "", kind: "Secret", namespace, name },
   });
-  const keys = seen.kind === "present" ? Object.keys(objectAt(seen.object, "data") ?? {}) : [];
+  const keys =
+    observed.kind === "present" ? Object.keys(objectAt(observed.object, "data") ?? {}) : [];
   if (credentials.every(({ key }) => keys.includes(key))) return [];
   const sources = credentials.map(({ kind, key, from }) =>
     kind === "env"
       ? `--from-literal=${key}="$${key}"`
-      : shellText(`--from-file=${key}=${resolve(dirname(command.config), from)}`),
+      : shellQuote(`--from-file=${key}=${resolve(dirname(command.config), from)}`),
   );
-  const replace = seen.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
+  const replace =
+    observed.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
   return [
     "The agent needs its credentials in a Secret:",
     `  kubectl -n ${namespace} create secret generic ${name} ${sources.join(" ")}${replace}`,

@@ -8,19 +8,22 @@ import { kindKey, type ObjectId } from "../../../core/object/object-id.ts";
 import type { ResourceNames } from "../../../core/object/resource-names.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
-import type { Outside } from "../../context/outside.ts";
+import type { CommandContext } from "../../context/outside.ts";
 
 /**
  * Adapts a configuration that is written for the pod to a workstation, which has neither its
  * service account nor its work folder.
  */
-export async function localConfig(config: AgentConfig, outside: Outside): Promise<AgentConfig> {
+export async function localConfig(
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<AgentConfig> {
   const { connect } = config.cluster;
-  if (connect === "embedded" || (connect === "in-cluster" && outside.isInPod)) return config;
+  if (connect === "embedded" || (connect === "in-cluster" && context.isInPod)) return config;
   return {
     ...config,
     cluster: { ...config.cluster, connect: "kubeconfig" },
-    agent: { ...config.agent, workDir: await outside.temporaryFolder() },
+    agent: { ...config.agent, workDir: await context.temporaryFolder() },
   };
 }
 
@@ -28,22 +31,22 @@ export async function localConfig(config: AgentConfig, outside: Outside): Promis
 export async function surveyStack(
   stack: StackConfig,
   config: AgentConfig,
-  outside: Outside,
+  context: CommandContext,
 ): Promise<Parsed<StackContent>> {
-  const { cluster } = await outside.inspect(config);
-  const checked = await checkOutForCluster(stack, config, outside);
+  const { cluster } = await context.inspect(config);
+  const checked = await checkOutForCluster(stack, config, context);
   if (!checked.ok) return checked;
   const { desired } = checked.value;
-  const options = { agent: config.agent, cluster, sha256: outside.sha256 };
-  const leftovers = await findOrphans(stack, desired, options);
-  return { ok: true, value: { stack, desired, ...leftovers } };
+  const options = { agent: config.agent, cluster, sha256: context.sha256 };
+  const found = await findOrphans(stack, desired, options);
+  return { ok: true, value: { stack, desired, ...found } };
 }
 
 /** The cluster's resources, and those that the stacks define or use. @throws {ClusterError} */
 export async function findResources(
   contents: readonly StackContent[],
   inspector: ClusterInspector,
-  { log }: Pick<Outside, "log">,
+  { log }: Pick<CommandContext, "log">,
 ): Promise<Resources> {
   const manifests = contents.flatMap(({ desired }) => desired.manifests);
   const known = [...manifests.flatMap(definedBy), ...(await inspector.listResources())];
@@ -51,8 +54,8 @@ export async function findResources(
   const targets = contents.flatMap(({ desired }) =>
     desired.graph.edges.map(({ target }) => target),
   );
-  const leaving = contents.flatMap((each) => each.leaving);
-  for (const id of [...manifests.map((each) => each.id), ...targets, ...leaving]) {
+  const orphans = contents.flatMap((each) => each.leaving);
+  for (const id of [...manifests.map((each) => each.id), ...targets, ...orphans]) {
     if (resources.has(kindKey(id))) continue;
     const guess = guessResource(id);
     log.warn(

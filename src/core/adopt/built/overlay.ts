@@ -1,4 +1,4 @@
-import { folderOf, plainFolder } from "../../manifest/files/source-tree.ts";
+import { folderOf, normalizeFolder } from "../../manifest/files/source-tree.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -10,7 +10,7 @@ import {
   valueAt,
 } from "../../object/json.ts";
 import { pointerOf } from "../../object/pointer.ts";
-import { findChange, nest, wishFor } from "../changes.ts";
+import { fieldEditFor, findChange, nest } from "../changes.ts";
 import { openText } from "../text/document.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 import { type FieldGoal, type Image, imagesOf } from "./proof.ts";
@@ -32,7 +32,7 @@ export function ownFilesOf(overlay: SourceText): readonly string[] {
     ...patches.flatMap((each) => textAt(each, "path") ?? []),
   ]
     .filter((path) => !path.split("/").includes(".."))
-    .map((path) => plainFolder(`${folderOf(overlay.path)}/${path}`))
+    .map((path) => normalizeFolder(`${folderOf(overlay.path)}/${path}`))
     .toReversed();
 }
 
@@ -71,7 +71,7 @@ function changedEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
   }
   if (!isReplicaCount(goal)) return changedLiterals(goal, root);
   return listAt(root, "replicas").flatMap((entry, index) =>
-    mayName(goal, textAt(entry, "name"))
+    mayReferTo(goal, textAt(entry, "name"))
       ? [{ kind: "set", steps: ["replicas", index, "count"], value: goal.live ?? null }]
       : [],
   );
@@ -83,7 +83,7 @@ function changedLiterals(goal: FieldGoal, root: Json): readonly TextChange[] {
   if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
   return listAt(root, "configMapGenerator").flatMap((entry, index) => {
     const literal = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
-    if (literal < 0 || !mayName(goal, textAt(entry, "name"))) return [];
+    if (literal < 0 || !mayReferTo(goal, textAt(entry, "name"))) return [];
     const steps = ["configMapGenerator", index, "literals", literal];
     return [{ kind: "set", steps, value: `${key}=${live}` }];
   });
@@ -156,11 +156,11 @@ function documentChanges(
 ): readonly TextChange[] {
   if (
     textAt(document, "kind") !== goal.object.id.kind ||
-    !mayName(goal, textAt(document, "metadata", "name"))
+    !mayReferTo(goal, textAt(document, "metadata", "name"))
   ) {
     return [];
   }
-  const change = findChange(document, [], wishFor(goal.path, live));
+  const change = findChange(document, [], fieldEditFor(goal.path, live));
   return typeof change === "string" ? [] : [change];
 }
 
@@ -190,7 +190,7 @@ function baseNameOf({ object: { id } }: FieldGoal, root: Json): string {
 }
 
 /** Any layer may have added a prefix or suffix to the name. */
-function mayName({ object }: FieldGoal, name: string | undefined): boolean {
+function mayReferTo({ object }: FieldGoal, name: string | undefined): boolean {
   return name !== undefined && object.id.name.includes(name);
 }
 
@@ -238,15 +238,17 @@ function jsonPatchOf({ object: { body }, path, change }: FieldGoal): readonly Js
   if (valueAt(body, ...steps) !== undefined) {
     return [...tests, { op: "replace", path: pointerOf(steps), value }];
   }
-  const place = typeof steps.at(-1) === "number" ? [...steps.slice(0, -1), "-"] : steps;
-  return [...tests, { op: "add", path: pointerOf(place), value }];
+  const addSteps = typeof steps.at(-1) === "number" ? [...steps.slice(0, -1), "-"] : steps;
+  return [...tests, { op: "add", path: pointerOf(addSteps), value }];
 }
 
 /** kustomize trims an inline patch, which would drop the final line break of a block of text at its end. */
 function inlinePatch(text: string): string {
-  const isAtRisk =
+  const losesLineBreak =
     endsInLineBreak(openText(text)?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
-  return isAtRisk ? `${text}# kustomize needs this line to keep the final line break.\n` : text;
+  return losesLineBreak
+    ? `${text}# kustomize needs this line to keep the final line break.\n`
+    : text;
 }
 
 function endsInLineBreak(value: Json | undefined): boolean {

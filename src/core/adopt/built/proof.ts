@@ -1,17 +1,17 @@
 import { isEmptyValue } from "../../drift/changes.ts";
 import { withoutGeneratedValues } from "../../inputs/generated/generated-fields.ts";
-import type { WrittenManifest } from "../../manifest/manifest.ts";
+import type { ParsedManifest } from "../../manifest/manifest.ts";
 import { isJsonEqual, type Json, type Step, valueAt } from "../../object/json.ts";
 import { type ObjectId, objectKey } from "../../object/object-id.ts";
 import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
-import { findChange, wishFor } from "../changes.ts";
+import { fieldEditFor, findChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 
 /** A drift, as a change of the object that a build renders. */
 export interface FieldGoal {
-  readonly object: WrittenManifest;
+  readonly object: ParsedManifest;
   readonly path: FieldPath;
   readonly rendered: Json | undefined;
   readonly live: Json | undefined;
@@ -19,10 +19,7 @@ export interface FieldGoal {
 }
 
 /** A rendered object may leave out its namespace, or name one although its kind has none. */
-function findObject(
-  objects: readonly WrittenManifest[],
-  id: ObjectId,
-): WrittenManifest | undefined {
+function findObject(objects: readonly ParsedManifest[], id: ObjectId): ParsedManifest | undefined {
   const named = objects.filter(
     (each) => each.id.name === id.name && each.id.kind === id.kind && each.id.group === id.group,
   );
@@ -33,7 +30,7 @@ function findObject(
 }
 
 export function findGoal(
-  objects: readonly WrittenManifest[],
+  objects: readonly ParsedManifest[],
   drift: AdoptableDrift,
 ): FieldGoal | UnadoptedReason {
   const object = findObject(objects, drift.id);
@@ -50,7 +47,7 @@ export function findGoal(
   return typeof change === "string" ? change : { object, path, rendered, live, change };
 }
 
-export interface Verdict<D> {
+export interface RenderComparison<D> {
   /** The drifts whose live value the new render has. One edit may account for several. */
   readonly adopted: readonly D[];
   /** The renders differ in nothing else. */
@@ -58,11 +55,11 @@ export interface Verdict<D> {
 }
 
 /** Compares the renders before and after an edit. */
-export function judgeRender<D extends AdoptableDrift>(
-  before: readonly WrittenManifest[],
-  after: readonly WrittenManifest[],
+export function compareRenders<D extends AdoptableDrift>(
+  before: readonly ParsedManifest[],
+  after: readonly ParsedManifest[],
   drifts: readonly D[],
-): Verdict<D> {
+): RenderComparison<D> {
   const actual = comparableBodies(after);
   const expected = comparableBodies(before);
   const adopted = drifts.filter((drift) => isAdopted(before, after, drift));
@@ -72,7 +69,7 @@ export function judgeRender<D extends AdoptableDrift>(
     const key = objectKey(goal.object.id);
     const body = expected.get(key) ?? null;
     // An earlier change may have moved the items of a list.
-    const change = findChange(body, [], wishFor(goal.path, goal.live));
+    const change = findChange(body, [], fieldEditFor(goal.path, goal.live));
     if (typeof change === "string") continue;
     const parent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
     expected.set(key, withoutEmpty(withChange(body, change), parent));
@@ -85,8 +82,8 @@ export function judgeRender<D extends AdoptableDrift>(
 }
 
 function isAdopted(
-  before: readonly WrittenManifest[],
-  after: readonly WrittenManifest[],
+  before: readonly ParsedManifest[],
+  after: readonly ParsedManifest[],
   drift: AdoptableDrift,
 ): boolean {
   const goal = findGoal(before, drift);
@@ -101,11 +98,11 @@ function isAdopted(
 }
 
 /** Whether an edit renamed or dropped the object, as it does with a generated ConfigMap. */
-export function isObjectLost(after: readonly WrittenManifest[], { id }: AdoptableDrift): boolean {
+export function isObjectLost(after: readonly ParsedManifest[], { id }: AdoptableDrift): boolean {
   return findObject(after, id) === undefined;
 }
 
-function comparableBodies(objects: readonly WrittenManifest[]): Map<string, Json> {
+function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json> {
   return new Map(
     objects.map(({ id, body, rendering }) => [
       objectKey(id),

@@ -4,7 +4,7 @@ import { isJsonEqual, type Json, type Step } from "../../object/json.ts";
 import { type OpenText, openText } from "../text/document.ts";
 import { editText } from "../text/edits.ts";
 import { renderBlock } from "../text/rendering.ts";
-import { piecesOf, type TextChange, withChange } from "../text/text-change.ts";
+import { splitChange, type TextChange, withChange } from "../text/text-change.ts";
 
 const TEXT_LENGTH_MAX = 1024 * 1024;
 const NEW_STYLE = { indent: 2, dashIndent: 2, quotes: "none", hasBlockTexts: true } as const;
@@ -45,20 +45,20 @@ export function editSource(
   const edited =
     before === null
       ? appendDocument(file, wanted)
-      : applyPieces(file, piecesOf(before, change), document);
+      : applyChanges(file, splitChange(before, change), document);
   return edited !== undefined && isJsonEqual(edited.documents[document]?.value, wanted)
     ? [{ path: file.path, text: edited.text, document, steps: change.steps }]
     : [];
 }
 
-function applyPieces(
+function applyChanges(
   file: OpenText,
-  pieces: readonly TextChange[],
+  changes: readonly TextChange[],
   index: number,
 ): OpenText | undefined {
-  return pieces.reduce<OpenText | undefined>((open, piece) => {
+  return changes.reduce<OpenText | undefined>((open, change) => {
     const document = open?.documents[index];
-    const edited = open && document && editText(open, document, piece);
+    const edited = open && document && editText(open, document, change);
     return typeof edited === "object" ? openText(edited.text) : undefined;
   }, file);
 }

@@ -8,7 +8,7 @@ import {
   valueAt,
 } from "../../object/json.ts";
 import { formatPath } from "../../ownership/fields/path.ts";
-import { findChange, wishFor } from "../changes.ts";
+import { fieldEditFor, findChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 import { type FieldGoal, imagesOf } from "./proof.ts";
@@ -36,7 +36,7 @@ export function* valuesEdits(
 ): Generator<SourceEdit> {
   const { id } = goal.object;
   const words = new Set(wordsOf(`${id.kind} ${id.name} ${formatPath(goal.path)}`));
-  const guesses = [...nodesOf(values.merged, [])].flatMap((node) => {
+  const candidates = [...nodesOf(values.merged, [])].flatMap((node) => {
     const score = wordsOf(node.steps.join(" ")).reduce(
       (sum, word) => sum + (words.has(word) ? 2 : -1),
       0,
@@ -48,7 +48,7 @@ export function* valuesEdits(
     ];
   });
   const written = file.documents[0]?.value ?? null;
-  for (const { change } of guesses.toSorted((a, b) => b.score - a.score)) {
+  for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
     for (const override of overridesOf(change, written, values)) yield* editSource(file, override);
   }
 }
@@ -127,7 +127,7 @@ function blockChanges(
       !isEmptyValue(node.value) &&
       isJsonEqual(node.value, followPath(object.body, path.slice(0, depth + 1)).value);
     if (!isNamedAlike && !isCopy) return [];
-    const change = findChange(merged, node.steps, wishFor(path.slice(depth + 1), live));
+    const change = findChange(merged, node.steps, fieldEditFor(path.slice(depth + 1), live));
     if (typeof change === "string") return [];
     const changed = valueAt(withChange(merged, change), ...node.steps) ?? null;
     return isSameShape(node.value, changed) ? [change] : [];

@@ -43,10 +43,10 @@ export function openText(text: string): OpenText | undefined {
   }
   parsed.push(...composer.end());
   const documents = parsed.map(({ contents }) => ({ root: contents, ...convertYaml(contents) }));
-  const isSound =
+  const isValid =
     parsed.every(({ errors }) => errors.length === 0) &&
     documents.every(({ problems }) => problems.length === 0);
-  if (!isSound) return undefined;
+  if (!isValid) return undefined;
   const roots = documents.map(({ root }) => root);
   return {
     text,
@@ -80,13 +80,13 @@ const NODES_MAX = 2_000;
 
 /** Detects the style from the first nested map and the first nested list. */
 function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
-  const shown = [...blockMapsBelow(roots)].flatMap((map) =>
+  const samples = [...blockMapsBelow(roots)].flatMap((map) =>
     map.items.flatMap(({ value }) => columnDifference(text, map, value)),
   );
   return {
     eol: /^[^\n]*\r\n/.test(text) ? "\r\n" : "\n",
-    indent: shown.find(({ isList, columns }) => !isList && columns > 0)?.columns ?? 2,
-    dashIndent: shown.find(({ isList }) => isList)?.columns ?? 0,
+    indent: samples.find(({ isList, columns }) => !isList && columns > 0)?.columns ?? 2,
+    dashIndent: samples.find(({ isList }) => isList)?.columns ?? 0,
     isJson: isJsonText(text),
     hasBlockTexts: true,
   };
@@ -95,11 +95,11 @@ function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
 function isJsonText(text: string): boolean {
   // A top-level flow map may have unquoted keys. Only strict JSON is kept as JSON.
   return (
-    /^\uFEFF?\s*[{[]/.test(text) && !/(?:^|[\s{,])[A-Za-z_][\w-]*\s*:/.test(withoutTexts(text))
+    /^\uFEFF?\s*[{[]/.test(text) && !/(?:^|[\s{,])[A-Za-z_][\w-]*\s*:/.test(withoutStrings(text))
   );
 }
 
-function withoutTexts(text: string): string {
+function withoutStrings(text: string): string {
   return text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""');
 }
 
@@ -137,23 +137,23 @@ export interface TextPart {
 /**
  * Directives and `...` make a document depend on the text before it, so such a file is not split.
  */
-const JOINED = /^\uFEFF?(?:%|\.\.\.(?:\s|$))/m;
+const DIRECTIVE_OR_END_MARKER = /^\uFEFF?(?:%|\.\.\.(?:\s|$))/m;
 
 /**
  * Splits YAML into its documents, including any text before the first `---`. In the first column,
  * `---` always ends a document.
  */
 export function splitDocuments(text: string): readonly TextPart[] {
-  if (JOINED.test(text)) return [{ text, linesBefore: 0 }];
+  if (DIRECTIVE_OR_END_MARKER.test(text)) return [{ text, linesBefore: 0 }];
   let linesBefore = 0;
   return text.split(/(?<=\n)(?=---(?:[ \t\r\n]|$))/).map((part) => {
     const before = linesBefore;
-    linesBefore += countBreaks(part);
+    linesBefore += countLineBreaks(part);
     return { text: part, linesBefore: before };
   });
 }
 
-export function countBreaks(text: string): number {
+export function countLineBreaks(text: string): number {
   let count = 0;
   for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
   return count;

@@ -15,14 +15,14 @@ import {
   startOf,
 } from "./nodes.ts";
 import {
-  flowWishOf,
+  flowFormatOf,
   isBlock,
   quotesIn,
   renderFlow,
   renderFlowMember,
   renderItem,
   renderMember,
-  renderTallFlow,
+  renderMultilineFlow,
 } from "./rendering.ts";
 import {
   afterBreak,
@@ -45,13 +45,17 @@ export function addMember(
   const end = memberEnd(open.text, map, map.items.length - 1);
   if (end === undefined) return [];
   if (map.flow === true) {
-    const wish = flowWishOf(open, map);
+    const format = flowFormatOf(open, map);
     const start = memberStart(map, map.items.length - 1);
-    const put = renderFlowMember(key, value, wish);
-    const tall = isTall(open.text, map, start)
-      ? `${renderFlowMember(key, null, wish).slice(0, -"null".length)}${tallValue(value, map, open, start)}`
+    const put = renderFlowMember(key, value, format);
+    const multiline = isMultiline(open.text, map, start)
+      ? `${renderFlowMember(key, null, format).slice(0, -"null".length)}${multilineValue(value, map, open, start)}`
       : undefined;
-    return addInFlow(map, { end, put: tall ?? put, column: tallColumn(open, map, start) }, open);
+    return addInFlow(
+      map,
+      { end, put: multiline ?? put, column: multilineColumn(open, map, start) },
+      open,
+    );
   }
   const lines = renderMember(key, value, { ...open.style, quotes: quotesIn(open) });
   return addLines(end, indented(lines, columnOfMembers(open.text, map)), open);
@@ -69,10 +73,10 @@ export function addItem(
   if (end === undefined) return [];
   if (seq.flow === true) {
     const start = itemStart(seq, index - 1);
-    const put = isTall(open.text, seq, start)
-      ? tallValue(value, seq, open, start)
-      : renderFlow(value, flowWishOf(open, seq));
-    return addInFlow(seq, { end, put, column: tallColumn(open, seq, start) }, open);
+    const put = isMultiline(open.text, seq, start)
+      ? multilineValue(value, seq, open, start)
+      : renderFlow(value, flowFormatOf(open, seq));
+    return addInFlow(seq, { end, put, column: multilineColumn(open, seq, start) }, open);
   }
   const lines = renderItem(value, { ...open.style, quotes: quotesIn(open) });
   return addLines(end, indented(lines, columnOfMembers(open.text, seq)), open);
@@ -83,10 +87,10 @@ function addFirst(seq: YAMLSeq, value: Json, open: OpenText): readonly Splice[] 
   const start = itemStart(seq, 0);
   if (start === undefined) return [];
   if (seq.flow === true) {
-    const wish = flowWishOf(open, seq);
-    const column = tallColumn(open, seq, start);
-    const gap = column === undefined ? wish.space : style.eol + " ".repeat(column);
-    return [{ start, end: start, text: `${renderFlow(value, wish)},${gap}` }];
+    const format = flowFormatOf(open, seq);
+    const column = multilineColumn(open, seq, start);
+    const gap = column === undefined ? format.space : style.eol + " ".repeat(column);
+    return [{ start, end: start, text: `${renderFlow(value, format)},${gap}` }];
   }
   const lines = renderItem(value, { ...style, quotes: quotesIn(open) });
   const column = columnOf(text, start);
@@ -115,7 +119,7 @@ function addInFlow(
 ): readonly Splice[] {
   const { text, style } = open;
   const { end, column } = put;
-  const { space } = flowWishOf(open, node);
+  const { space } = flowFormatOf(open, node);
   if (column === undefined) return [{ start: end, end, text: `,${space}${put.put}` }];
   const line = style.eol + " ".repeat(column) + put.put;
   const rest = text.slice(end, lineEnd(text, end));
@@ -128,7 +132,7 @@ function addInFlow(
 }
 
 /** Whether a flow collection has its members on separate lines. */
-function isTall(text: string, node: YAMLMap | YAMLSeq, start: number | undefined): boolean {
+function isMultiline(text: string, node: YAMLMap | YAMLSeq, start: number | undefined): boolean {
   const span = spanOf(text, node);
   return (
     start !== undefined &&
@@ -138,19 +142,19 @@ function isTall(text: string, node: YAMLMap | YAMLSeq, start: number | undefined
   );
 }
 
-function tallColumn(
+function multilineColumn(
   { text }: OpenText,
   node: YAMLMap | YAMLSeq,
   start: number | undefined,
 ): number | undefined {
-  return start !== undefined && isTall(text, node, start) ? columnOf(text, start) : undefined;
+  return start !== undefined && isMultiline(text, node, start) ? columnOf(text, start) : undefined;
 }
 
-function tallValue(value: Json, map: YAMLMap | YAMLSeq, open: OpenText, start = 0): string {
-  const wish = flowWishOf(open, map);
-  if (!wish.isJson || !isBlock(value)) return renderFlow(value, wish);
+function multilineValue(value: Json, map: YAMLMap | YAMLSeq, open: OpenText, start = 0): string {
+  const format = flowFormatOf(open, map);
+  if (!format.isJson || !isBlock(value)) return renderFlow(value, format);
   const column = columnOf(open.text, start);
-  return renderTallFlow(value, { indent: open.style.indent, column, eol: open.style.eol });
+  return renderMultilineFlow(value, { indent: open.style.indent, column, eol: open.style.eol });
 }
 
 /**
@@ -203,12 +207,12 @@ function removeInFlow(
     (/^[ \t]*,?[ \t]*(?:#[^\r\n]*)?/.exec(text.slice(end, lineEnd(text, end)))?.[0] ?? "").length;
   if (comma === undefined) return removeFirst({ start, ownEnd, next }, text);
   // Keep the trailing comment of the previous member.
-  const note = tokensBefore(node, index).findLast(({ type }) => type === "comment");
-  if (note === undefined) return [{ start: comma.offset, end, text: "" }];
-  const noteEnd = note.offset + note.source.length;
+  const comment = tokensBefore(node, index).findLast(({ type }) => type === "comment");
+  if (comment === undefined) return [{ start: comma.offset, end, text: "" }];
+  const commentEnd = comment.offset + comment.source.length;
   // Keep the line break if more text follows, or that text would become part of the comment.
   const isLast = ownEnd === lineEnd(text, ownEnd);
-  const own: Splice = { start: isLast ? noteEnd : start, end: ownEnd, text: "" };
+  const own: Splice = { start: isLast ? commentEnd : start, end: ownEnd, text: "" };
   return next === undefined
     ? [{ start: comma.offset, end: comma.offset + 1, text: "" }, own]
     : [own];

@@ -14,7 +14,7 @@ import type { Step } from "../../object/json.ts";
 import { beforeBreak, columnOf } from "./text-lines.ts";
 
 /** The syntax tokens around a map member or list item. */
-interface Written {
+interface MemberTokens {
   /** The tokens before it: an indicator, a comma, an anchor or comments. */
   readonly before: readonly CST.SourceToken[];
   /** The tokens between key and value. Empty for a list item. */
@@ -28,10 +28,15 @@ export interface Span {
 }
 
 /** The token types that precede a value and belong to it. */
-const LEADS: ReadonlySet<string> = new Set(["map-value-ind", "seq-item-ind", "anchor", "tag"]);
+const PREFIX_TOKENS: ReadonlySet<string> = new Set([
+  "map-value-ind",
+  "seq-item-ind",
+  "anchor",
+  "tag",
+]);
 
 /** The tokens of each member, in the order of `map.items`. */
-export function membersOf(map: YAMLMap): readonly Written[] {
+export function membersOf(map: YAMLMap): readonly MemberTokens[] {
   return map.items.map(({ srcToken }) => ({
     before: srcToken?.start ?? [],
     between: srcToken?.sep ?? [],
@@ -39,11 +44,11 @@ export function membersOf(map: YAMLMap): readonly Written[] {
 }
 
 /** The tokens of each item, in the order of `seq.items`. */
-export function itemsOf(seq: YAMLSeq): readonly Written[] {
+export function itemsOf(seq: YAMLSeq): readonly MemberTokens[] {
   const token = seq.srcToken;
   if (token === undefined || !("items" in token)) return [];
   const items = token.items.filter(
-    ({ start, value }) => value !== undefined || start.some(({ type }) => LEADS.has(type)),
+    ({ start, value }) => value !== undefined || start.some(({ type }) => PREFIX_TOKENS.has(type)),
   );
   return items.map(({ start }) => ({ before: start, between: [] }));
 }
@@ -52,8 +57,8 @@ export function itemsOf(seq: YAMLSeq): readonly Written[] {
  * The offset after a value's colon or dash, anchor and tag. Returns `undefined` if it has none of
  * these.
  */
-export function leadEnd({ before, between }: Written): number | undefined {
-  const last = [...before, ...between].findLast(({ type }) => LEADS.has(type));
+export function prefixEnd({ before, between }: MemberTokens): number | undefined {
+  const last = [...before, ...between].findLast(({ type }) => PREFIX_TOKENS.has(type));
   return last === undefined ? undefined : last.offset + last.source.length;
 }
 
@@ -101,21 +106,21 @@ export function memberEnd(text: string, map: YAMLMap, index: number): number | u
   const pair = map.items[index];
   const written = membersOf(map)[index];
   if (pair === undefined || written === undefined) return undefined;
-  return spanOf(text, pair.value)?.end ?? leadEnd(written) ?? spanOf(text, pair.key)?.end;
+  return spanOf(text, pair.value)?.end ?? prefixEnd(written) ?? spanOf(text, pair.key)?.end;
 }
 
 /** The end offset of a list item, before any trailing comment. */
 export function itemEnd(text: string, seq: YAMLSeq, index: number): number | undefined {
   const written = itemsOf(seq)[index];
   return (
-    spanOf(text, seq.items[index])?.end ?? (written === undefined ? undefined : leadEnd(written))
+    spanOf(text, seq.items[index])?.end ?? (written === undefined ? undefined : prefixEnd(written))
   );
 }
 
 /** The start offset of a map member: its key, or an anchor or indicator before the key. */
 export function memberStart(map: YAMLMap, index: number): number | undefined {
   const { before = [] } = membersOf(map)[index] ?? {};
-  const lead = before.find(({ type }) => LEADS.has(type) || type === "explicit-key-ind");
+  const lead = before.find(({ type }) => PREFIX_TOKENS.has(type) || type === "explicit-key-ind");
   const key = map.items[index]?.key;
   const range = isScalar(key) || isAlias(key) ? key.range : undefined;
   return lead?.offset ?? range?.[0];
@@ -124,7 +129,7 @@ export function memberStart(map: YAMLMap, index: number): number | undefined {
 /** The start offset of a list item: its dash, or in flow style its anchor, tag or value. */
 export function itemStart(seq: YAMLSeq, index: number): number | undefined {
   const { before = [] } = itemsOf(seq)[index] ?? {};
-  const lead = before.find(({ type }) => LEADS.has(type));
+  const lead = before.find(({ type }) => PREFIX_TOKENS.has(type));
   const node = seq.items[index];
   const range = isNode(node) ? node.range : null;
   return lead?.offset ?? range?.[0];
@@ -137,10 +142,10 @@ export function columnOfMembers(text: string, node: unknown): number {
 }
 
 /** A node with its context in the parent collection. */
-export interface Held {
+export interface NodeInParent {
   readonly node: unknown;
   /** `undefined` for the root of a document. */
-  readonly written: Written | undefined;
+  readonly written: MemberTokens | undefined;
   /** The node is inside a flow collection. */
   readonly isInFlow: boolean;
   /** `undefined` for the root of a document. */
@@ -151,31 +156,36 @@ export interface Held {
  * The result of following a path through the syntax tree. `depth` is the number of steps that were
  * followed.
  */
-export type Traced =
-  | ({ readonly kind: "node" } & Held)
+export type TracedNode =
+  | ({ readonly kind: "node" } & NodeInParent)
   /** The node has no such member or item. */
-  | ({ readonly kind: "missing"; readonly depth: number } & Held)
+  | ({ readonly kind: "missing"; readonly depth: number } & NodeInParent)
   /** The path continues through an alias, whose content is written elsewhere. */
-  | ({ readonly kind: "alias"; readonly depth: number } & Held)
+  | ({ readonly kind: "alias"; readonly depth: number } & NodeInParent)
   /** The map does not have the key itself, but may get it from a merge key. */
-  | ({ readonly kind: "merged"; readonly map: YAMLMap; readonly depth: number } & Held);
+  | ({ readonly kind: "merged"; readonly map: YAMLMap; readonly depth: number } & NodeInParent);
 
 /** Follows a path from the root of a document, without resolving aliases or merge keys. */
-export function traceNode(root: unknown, steps: readonly Step[]): Traced {
-  let held: Held = { node: root, written: undefined, isInFlow: false, parent: undefined };
+export function traceNode(root: unknown, steps: readonly Step[]): TracedNode {
+  let located: NodeInParent = {
+    node: root,
+    written: undefined,
+    isInFlow: false,
+    parent: undefined,
+  };
   for (const [depth, step] of steps.entries()) {
-    const { node } = held;
-    if (isAlias(node)) return { kind: "alias", depth, ...held };
-    const next = heldBelow(held, step);
+    const { node } = located;
+    if (isAlias(node)) return { kind: "alias", depth, ...located };
+    const next = childOf(located, step);
     if (next === undefined) {
       const isMerged = isMap(node) && node.items.some(({ key }) => isMergeKey(key));
       return isMerged
-        ? { kind: "merged", map: node, depth, ...held }
-        : { kind: "missing", depth, ...held };
+        ? { kind: "merged", map: node, depth, ...located }
+        : { kind: "missing", depth, ...located };
     }
-    held = next;
+    located = next;
   }
-  return { kind: "node", ...held };
+  return { kind: "node", ...located };
 }
 
 /** The index of a key in `map.items`, or -1. */
@@ -191,9 +201,9 @@ function isMergeKey(key: unknown): boolean {
   return isScalar(key) && key.value === "<<" && key.type === Scalar.PLAIN;
 }
 
-function heldBelow(held: Held, step: Step): Held | undefined {
-  const { node } = held;
-  const isInFlow = held.isInFlow || isFlow(node);
+function childOf(located: NodeInParent, step: Step): NodeInParent | undefined {
+  const { node } = located;
+  const isInFlow = located.isInFlow || isFlow(node);
   if (isMap(node)) {
     const index = indexOfKey(node, step);
     const pair = node.items[index];

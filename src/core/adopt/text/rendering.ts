@@ -5,7 +5,7 @@ import { spanOf } from "./nodes.ts";
 import { indented } from "./text-lines.ts";
 
 /** The options for block style. Rendered lines are not yet indented to their parent. */
-interface BlockWish {
+interface BlockFormat {
   readonly indent: number;
   readonly dashIndent: number;
   readonly quotes: Quotes;
@@ -19,38 +19,38 @@ export function isBlock(value: Json): boolean {
 }
 
 /** Renders a map or list in block style, or a scalar on one line. */
-export function renderBlock(value: Json, wish: BlockWish): readonly string[] {
+export function renderBlock(value: Json, format: BlockFormat): readonly string[] {
   if (isJsonList(value) && value.length > 0) {
-    return value.flatMap((item) => renderItem(item, wish));
+    return value.flatMap((item) => renderItem(item, format));
   }
   if (isJsonObject(value) && Object.keys(value).length > 0) {
-    return Object.entries(value).flatMap(([key, member]) => renderMember(key, member, wish));
+    return Object.entries(value).flatMap(([key, member]) => renderMember(key, member, format));
   }
-  return [renderInline(value, wish)];
+  return [renderInline(value, format)];
 }
 
 /** Renders `- item`. */
-export function renderItem(item: Json, wish: BlockWish): readonly string[] {
-  const literal = wish.hasBlockTexts ? literalOf(item, 2) : undefined;
-  const [first = "", ...rest] = literal ?? renderBlock(item, wish);
+export function renderItem(item: Json, format: BlockFormat): readonly string[] {
+  const literal = format.hasBlockTexts ? literalOf(item, 2) : undefined;
+  const [first = "", ...rest] = literal ?? renderBlock(item, format);
   return [`- ${first}`, ...(literal === undefined ? indented(rest, 2) : rest)];
 }
 
 /** Renders `key: value`. */
-export function renderMember(key: string, value: Json, wish: BlockWish): readonly string[] {
+export function renderMember(key: string, value: Json, format: BlockFormat): readonly string[] {
   const name = renderScalar(key, { quotes: "none", isInFlow: false });
-  const literal = wish.hasBlockTexts ? literalOf(value, wish.indent) : undefined;
+  const literal = format.hasBlockTexts ? literalOf(value, format.indent) : undefined;
   if (literal !== undefined) return [`${name}: ${literal[0] ?? ""}`, ...literal.slice(1)];
-  if (!isBlock(value)) return [`${name}: ${renderInline(value, wish)}`];
-  const columns = isJsonList(value) ? wish.dashIndent : wish.indent;
-  return [`${name}:`, ...indented(renderBlock(value, wish), columns)];
+  if (!isBlock(value)) return [`${name}: ${renderInline(value, format)}`];
+  const columns = isJsonList(value) ? format.dashIndent : format.indent;
+  return [`${name}:`, ...indented(renderBlock(value, format), columns)];
 }
 
 /** Renders a scalar, `{}` or `[]`. */
-function renderInline(value: Json, wish: BlockWish): string {
+function renderInline(value: Json, format: BlockFormat): string {
   return typeof value === "object" && value !== null
     ? JSON.stringify(value)
-    : renderScalar(value, { quotes: wish.quotes, isInFlow: false });
+    : renderScalar(value, { quotes: format.quotes, isInFlow: false });
 }
 
 /**
@@ -60,12 +60,12 @@ function renderInline(value: Json, wish: BlockWish): string {
  */
 export function literalOf(value: Json, columns: number): readonly string[] | undefined {
   if (typeof value !== "string" || !value.includes("\n")) return undefined;
-  const isEnded = value.endsWith("\n");
-  const lines = (isEnded ? value.slice(0, -1) : value).split("\n");
+  const endsInLineBreak = value.endsWith("\n");
+  const lines = (endsInLineBreak ? value.slice(0, -1) : value).split("\n");
   // Trailing blank lines or leading whitespace would need block indicators that are easy to
   // misread.
-  const isFit = /^[^\s]/.test(value) && lines.at(-1) !== "" && lines.every(isLiteralLine);
-  return isFit ? [isEnded ? "|" : "|-", ...indented(lines, columns)] : undefined;
+  const isRepresentable = /^[^\s]/.test(value) && lines.at(-1) !== "" && lines.every(isLiteralLine);
+  return isRepresentable ? [endsInLineBreak ? "|" : "|-", ...indented(lines, columns)] : undefined;
 }
 
 function isLiteralLine(line: string): boolean {
@@ -73,7 +73,7 @@ function isLiteralLine(line: string): boolean {
 }
 
 /** The options for flow style. */
-interface FlowWish {
+interface FlowFormat {
   readonly isJson: boolean;
   readonly quotes: Quotes;
   /** The space after a colon or comma. */
@@ -81,30 +81,30 @@ interface FlowWish {
 }
 
 /** Renders a value on one line in flow style. */
-export function renderFlow(value: Json, wish: FlowWish): string {
+export function renderFlow(value: Json, format: FlowFormat): string {
   if (isJsonList(value)) {
-    return `[${value.map((item) => renderFlow(item, wish)).join(`,${wish.space}`)}]`;
+    return `[${value.map((item) => renderFlow(item, format)).join(`,${format.space}`)}]`;
   }
   if (isJsonObject(value)) {
     const members = Object.entries(value).map(([key, member]) =>
-      renderFlowMember(key, member, wish),
+      renderFlowMember(key, member, format),
     );
-    return `{${members.join(`,${wish.space}`)}}`;
+    return `{${members.join(`,${format.space}`)}}`;
   }
-  const quotes = wish.isJson ? "double" : wish.quotes;
+  const quotes = format.isJson ? "double" : format.quotes;
   return renderScalar(value, { quotes, isInFlow: true });
 }
 
 /** Renders `key: value` in flow style. */
-export function renderFlowMember(key: string, value: Json, wish: FlowWish): string {
-  const name = renderScalar(key, { quotes: wish.isJson ? "double" : "none", isInFlow: true });
+export function renderFlowMember(key: string, value: Json, format: FlowFormat): string {
+  const name = renderScalar(key, { quotes: format.isJson ? "double" : "none", isInFlow: true });
   // After an unquoted key, YAML requires a space after the colon.
-  const space = name.startsWith('"') ? wish.space : " ";
-  return `${name}:${space}${renderFlow(value, wish)}`;
+  const space = name.startsWith('"') ? format.space : " ";
+  return `${name}:${space}${renderFlow(value, format)}`;
 }
 
 /** Renders a map or list as indented JSON. */
-export function renderTallFlow(
+export function renderMultilineFlow(
   value: Json,
   at: { readonly indent: number; readonly column: number; readonly eol: string },
 ): string {
@@ -115,31 +115,31 @@ export function renderTallFlow(
 /** The preferred quoting of a string. Double quotes are used if the content requires them. */
 export type Quotes = "none" | "single" | "double";
 
-interface ScalarWish {
+interface ScalarFormat {
   readonly quotes: Quotes;
   /** The scalar is inside a flow collection, where commas and brackets end a plain scalar. */
   readonly isInFlow: boolean;
 }
 
 /** Renders a scalar on one line, so that kubectl parses it as the same value. */
-export function renderScalar(value: Json, wish: ScalarWish): string {
+export function renderScalar(value: Json, format: ScalarFormat): string {
   if (typeof value !== "string") return JSON.stringify(value);
-  if (wish.quotes === "none" && isPlain(value, wish.isInFlow)) return value;
-  if (wish.quotes === "single" && isPrintable(value)) return `'${value.replaceAll("'", "''")}'`;
+  if (format.quotes === "none" && isPlain(value, format.isInFlow)) return value;
+  if (format.quotes === "single" && isPrintable(value)) return `'${value.replaceAll("'", "''")}'`;
   return doubleQuoted(value);
 }
 
 /** A plain scalar cannot start with a YAML indicator, except for a dash as in `-v` or `--flag`. */
-const FIRST = /^(?:[^\s\-?:,[\]{}#&*!|>'"%@`=<~]|-(?=[A-Za-z0-9-])(?!--))/;
-const ENDS_WORD = /:(?:\s|$)|\s#|\s$/;
-const FLOW_MARK = /[,[\]{}]|:[,[\]{}"']/;
+const PLAIN_START = /^(?:[^\s\-?:,[\]{}#&*!|>'"%@`=<~]|-(?=[A-Za-z0-9-])(?!--))/;
+const ENDS_PLAIN_SCALAR = /:(?:\s|$)|\s#|\s$/;
+const FLOW_INDICATOR = /[,[\]{}]|:[,[\]{}"']/;
 /** Strings that some YAML parsers read as a date, time or number. */
-const LOOKS_OTHERWISE =
+const AMBIGUOUS_SCALAR =
   /^(?:\d{4}-\d|[-+]?\d+(?::[0-5]?\d)+|0[xob]|[-+]?[\d_]+$|[-+]?\d+(?:\.\d*)?e[-+]?\d+$|[-+]?\.|\.\.\.)/i;
 
 function isPlain(text: string, isInFlow: boolean): boolean {
-  if (!FIRST.test(text) || ENDS_WORD.test(text) || !isPrintable(text)) return false;
-  if (LOOKS_OTHERWISE.test(text) || (isInFlow && FLOW_MARK.test(text))) return false;
+  if (!PLAIN_START.test(text) || ENDS_PLAIN_SCALAR.test(text) || !isPrintable(text)) return false;
+  if (AMBIGUOUS_SCALAR.test(text) || (isInFlow && FLOW_INDICATOR.test(text))) return false;
   const read = parseScalar(text);
   return read.kind === "text" && read.value === text;
 }
@@ -169,7 +169,7 @@ function doubleQuoted(text: string): string {
 }
 
 /** Detects the flow format of a node, falling back to the style of the whole text. */
-export function flowWishOf({ text, style }: OpenText, node: unknown): FlowWish {
+export function flowFormatOf({ text, style }: OpenText, node: unknown): FlowFormat {
   const span = spanOf(text, node);
   const written = span === undefined ? "" : text.slice(span.start, span.end);
   const isJson = style.isJson || /^\{\s*"/.test(written);

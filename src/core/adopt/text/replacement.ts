@@ -3,16 +3,16 @@ import { isJsonList, type Json } from "../../object/json.ts";
 import type { OpenText } from "./document.ts";
 import {
   columnOfMembers,
-  type Held,
   isBlockCollection,
   isBlockScalar,
   isFlow,
-  leadEnd,
+  type NodeInParent,
+  prefixEnd,
   type Span,
   spanOf,
 } from "./nodes.ts";
 import {
-  flowWishOf,
+  flowFormatOf,
   isBlock,
   literalOf,
   type Quotes,
@@ -29,46 +29,50 @@ import { beforeBreak, indented, lineEnd, lineStart, type Splice } from "./text-l
  * Replaces a node's value and keeps its anchor, tag and surrounding comments. Returns no splices if
  * the node has no position in the text.
  */
-export function replaceNode(held: Held, value: Json, open: OpenText): readonly Splice[] {
-  const { node, written, isInFlow } = held;
+export function replaceNode(located: NodeInParent, value: Json, open: OpenText): readonly Splice[] {
+  const { node, written, isInFlow } = located;
   const span = spanOf(open.text, node);
-  const lead = written === undefined ? undefined : leadEnd(written);
+  const lead = written === undefined ? undefined : prefixEnd(written);
   if (isInFlow || (isFlow(node) && node.items.length > 0)) {
-    const text = renderFlow(value, { ...flowWishOf(open, node), quotes: quotesOf(node) });
+    const text = renderFlow(value, { ...flowFormatOf(open, node), quotes: quotesOf(node) });
     if (span !== undefined) return [{ ...span, text }];
     return lead === undefined ? [] : [{ start: lead, end: lead, text: ` ${text}` }];
   }
   if (lead === undefined) return [];
-  const old: OldNode = { ...held, span, lead };
+  const old: OldNode = { ...located, span, lead };
   const lines = linesOf(old, value, open);
   return lines === undefined
-    ? putInline(old, inlineText(node, value, open), open.text)
-    : putLines(old, lines, open);
+    ? replaceInline(old, inlineText(node, value, open), open.text)
+    : replaceWithLines(old, lines, open);
 }
 
 /** Replaces an alias with a map that merges it and overrides one key. */
 export function overrideAlias(
-  held: Held,
+  located: NodeInParent,
   member: { readonly key: string; readonly value: Json },
   open: OpenText,
 ): readonly Splice[] {
-  const { node, written, isInFlow } = held;
+  const { node, written, isInFlow } = located;
   const span = spanOf(open.text, node);
-  const lead = written === undefined ? undefined : leadEnd(written);
+  const lead = written === undefined ? undefined : prefixEnd(written);
   if (span === undefined) return [];
   const merge = `<<: ${open.text.slice(span.start, span.end)}`;
   if (isInFlow) {
-    const put = renderFlowMember(member.key, member.value, flowWishOf(open, node));
+    const put = renderFlowMember(member.key, member.value, flowFormatOf(open, node));
     return [{ ...span, text: `{${merge}, ${put}}` }];
   }
   if (lead === undefined) return [];
-  const old: OldNode = { ...held, span, lead };
-  const wish = { ...open.style, quotes: quotesIn(open) };
-  const lines = [merge, ...renderMember(member.key, member.value, wish)];
-  return putLines(old, { head: "", lines: indented(lines, columnOfLines(old, {}, open)) }, open);
+  const old: OldNode = { ...located, span, lead };
+  const format = { ...open.style, quotes: quotesIn(open) };
+  const lines = [merge, ...renderMember(member.key, member.value, format)];
+  return replaceWithLines(
+    old,
+    { head: "", lines: indented(lines, columnOfLines(old, {}, open)) },
+    open,
+  );
 }
 
-interface OldNode extends Held {
+interface OldNode extends NodeInParent {
   readonly span: Span | undefined;
   /** The offset after the node's colon or dash, anchor and tag. */
   readonly lead: number;
@@ -84,15 +88,15 @@ interface Lines {
 function linesOf(old: OldNode, value: Json, open: OpenText): Lines | undefined {
   const column = columnOfLines(old, value, open);
   if (isBlock(value)) {
-    const wish = { ...open.style, quotes: quotesIn(open) };
-    return { head: "", lines: indented(renderBlock(value, wish), column) };
+    const format = { ...open.style, quotes: quotesIn(open) };
+    return { head: "", lines: indented(renderBlock(value, format), column) };
   }
   // A double-quoted string stays on one line. So does a value with comments above it, which a block
   // scalar would absorb.
   const isOneLine =
     !open.style.hasBlockTexts ||
     quotesOf(old.node) === "double" ||
-    keptEnd(old, open.text) !== undefined;
+    leadingCommentsEnd(old, open.text) !== undefined;
   const [head, ...lines] = isOneLine ? [] : (literalOf(value, column) ?? []);
   return head === undefined ? undefined : { head: ` ${head}`, lines };
 }
@@ -100,8 +104,8 @@ function linesOf(old: OldNode, value: Json, open: OpenText): Lines | undefined {
 function columnOfLines({ node, parent, span }: OldNode, value: Json, open: OpenText): number {
   const { style, text } = open;
   if (isBlockScalar(node) && !isBlock(value) && span !== undefined) {
-    const shown = /\n( +)\S/.exec(text.slice(span.start, span.end));
-    if (shown?.[1] !== undefined) return shown[1].length;
+    const indentation = /\n( +)\S/.exec(text.slice(span.start, span.end));
+    if (indentation?.[1] !== undefined) return indentation[1].length;
   }
   const column = columnOfMembers(text, parent);
   if (isSeq(parent)) return column + 2;
@@ -124,29 +128,29 @@ function quotesOf(node: unknown): Quotes {
 }
 
 /** Comments after the key or after the old value are kept. */
-function putInline(old: OldNode, put: string, text: string): readonly Splice[] {
+function replaceInline(old: OldNode, put: string, text: string): readonly Splice[] {
   const { span, lead } = old;
   if (span === undefined) return [{ start: lead, end: lead, text: ` ${put}` }];
   if (!isBelow(old, text)) return [{ ...span, text: put }];
   const head: Splice = { start: lead, end: lead, text: ` ${put}` };
-  const kept = keptEnd(old, text);
+  const kept = leadingCommentsEnd(old, text);
   if (kept === undefined) return [head, { start: lineEnd(text, lead), end: span.end, text: "" }];
   // A trailing comment on the last line ends up below the leading comments.
   const to = lineEnd(text, span.end);
-  const note = text.slice(span.end, to).trimStart();
-  if (note === "") return [head, { start: kept, end: to, text: "" }];
-  return [head, { start: span.start, end: to, text: note }];
+  const comment = text.slice(span.end, to).trimStart();
+  if (comment === "") return [head, { start: kept, end: to, text: "" }];
+  return [head, { start: span.start, end: to, text: comment }];
 }
 
 /** The end of the comments between a key or dash and its nested block, if there are any. */
-function keptEnd(old: OldNode, text: string): number | undefined {
+function leadingCommentsEnd(old: OldNode, text: string): number | undefined {
   const { span, lead } = old;
   if (span === undefined || !isBelow(old, text)) return undefined;
   const end = beforeBreak(text, lineStart(text, span.start));
   return text.slice(lineEnd(text, lead), end).includes("#") ? end : undefined;
 }
 
-function putLines(old: OldNode, { head, lines }: Lines, open: OpenText): readonly Splice[] {
+function replaceWithLines(old: OldNode, { head, lines }: Lines, open: OpenText): readonly Splice[] {
   const { span, lead } = old;
   const { text } = open;
   const below = lines.map((line) => open.style.eol + line).join("");
@@ -155,7 +159,7 @@ function putLines(old: OldNode, { head, lines }: Lines, open: OpenText): readonl
     const to = head === "" ? span.end : lineEnd(text, span.end);
     return [
       { start: lead, end: lead, text: head },
-      { start: keptEnd(old, text) ?? lineEnd(text, lead), end: to, text: below },
+      { start: leadingCommentsEnd(old, text) ?? lineEnd(text, lead), end: to, text: below },
     ];
   }
   const end = span?.end ?? lead;

@@ -92,16 +92,16 @@ function compareSteps(a: readonly Step[], b: readonly Step[]): number {
 }
 
 /** If a change splits into more than this many, the whole value is replaced instead. */
-const PIECES_MAX = 64;
+const SPLIT_CHANGES_MAX = 64;
 
 /** Splits a change into the smallest changes with the same effect. */
-export function piecesOf(document: Json, change: TextChange): readonly TextChange[] {
+export function splitChange(document: Json, change: TextChange): readonly TextChange[] {
   const old = valueAt(document, ...change.steps);
   if (change.kind !== "set" || old === undefined) return [change];
   const small = diffValues(old, change.value, change.steps);
   const [only] = small;
   const isWhole = only === undefined || only.steps.length === change.steps.length;
-  return isWhole || small.length > PIECES_MAX ? [change] : small;
+  return isWhole || small.length > SPLIT_CHANGES_MAX ? [change] : small;
 }
 
 /**

@@ -41,7 +41,7 @@ export function beginsLine(text: string, offset: number): boolean {
 }
 
 /** Applies splices, which must not overlap. Splices at the same offset keep their order. */
-export function spliced(text: string, splices: readonly Splice[]): string {
+export function applySplices(text: string, splices: readonly Splice[]): string {
   const pieces: string[] = [];
   let at = 0;
   for (const { start, end, text: put } of splices.toSorted((a, b) => a.start - b.start)) {

@@ -1,7 +1,7 @@
 import type { Integration } from "../schema/integration.ts";
 
 /** `status.applied` is also false while a required role or database does not exist yet. */
-const DECLARED = { ready: "status.applied" } as const;
+const APPLIED = { ready: "status.applied" } as const;
 
 export const CLOUDNATIVE_PG: Integration = {
   name: "CloudNativePG",
@@ -31,10 +31,10 @@ export const CLOUDNATIVE_PG: Integration = {
       progressing: `status.phase != "active"`,
       failed: `status.phase == "failed"`,
     },
-    { kind: "Database.postgresql.cnpg.io", ...DECLARED },
-    { kind: "Publication.postgresql.cnpg.io", ...DECLARED },
-    { kind: "Subscription.postgresql.cnpg.io", ...DECLARED },
-    { kind: "DatabaseRole.postgresql.cnpg.io", ...DECLARED },
+    { kind: "Database.postgresql.cnpg.io", ...APPLIED },
+    { kind: "Publication.postgresql.cnpg.io", ...APPLIED },
+    { kind: "Subscription.postgresql.cnpg.io", ...APPLIED },
+    { kind: "DatabaseRole.postgresql.cnpg.io", ...APPLIED },
   ],
   associations: [
     ...[

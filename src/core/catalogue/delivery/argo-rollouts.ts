@@ -11,7 +11,7 @@ const CANARY = "spec.strategy.canary";
 const ROUTING = `${CANARY}.trafficRouting`;
 
 /** The fields of a Rollout that name another object, by that object's kind. */
-const PARTS = {
+const REFERENCE_FIELDS = {
   Service: [
     `${BLUE_GREEN}.activeService`,
     `${BLUE_GREEN}.previewService`,
@@ -80,7 +80,7 @@ export const ARGO_ROLLOUTS: Integration = {
   ],
   associations: [
     association("spec.workloadRef", "Deployment.apps"),
-    ...Object.entries(PARTS).flatMap(([target, fields]) =>
+    ...Object.entries(REFERENCE_FIELDS).flatMap(([target, fields]) =>
       fields.map((field) => association(field, target)),
     ),
     ...["virtualService", "virtualServices[]"].map((field) => ({

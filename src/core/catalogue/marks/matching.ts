@@ -3,7 +3,7 @@ import { type JsonObject, objectAt } from "../../object/json.ts";
 import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
 
 /** A protection that an object has, as a label or as an annotation. */
-export interface Mark extends Protection {
+export interface ProtectionMark extends Protection {
   readonly field: "labels" | "annotations";
 }
 
@@ -13,16 +13,16 @@ const BY_KEY = groupBy(PROTECTIONS, ({ key }) => key);
 const TRUE = /^(?:1|t|T|true|True|TRUE)$/;
 
 /** The protections on a manifest or a live object, matched the way each tool matches them. */
-export function findMarks(object: JsonObject): readonly Mark[] {
-  const marks: Mark[] = [];
+export function findProtections(object: JsonObject): readonly ProtectionMark[] {
+  const marks: ProtectionMark[] = [];
   for (const field of ["annotations", "labels"] as const) {
     const entries = objectAt(object, "metadata", field) ?? {};
     for (const key of Object.keys(entries)) {
       const value = entries[key];
       if (typeof value !== "string") continue;
       for (const each of BY_KEY.get(key) ?? []) {
-        const isRead = field === "annotations" || each.isAlsoLabel === true;
-        if (isRead && matches(each, value)) marks.push({ ...each, field });
+        const isHonoured = field === "annotations" || each.isAlsoLabel === true;
+        if (isHonoured && matches(each, value)) marks.push({ ...each, field });
       }
     }
   }
@@ -30,8 +30,11 @@ export function findMarks(object: JsonObject): readonly Mark[] {
 }
 
 /** The first protection on the object that has one of these effects. */
-export function findMark(object: JsonObject, effects: readonly Effect[]): Mark | undefined {
-  return findMarks(object).find(({ effect }) => effects.includes(effect));
+export function findProtection(
+  object: JsonObject,
+  effects: readonly Effect[],
+): ProtectionMark | undefined {
+  return findProtections(object).find(({ effect }) => effects.includes(effect));
 }
 
 /** Whether the tool reads the written value as this protection. */
@@ -58,11 +61,11 @@ export function protectionsWithKey(key: string): readonly Protection[] {
 }
 
 /** Names the label or annotation for a message: `annotation helm.sh/resource-policy`. */
-export function nameMark({ field, key }: Pick<Mark, "field" | "key">): string {
+export function describeMark({ field, key }: Pick<ProtectionMark, "field" | "key">): string {
   return `${field === "labels" ? "label" : "annotation"} ${key}`;
 }
 
 /** The warning for a protection whose effect is `unsupported`. */
-export function explainUnsupported(mark: Pick<Mark, "field" | "key" | "tool">): string {
-  return `${nameMark(mark)} of ${mark.tool} is not supported, so live edits are reverted; keep them with ownership.allow or ignore in the configuration`;
+export function explainUnsupported(mark: Pick<ProtectionMark, "field" | "key" | "tool">): string {
+  return `${describeMark(mark)} of ${mark.tool} is not supported, so live edits are reverted; keep them with ownership.allow or ignore in the configuration`;
 }

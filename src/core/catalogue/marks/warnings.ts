@@ -1,10 +1,10 @@
-import { shortText } from "../../base/masking.ts";
+import { maskedExcerpt } from "../../base/masking.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import {
+  describeMark,
   explainUnsupported,
-  type Mark,
   matches,
-  nameMark,
+  type ProtectionMark,
   protectionsWithKey,
 } from "./matching.ts";
 
@@ -18,15 +18,15 @@ interface MarkWarning {
  * Annotations that instruct another deployment tool, apart from the protections. Argo CD's and helm-controller's
  * prefixes are not listed whole, because most of their keys are for those tools' own resources.
  */
-const INSTRUCTION =
+const OTHER_TOOL_KEY =
   /^(?:kustomize\.toolkit\.fluxcd\.io\/|kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|argocd\.argoproj\.io\/(?:compare-options|ignore-healthcheck)$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
 
 /** Keys that need no warning: Lockstep supports them, or they are only a tool's bookkeeping. */
-const QUIET_KEY =
+const HARMLESS_KEY =
   /^(?:kustomize\.toolkit\.fluxcd\.io\/(?:substitute|name|namespace|checksum)|kapp\.k14s\.io\/(?:change-(?:group|rule)(?:\..*)?|identity|(?:disable-)?original.*|last-renewed-time)|kluctl\.io\/deployment-item-dir)$/;
 
 /** Values of a protection's key that ask for what Lockstep does anyway. */
-const QUIET_VALUE =
+const HARMLESS_VALUE =
   /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
 
 /** Flux's only instruction besides the protections that it also reads from labels. */
@@ -42,14 +42,17 @@ export function findMarkWarnings(body: JsonObject): readonly MarkWarning[] {
   );
 }
 
-function findWarning(mark: Pick<Mark, "field" | "key">, value: string): string | undefined {
+function findWarning(
+  mark: Pick<ProtectionMark, "field" | "key">,
+  value: string,
+): string | undefined {
   const { field, key } = mark;
   const protections = protectionsWithKey(key);
   const [first] = protections;
   if (first === undefined) {
-    const isRead = field === "annotations" || key === FORCE;
-    return isRead && INSTRUCTION.test(key) && !QUIET_KEY.test(key)
-      ? `${nameMark(mark)} is for another tool and has no effect in Lockstep`
+    const isHonoured = field === "annotations" || key === FORCE;
+    return isHonoured && OTHER_TOOL_KEY.test(key) && !HARMLESS_KEY.test(key)
+      ? `${describeMark(mark)} is for another tool and has no effect in Lockstep`
       : undefined;
   }
   if (field === "labels" && first.isAlsoLabel !== true) {
@@ -60,9 +63,9 @@ function findWarning(mark: Pick<Mark, "field" | "key">, value: string): string |
   }
   const items = first.comparison === "list" ? value.split(",").map((item) => item.trim()) : [value];
   const unknown = items.filter(
-    (item) => !QUIET_VALUE.test(item) && !protections.some((each) => matches(each, item)),
+    (item) => !HARMLESS_VALUE.test(item) && !protections.some((each) => matches(each, item)),
   );
   return unknown.length === 0
     ? undefined
-    : `"${shortText(unknown.join(","))}" in ${nameMark(mark)} has no effect in Lockstep`;
+    : `"${maskedExcerpt(unknown.join(","))}" in ${describeMark(mark)} has no effect in Lockstep`;
 }

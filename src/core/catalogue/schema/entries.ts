@@ -1,5 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
-import type { Expression, FieldPath } from "../../expression/expression.ts";
+import type { Expression, ExpressionPath } from "../../expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
 import { parseKind } from "../../object/object-id.ts";
 
@@ -12,7 +12,7 @@ export function compileExpression(text: string | undefined): Expression | undefi
 }
 
 /** Like `compileExpression`, for a field path. */
-export function compilePath(text: string): FieldPath {
+export function compilePath(text: string): ExpressionPath {
   const parsed = parseFieldPath(text);
   invariant(parsed.ok, `invalid field path: ${text}`);
   return parsed.value;

@@ -2,14 +2,14 @@ import type { Problem } from "../../base/problem.ts";
 import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
 import { isSshUrl } from "../../source/address.ts";
 import { DEFAULTS } from "../values/defaults.ts";
-import { findStackBranches, isSameRef } from "../values/git.ts";
+import { findStackBranches, refsCollide } from "../values/git.ts";
 import type { Listen } from "../values/network.ts";
 import { parseListen } from "../values/network.ts";
 import { CHECK_TEXT } from "../values/text.ts";
-import { type Conflict, conflictAt, twoSourcesAt } from "./issues.ts";
-import { findHealthFaults, findKindFaults } from "./kind-conflicts.ts";
+import { type Conflict, conflictAt, fileAndEnvConflict } from "./issues.ts";
+import { checkKindEntries, findHealthConflicts } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";
-import { findPullRequestFaults } from "./pull-request-conflicts.ts";
+import { findPullRequestConflicts } from "./pull-request-conflicts.ts";
 import { findOrderConflicts } from "./stack-order.ts";
 
 /**
@@ -19,27 +19,27 @@ import { findOrderConflicts } from "./stack-order.ts";
 export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
   const stacks = listAt(yaml.json, "stacks");
   return [
-    ...findSameNames(stacks),
-    ...findRenameFaults(stacks),
+    ...findDuplicateNames(stacks),
+    ...findRenameConflicts(stacks),
     ...findOrderConflicts(yaml.json, stacks),
-    ...findLedgerFaults(yaml.json, stacks),
-    ...findPullRequestFaults(yaml.json, stacks),
-    ...stacks.flatMap(findStackFaults),
+    ...findReportBranchConflicts(yaml.json, stacks),
+    ...findPullRequestConflicts(yaml.json, stacks),
+    ...stacks.flatMap(findStackConflicts),
     ...stacks.flatMap(findSourceConflicts),
     ...stacks.flatMap(findPruneConflicts),
-    ...stacks.flatMap(findHealthFaults),
+    ...stacks.flatMap(findHealthConflicts),
     ...stacks.flatMap((stack, index) =>
       (["modes", "secrets.templates"] as const)
-        .flatMap((list) => findKindFaults(stack, index, list))
-        .flatMap(({ faults }) => faults),
+        .flatMap((list) => checkKindEntries(stack, index, list))
+        .flatMap(({ faults: errors }) => errors),
     ),
-    ...findSamePorts(yaml.json),
-    ...findHookFaults(yaml.json),
-    ...findIdleClusterKeys(yaml.json),
-  ].map(({ path, what, expected }) => ({ where: yaml.valuePlace(path), what, expected }));
+    ...findPortConflicts(yaml.json),
+    ...findWebhookConflicts(yaml.json),
+    ...findUnusedClusterKeys(yaml.json),
+  ].map(({ path, what, expected }) => ({ where: yaml.valueLocation(path), what, expected }));
 }
 
-function findSameNames(stacks: readonly Json[]): readonly Conflict[] {
+function findDuplicateNames(stacks: readonly Json[]): readonly Conflict[] {
   const names = stacks.map((stack) => textAt(stack, "name"));
   return names.flatMap((name, index) =>
     name !== undefined && names.indexOf(name) < index
@@ -55,15 +55,15 @@ function findSameNames(stacks: readonly Json[]): readonly Conflict[] {
 }
 
 /** A report branch must not be any stack's source branch, or reports would become desired state. */
-function findLedgerFaults(config: Json, stacks: readonly Json[]): readonly Conflict[] {
+function findReportBranchConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
-  return branches.flatMap((mine) =>
+  return branches.flatMap((own) =>
     branches
-      .filter((other) => other.url === mine.url && isSameRef(mine.ledger, other.source))
+      .filter((other) => other.url === own.url && refsCollide(own.ledger, other.source))
       .slice(0, 1)
       .map((other) =>
         conflictAt(
-          ["stacks", mine.index, "reports", "branch"],
+          ["stacks", own.index, "reports", "branch"],
           `conflicts with the source branch of stacks[${other.index}] in the same repository`,
           "a dedicated branch: the names must differ, and neither may be a path prefix of the other",
         ),
@@ -71,13 +71,13 @@ function findLedgerFaults(config: Json, stacks: readonly Json[]): readonly Confl
   );
 }
 
-function findStackFaults(stack: Json, index: number): readonly Conflict[] {
+function findStackConflicts(stack: Json, index: number): readonly Conflict[] {
   const found: Conflict[] = [];
   if (
     textAt(stack, "source", "tokenFile") !== undefined &&
     textAt(stack, "source", "tokenEnv") !== undefined
   ) {
-    found.push(twoSourcesAt(["stacks", index, "source"], "token"));
+    found.push(fileAndEnvConflict(["stacks", index, "source"], "token"));
   }
   const source = CHECK_TEXT.folder(textAt(stack, "source", "path") ?? DEFAULTS.sourcePath);
   const reports = CHECK_TEXT.folder(textAt(stack, "reports", "path") ?? DEFAULTS.reportPath);
@@ -109,7 +109,7 @@ function addressesOf(config: Json): Record<"page" | "probes", Listen | undefined
   };
 }
 
-function findSamePorts(config: Json): readonly Conflict[] {
+function findPortConflicts(config: Json): readonly Conflict[] {
   const { page, probes } = addressesOf(config);
   // Port 0 picks a free port, so it never collides.
   if (page === undefined || page.port !== probes?.port || page.port === 0) return [];
@@ -127,7 +127,7 @@ function findSamePorts(config: Json): readonly Conflict[] {
  * Rejects `kubeconfig` and `context` where `connect` ignores them, since they suggest a different
  * cluster.
  */
-function findIdleClusterKeys(config: Json): readonly Conflict[] {
+function findUnusedClusterKeys(config: Json): readonly Conflict[] {
   const connect = textAt(config, "cluster", "connect") ?? "";
   if (connect !== "in-cluster" && connect !== "embedded") return [];
   return ["kubeconfig", "context"]
@@ -145,23 +145,23 @@ function findIdleClusterKeys(config: Json): readonly Conflict[] {
  * A stack takes over all objects labelled with its former names and prunes those not in Git, so no
  * other stack may use such a name.
  */
-function findRenameFaults(stacks: readonly Json[]): readonly Conflict[] {
+function findRenameConflicts(stacks: readonly Json[]): readonly Conflict[] {
   const taken = new Map<string, string>();
   for (const [index, stack] of stacks.entries()) {
     taken.set(textAt(stack, "name") ?? "", `stacks[${index}].name`);
   }
   return stacks.flatMap((stack, index) =>
-    listAt(stack, "renamedFrom").flatMap((name, place): readonly Conflict[] => {
+    listAt(stack, "renamedFrom").flatMap((name, position): readonly Conflict[] => {
       if (typeof name !== "string") return [];
       const other = taken.get(name);
       if (other === undefined) {
-        taken.set(name, `stacks[${index}].renamedFrom[${place}]`);
+        taken.set(name, `stacks[${index}].renamedFrom[${position}]`);
         return [];
       }
       const expected = "a former stack name that is not used elsewhere";
       return [
         conflictAt(
-          ["stacks", index, "renamedFrom", place],
+          ["stacks", index, "renamedFrom", position],
           `is already used by ${other}`,
           expected,
         ),
@@ -171,16 +171,18 @@ function findRenameFaults(stacks: readonly Json[]): readonly Conflict[] {
 }
 
 /** Checks that `agent.hooks` has a secret and a port of its own. */
-function findHookFaults(config: Json): readonly Conflict[] {
-  const hooks = objectAt(config, "agent", "hooks");
-  return hooks === undefined ? [] : [...findSecretFaults(hooks), ...findPortFaults(config, hooks)];
+function findWebhookConflicts(config: Json): readonly Conflict[] {
+  const webhooks = objectAt(config, "agent", "hooks");
+  return webhooks === undefined
+    ? []
+    : [...findWebhookSecretConflicts(webhooks), ...findWebhookPortConflicts(config, webhooks)];
 }
 
 /** Without a secret, webhooks could not be authenticated. */
-function findSecretFaults(hooks: Json): readonly Conflict[] {
-  const hasFile = valueAt(hooks, "secretFile") !== undefined;
-  const hasVariable = valueAt(hooks, "secretEnv") !== undefined;
-  if (hasFile && hasVariable) return [twoSourcesAt(["agent", "hooks"], "secret")];
+function findWebhookSecretConflicts(webhooks: Json): readonly Conflict[] {
+  const hasFile = valueAt(webhooks, "secretFile") !== undefined;
+  const hasVariable = valueAt(webhooks, "secretEnv") !== undefined;
+  if (hasFile && hasVariable) return [fileAndEnvConflict(["agent", "hooks"], "secret")];
   if (hasFile || hasVariable) return [];
   return [
     conflictAt(
@@ -191,11 +193,11 @@ function findSecretFaults(hooks: Json): readonly Conflict[] {
   ];
 }
 
-function findPortFaults(config: Json, hooks: Json): readonly Conflict[] {
-  const own = listenOr(textAt(hooks, "listen"), DEFAULTS.webhooks);
+function findWebhookPortConflicts(config: Json, webhooks: Json): readonly Conflict[] {
+  const own = listenOr(textAt(webhooks, "listen"), DEFAULTS.webhooks);
   // Port 0 picks a free port, so it never collides.
   if (own === undefined || own.port === 0) return [];
-  const isWritten = valueAt(hooks, "listen") !== undefined;
+  const isWritten = valueAt(webhooks, "listen") !== undefined;
   return Object.entries(addressesOf(config))
     .filter(([, other]) => other?.port === own.port)
     .slice(0, 1)

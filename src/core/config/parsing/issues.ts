@@ -31,20 +31,21 @@ export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): reado
   const name = pathText(path);
   if (!yaml.has(path)) {
     return [
-      { where: yaml.keyPlace(path), what: `${name} is missing`, expected: expectedOf(issue) },
+      { where: yaml.keyLocation(path), what: `${name} is missing`, expected: expectedOf(issue) },
     ];
   }
-  const where = yaml.valuePlace(path);
-  const meant = issue.code === "invalid_value" ? findMeant(issue.values, path, yaml) : undefined;
-  if (meant !== undefined) {
-    const what = `${name} has the unsupported value ${keyText(meant.written)}`;
-    return [{ where, what, expected: `${DID_YOU_MEAN} "${meant.known}"?` }];
+  const where = yaml.valueLocation(path);
+  const suggestion =
+    issue.code === "invalid_value" ? suggestValue(issue.values, path, yaml) : undefined;
+  if (suggestion !== undefined) {
+    const what = `${name} has the unsupported value ${quoteKey(suggestion.written)}`;
+    return [{ where, what, expected: `${DID_YOU_MEAN} "${suggestion.known}"?` }];
   }
   return [{ where, what: `${name} ${whatOf(issue)}`, expected: expectedOf(issue) }];
 }
 
 /** The allowed value that the written one is probably a typo of. */
-function findMeant(
+function suggestValue(
   values: readonly unknown[],
   path: readonly Step[],
   yaml: LocatedYaml,
@@ -60,9 +61,9 @@ function describeUnknownKey(
   known: readonly string[],
   yaml: LocatedYaml,
 ): Problem {
-  const where = yaml.keyPlace([...path, key]);
+  const where = yaml.keyLocation([...path, key]);
   const parent = path.length === 0 ? "the file" : pathText(path);
-  const what = `unknown key ${keyText(key)} in ${parent}`;
+  const what = `unknown key ${quoteKey(key)} in ${parent}`;
   if (SECRET_KEY.test(key)) {
     const keys = known.includes("secretFile") ? "secretFile or secretEnv" : "tokenFile or tokenEnv";
     return {
@@ -111,7 +112,7 @@ export function conflictAt(path: readonly Step[], what: string, expected: string
 }
 
 /** The conflict of a section that sets both a file and an environment variable for its secret. */
-export function twoSourcesAt(path: readonly Step[], name: "token" | "secret"): Conflict {
+export function fileAndEnvConflict(path: readonly Step[], name: "token" | "secret"): Conflict {
   const what = `sets both ${name}File and ${name}Env`;
   return { ...conflictAt(path, what, "only one of them"), path: [...path, `${name}Env`] };
 }
@@ -127,6 +128,6 @@ function pathText(path: readonly Step[]): string {
 }
 
 /** Keys are untrusted text, so they are quoted and truncated. */
-function keyText(key: string): string {
+function quoteKey(key: string): string {
   return JSON.stringify(key.length > 60 ? `${key.slice(0, 60)}…` : key);
 }

@@ -30,7 +30,7 @@ const CORE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Checks a stack's list of per-kind settings. A repeated kind is an error, not an override. */
-export function findKindFaults(
+export function checkKindEntries(
   stack: Json,
   index: number,
   list: "health" | "modes" | "secrets.templates",
@@ -38,19 +38,19 @@ export function findKindFaults(
   const steps = list.split(".");
   const entries = listAt(stack, ...steps);
   const kinds = entries.map((entry) => textAt(entry, "kind"));
-  return entries.flatMap((entry, at) => {
-    const kind = kinds[at];
+  return entries.flatMap((entry, position) => {
+    const kind = kinds[position];
     if (kind === undefined) return [];
-    const path = ["stacks", index, ...steps, at];
+    const path = ["stacks", index, ...steps, position];
     const earlier = kinds.indexOf(kind);
     const what = `is already used by ${list}[${earlier}]`;
-    const twice =
-      earlier < at ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
-    return [{ entry, kind, path, faults: [...twice, ...findGroupFaults(kind, path)] }];
+    const duplicate =
+      earlier < position ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
+    return [{ entry, kind, path, faults: [...duplicate, ...findMissingGroup(kind, path)] }];
   });
 }
 
-function findGroupFaults(kind: string, path: readonly Step[]): readonly Conflict[] {
+function findMissingGroup(kind: string, path: readonly Step[]): readonly Conflict[] {
   if (!/^[A-Z]\w*$/.test(kind) || CORE_KINDS.has(kind)) return [];
   return [
     conflictAt(
@@ -62,15 +62,17 @@ function findGroupFaults(kind: string, path: readonly Step[]): readonly Conflict
 }
 
 /** Finds `health` entries that pass the schema but are duplicated, empty or ineffective. */
-export function findHealthFaults(stack: Json, index: number): readonly Conflict[] {
-  return findKindFaults(stack, index, "health").flatMap(({ kind, path, entry, faults }) => [
-    ...faults,
-    ...findEntryFaults(entry, kind, path),
-  ]);
+export function findHealthConflicts(stack: Json, index: number): readonly Conflict[] {
+  return checkKindEntries(stack, index, "health").flatMap(
+    ({ kind, path, entry, faults: errors }) => [
+      ...errors,
+      ...findEntryConflicts(entry, kind, path),
+    ],
+  );
 }
 
-function findEntryFaults(entry: Json, kind: string, path: readonly Step[]): readonly Conflict[] {
-  const isSaid = [
+function findEntryConflicts(entry: Json, kind: string, path: readonly Step[]): readonly Conflict[] {
+  const hasCheck = [
     "ready",
     "progressing",
     "failed",
@@ -78,14 +80,14 @@ function findEntryFaults(entry: Json, kind: string, path: readonly Step[]): read
     "workloads",
     "version",
   ].some((key) => valueAt(entry, key) !== undefined);
-  if (!isSaid) return [conflictAt(path, "defines no health check", "ready, failed or version")];
+  if (!hasCheck) return [conflictAt(path, "defines no health check", "ready, failed or version")];
   const hasVersion = valueAt(entry, "version") !== undefined;
   if (hasVersion && kind.includes("*")) {
     const what = "cannot be used with a kind pattern";
     return [conflictAt([...path, "version"], what, "one entry for each kind")];
   }
-  const isIdle = hasVersion && workloadFamilyOfKind(kind) !== undefined;
-  if (!isIdle) return [];
+  const hasNoEffect = hasVersion && workloadFamilyOfKind(kind) !== undefined;
+  if (!hasNoEffect) return [];
   return [
     conflictAt(
       [...path, "version"],

@@ -21,34 +21,38 @@ export interface LocatedYaml {
   /** Whether the text has a value at this path. */
   has(path: readonly Step[]): boolean;
   /** `file:line:column` of the key at the path, or of its nearest existing parent. */
-  keyPlace(path: readonly Step[]): string;
+  keyLocation(path: readonly Step[]): string;
   /** The location of the value, or of the key if there is no value. */
-  valuePlace(path: readonly Step[]): string;
+  valueLocation(path: readonly Step[]): string;
 }
 
-interface Place {
+interface Offsets {
   readonly key: number;
   readonly value: number;
 }
 
-interface Walk {
+interface WalkState {
   readonly at: (offset: number) => string;
-  readonly places: Map<string, Place>;
+  readonly places: Map<string, Offsets>;
   readonly problems: Problem[];
 }
 
-const FAULTS: ReadonlyMap<string, { readonly what: string; readonly expected: string }> = new Map([
-  ["DUPLICATE_KEY", { what: "duplicate key", expected: "unique keys" }],
-  ["TAB_AS_INDENT", { what: "the line is indented with a tab", expected: "spaces" }],
-  [
-    "MULTIPLE_DOCS",
-    { what: "a second document begins here", expected: "one document in the file" },
-  ],
-  [
-    "TAG_RESOLVE_FAILED",
-    { what: "the value has a YAML tag", expected: "a plain value, in quotes if it begins with !" },
-  ],
-]);
+const SYNTAX_ERRORS: ReadonlyMap<string, { readonly what: string; readonly expected: string }> =
+  new Map([
+    ["DUPLICATE_KEY", { what: "duplicate key", expected: "unique keys" }],
+    ["TAB_AS_INDENT", { what: "the line is indented with a tab", expected: "spaces" }],
+    [
+      "MULTIPLE_DOCS",
+      { what: "a second document begins here", expected: "one document in the file" },
+    ],
+    [
+      "TAG_RESOLVE_FAILED",
+      {
+        what: "the value has a YAML tag",
+        expected: "a plain value, in quotes if it begins with !",
+      },
+    ],
+  ]);
 
 const SIZE_MAX = 1024 * 1024;
 const DEPTH_MAX = 64;
@@ -61,16 +65,16 @@ const DEPTH_MAX = 64;
 export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
   // A lone CR ends a line in YAML, but not for the library.
   const text = written.replaceAll(/\r(?!\n)/g, "\n");
-  function refuseFile(what: string, expected: string): Parsed<never> {
+  function rejectFile(what: string, expected: string): Parsed<never> {
     return { ok: false, problems: [{ where: `${file}:1:1`, what, expected }] };
   }
-  if (text.length > SIZE_MAX) return refuseFile("the file is too large", "at most 1 MiB");
+  if (text.length > SIZE_MAX) return rejectFile("the file is too large", "at most 1 MiB");
   if (isNestedTooDeep(text, DEPTH_MAX)) {
-    return refuseFile("the file is nested too deeply", `at most ${DEPTH_MAX} levels`);
+    return rejectFile("the file is nested too deeply", `at most ${DEPTH_MAX} levels`);
   }
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, schema: "core" });
-  const walk: Walk = {
+  const walk: WalkState = {
     at: (offset) => {
       const { line, col } = lines.linePos(offset);
       return `${file}:${Math.max(1, line)}:${Math.max(1, col)}`;
@@ -78,7 +82,7 @@ export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
     places: new Map(),
     problems: [],
   };
-  const faults = [...document.errors, ...document.warnings];
+  const syntaxErrors = [...document.errors, ...document.warnings];
   const pasted = findPastedLines(text, document).map(({ offset, what, expected }) => ({
     where: walk.at(offset),
     what,
@@ -86,61 +90,71 @@ export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
   }));
   if (pasted.length > 0) return { ok: false, problems: pasted };
   const json = readNode(document.contents, { path: [], key: 0 }, walk);
-  const problems = [...walk.problems, ...faults.map((fault) => describeFault(fault, walk))];
+  const problems = [
+    ...walk.problems,
+    ...syntaxErrors.map((error) => describeSyntaxError(error, walk)),
+  ];
   if (problems.length > 0) {
-    return { ok: false, problems: firstPerLine(problems.toSorted(comparePlaces)) };
+    return { ok: false, problems: firstPerLine(problems.toSorted(compareLocations)) };
   }
-  if (!isJsonObject(json)) return refuseFile("the file contains no keys", "a YAML mapping");
+  if (!isJsonObject(json)) return rejectFile("the file contains no keys", "a YAML mapping");
   return { ok: true, value: located(json, walk) };
 }
 
-function located(json: Json, walk: Walk): LocatedYaml {
-  function placeOf(path: readonly Step[]): Place {
+function located(json: Json, walk: WalkState): LocatedYaml {
+  function offsetsOf(path: readonly Step[]): Offsets {
     for (let length = path.length; length > 0; length -= 1) {
-      const place = walk.places.get(pathKey(path.slice(0, length)));
-      if (place !== undefined) return place;
+      const offsets = walk.places.get(pathKey(path.slice(0, length)));
+      if (offsets !== undefined) return offsets;
     }
     return { key: 0, value: 0 };
   }
   return {
     json,
     has: (path) => walk.places.has(pathKey(path)),
-    keyPlace: (path) => walk.at(placeOf(path).key),
-    valuePlace: (path) => walk.at(placeOf(path).value),
+    keyLocation: (path) => walk.at(offsetsOf(path).key),
+    valueLocation: (path) => walk.at(offsetsOf(path).value),
   };
 }
 
-interface Spot {
+interface Position {
   readonly path: readonly Step[];
   /** Offset of the key, or of the list item. */
   readonly key: number;
 }
 
-function readNode(node: unknown, spot: Spot, walk: Walk): Json {
-  walk.places.set(pathKey(spot.path), { key: spot.key, value: offsetOf(node) ?? spot.key });
+function readNode(node: unknown, position: Position, walk: WalkState): Json {
+  walk.places.set(pathKey(position.path), {
+    key: position.key,
+    value: offsetOf(node) ?? position.key,
+  });
   if (isMap(node)) {
-    return Object.fromEntries(node.items.map((pair) => readPair(pair, spot, walk)));
+    return Object.fromEntries(node.items.map((pair) => readPair(pair, position, walk)));
   }
   if (isSeq(node)) {
     return node.items.map((item, index) =>
-      readNode(item, { path: [...spot.path, index], key: offsetOf(item) ?? spot.key }, walk),
+      readNode(
+        item,
+        { path: [...position.path, index], key: offsetOf(item) ?? position.key },
+        walk,
+      ),
     );
   }
   if (isAlias(node)) {
-    return refuse(
-      offsetOf(node) ?? spot.key,
+    return reportError(
+      offsetOf(node) ?? position.key,
       "the value begins with *, which YAML reads as an alias",
       "quotes around it, or the value written out",
       walk,
     );
   }
-  return isScalar(node) ? readScalar(node.value, offsetOf(node) ?? spot.key, walk) : null;
+  return isScalar(node) ? readScalar(node.value, offsetOf(node) ?? position.key, walk) : null;
 }
 
-function readScalar(value: unknown, offset: number, walk: Walk): Json {
+function readScalar(value: unknown, offset: number, walk: WalkState): Json {
   if (value === null || typeof value === "string" || typeof value === "boolean") return value;
   if (typeof value === "number" && Number.isFinite(value)) return value;
-  return refuse(
+  return reportError(
     offset,
     "the value has an unsupported type",
     "a string, a number, true or false",
@@ -148,29 +162,29 @@ function readScalar(value: unknown, offset: number, walk: Walk): Json {
   );
 }
 
-function readPair(pair: Pair, spot: Spot, walk: Walk): readonly [string, Json] {
-  const offset = offsetOf(pair.key) ?? spot.key;
+function readPair(pair: Pair, position: Position, walk: WalkState): readonly [string, Json] {
+  const offset = offsetOf(pair.key) ?? position.key;
   const name = isScalar(pair.key) ? pair.key.value : undefined;
   if (typeof name !== "string") {
-    refuse(offset, "the key is not a string", "a string, quoted if necessary", walk);
+    reportError(offset, "the key is not a string", "a string, quoted if necessary", walk);
     return ["", null];
   }
-  return [name, readNode(pair.value, { path: [...spot.path, name], key: offset }, walk)];
+  return [name, readNode(pair.value, { path: [...position.path, name], key: offset }, walk)];
 }
 
-function refuse(offset: number, what: string, expected: string, walk: Walk): null {
+function reportError(offset: number, what: string, expected: string, walk: WalkState): null {
   walk.problems.push({ where: walk.at(offset), what, expected });
   return null;
 }
 
 /** The library's own messages quote the text, so they are not used. */
-function describeFault(fault: YAMLError, walk: Walk): Problem {
-  const words = FAULTS.get(fault.code) ?? {
+function describeSyntaxError(error: YAMLError, walk: WalkState): Problem {
+  const message = SYNTAX_ERRORS.get(error.code) ?? {
     what: "invalid YAML syntax",
     expected:
       "consistent indentation, closed quotes and brackets, and quotes around values with special characters",
   };
-  return { where: walk.at(fault.pos[0]), ...words };
+  return { where: walk.at(error.pos[0]), ...message };
 }
 
 /** One typo often causes several parser errors on the same line. */
@@ -192,7 +206,7 @@ function pathKey(path: readonly Step[]): string {
 }
 
 /** Sorts the errors of one file by line and column. */
-export function comparePlaces(a: Problem, b: Problem): number {
+export function compareLocations(a: Problem, b: Problem): number {
   return orderOf(a.where) - orderOf(b.where);
 }
 

@@ -2,7 +2,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { Parsed, Problem } from "../../base/problem.ts";
 import type { FightRules } from "../../drift/fights/fight.ts";
 import { expandReference } from "../../graph/associations/catalogue.ts";
-import type { Lint } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifest/manifest.ts";
 import type {
   AgentConfig,
   GitHubAppConfig,
@@ -14,12 +14,12 @@ import { inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { adoptBranchOf, fillBranch } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
 import { describeIssue } from "./issues.ts";
-import { comparePlaces, locateYaml } from "./locations.ts";
+import { compareLocations, locateYaml } from "./locations.ts";
 
 /** A valid configuration and its warnings. */
 interface ParsedConfig {
   readonly config: AgentConfig;
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
 }
 
 /**
@@ -36,7 +36,7 @@ export function parseConfig(text: string, file: string): Parsed<ParsedConfig> {
   const problems = [
     ...issues.flatMap((issue) => describeIssue(issue, yaml.value)),
     ...findConflicts(yaml.value),
-  ].toSorted(comparePlaces);
+  ].toSorted(compareLocations);
   if (!written.success || problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
@@ -98,7 +98,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       ...reports,
       branch: fillBranch(reports.branch, { cluster, stack: written.name }),
       everyMs: every,
-      offerMs: offer,
+      proposalMs: offer,
       pullRequest: normalisePullRequest(written, cluster),
     },
   };
@@ -115,7 +115,7 @@ function normaliseFights({ window, ...rest }: WrittenStack["fights"]): FightRule
 }
 
 /** The error for a configuration file that is missing or unreadable. `what` gives the cause. */
-export function refuseConfigFile(path: string, what: string): Problem {
+export function configFileError(path: string, what: string): Problem {
   return {
     where: path,
     what,

@@ -1,30 +1,38 @@
 import { type Json, objectAt, type Step, textAt, valueAt } from "../../object/json.ts";
 import { isRemoteUrl, isSshUrl } from "../../source/address.ts";
 import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/forge-address.ts";
-import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
-import { type Conflict, conflictAt, twoSourcesAt } from "./issues.ts";
+import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
+import { type Conflict, conflictAt, fileAndEnvConflict } from "./issues.ts";
 
 /** Finds conflicts of `reports.pullRequest` and `previews`, within a stack and between stacks. */
-export function findPullRequestFaults(config: Json, stacks: readonly Json[]): readonly Conflict[] {
+export function findPullRequestConflicts(
+  config: Json,
+  stacks: readonly Json[],
+): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return stacks.flatMap((stack, index) => {
     const section = objectAt(stack, "reports", "pullRequest");
-    const mine = branches[index];
-    if (section === undefined || mine === undefined) {
-      return isPreviewed(stack) ? findPreviewFaults(stack, index) : findAppFaults(stack, index);
+    const own = branches[index];
+    if (section === undefined || own === undefined) {
+      return isPreviewed(stack)
+        ? findPreviewConflicts(stack, index)
+        : findAppConflicts(stack, index);
     }
     return [
-      ...findForgeFaults(stack, index),
-      ...(isPreviewed(stack) ? findPreviewFaults(stack, index) : []),
-      ...findBranchFaults(mine, branches),
+      ...findForgeConflicts(stack, index),
+      ...(isPreviewed(stack) ? findPreviewConflicts(stack, index) : []),
+      ...findBranchConflicts(own, branches),
     ];
   });
 }
 
-function findForgeFaults(stack: Json, index: number): readonly Conflict[] {
-  return [findSourceFaults, findAppFaults, findTokenFaults, findRepositoryFaults].flatMap((find) =>
-    find(stack, index),
-  );
+function findForgeConflicts(stack: Json, index: number): readonly Conflict[] {
+  return [
+    findSourceUrlConflicts,
+    findAppConflicts,
+    findTokenConflicts,
+    findRepositoryConflicts,
+  ].flatMap((find) => find(stack, index));
 }
 
 function isPreviewed(stack: Json): boolean {
@@ -32,7 +40,7 @@ function isPreviewed(stack: Json): boolean {
 }
 
 /** Without `reports.pullRequest`, the forge keys of `previews` follow the same rules. */
-function findPreviewFaults(stack: Json, index: number): readonly Conflict[] {
+function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];
   const name = `stacks[${index}].previews`;
   const { enabled: _, ...keys } = objectAt(stack, "previews") ?? {};
@@ -54,7 +62,7 @@ function findPreviewFaults(stack: Json, index: number): readonly Conflict[] {
       ),
     );
   }
-  return findForgeFaults({ ...objectAt(stack), reports: { pullRequest: keys } }, index).map(
+  return findForgeConflicts({ ...objectAt(stack), reports: { pullRequest: keys } }, index).map(
     ({ what, expected }) => ({
       path,
       what: what.replace(nameOf(index), name),
@@ -77,21 +85,21 @@ function hasSourceKey(stack: Json, ...keys: readonly string[]): boolean {
   return keys.some((key) => valueAt(stack, "source", key) !== undefined);
 }
 
-function findAppFaults(stack: Json, index: number): readonly Conflict[] {
-  function fault(what: string, expected: string): readonly Conflict[] {
+function findAppConflicts(stack: Json, index: number): readonly Conflict[] {
+  function conflict(what: string, expected: string): readonly Conflict[] {
     return [conflictAt(["stacks", index, "source", "githubApp"], what, expected)];
   }
   if (!hasSourceKey(stack, "githubApp")) return [];
   if (hasSourceKey(stack, "tokenFile", "tokenEnv")) {
-    return fault("cannot be combined with a token in source", "only one of them");
+    return conflict("cannot be combined with a token in source", "only one of them");
   }
   const { forge, api, repository } = addressOf(stack);
-  if (forge !== "github") return fault("works only with GitHub", "a token instead");
+  if (forge !== "github") return conflict("works only with GitHub", "a token instead");
   if (objectAt(stack, "reports", "pullRequest") !== undefined) return [];
   return api === undefined ||
     repository === undefined ||
     isSshUrl(textAt(stack, "source", "url") ?? "")
-    ? fault("needs the HTTPS URL of a repository", "https://host/owner/name in source.url")
+    ? conflict("needs the HTTPS URL of a repository", "https://host/owner/name in source.url")
     : [];
 }
 
@@ -116,7 +124,7 @@ function findMissingKeys(stack: Json, index: number): readonly Conflict[] {
     }));
 }
 
-function findSourceFaults(stack: Json, index: number): readonly Conflict[] {
+function findSourceUrlConflicts(stack: Json, index: number): readonly Conflict[] {
   const url = textAt(stack, "source", "url");
   if (url === undefined) return [];
   if (isRemoteUrl(url)) return findMissingKeys(stack, index);
@@ -129,11 +137,11 @@ function findSourceFaults(stack: Json, index: number): readonly Conflict[] {
   ];
 }
 
-function findTokenFaults(stack: Json, index: number): readonly Conflict[] {
+function findTokenConflicts(stack: Json, index: number): readonly Conflict[] {
   const section = objectAt(stack, "reports", "pullRequest");
   const hasFile = valueAt(section, "tokenFile") !== undefined;
   const hasVariable = valueAt(section, "tokenEnv") !== undefined;
-  if (hasFile && hasVariable) return [twoSourcesAt(pathOf(index), "token")];
+  if (hasFile && hasVariable) return [fileAndEnvConflict(pathOf(index), "token")];
   if (hasFile || hasVariable || hasSourceKey(stack, "githubApp")) return [];
   const isSameServer =
     textAt(section, "api") === undefined ||
@@ -148,7 +156,7 @@ function findTokenFaults(stack: Json, index: number): readonly Conflict[] {
   ];
 }
 
-function findRepositoryFaults(stack: Json, index: number): readonly Conflict[] {
+function findRepositoryConflicts(stack: Json, index: number): readonly Conflict[] {
   const { forge, repository } = addressOf(stack);
   const depth = repository?.split("/").length ?? 2;
   if (depth <= 2 || (forge !== "github" && forge !== "gitea")) return [];
@@ -165,18 +173,21 @@ function findRepositoryFaults(stack: Json, index: number): readonly Conflict[] {
  * The pull request's branch is overwritten on every update, so it must not be a source or report
  * branch.
  */
-function findBranchFaults(mine: StackBranches, all: readonly StackBranches[]): readonly Conflict[] {
+function findBranchConflicts(
+  own: StackBranches,
+  all: readonly StackBranches[],
+): readonly Conflict[] {
   return all
-    .filter((other) => other.url === mine.url)
+    .filter((other) => other.url === own.url)
     .flatMap((other) => [
       { branch: other.source, of: `stacks[${other.index}].source.branch` },
       { branch: other.ledger, of: `stacks[${other.index}].reports.branch` },
     ])
-    .filter(({ branch }) => isSameRef(mine.adopt, branch))
+    .filter(({ branch }) => refsCollide(own.adopt, branch))
     .slice(0, 1)
     .map(({ of }) =>
       conflictAt(
-        pathOf(mine.index),
+        pathOf(own.index),
         `uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository`,
         "a different branch or stack name",
       ),

@@ -1,7 +1,7 @@
 import { findComponents } from "../../graph/order/components.ts";
 import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
 import { isRemoteUrl } from "../../source/address.ts";
-import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
+import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
 import { type Conflict, conflictAt } from "./issues.ts";
 
 /** Checks `dependsOn` and `promote` against the other stacks. */
@@ -22,13 +22,13 @@ function findDependencyConflicts(stacks: readonly Json[]): readonly Conflict[] {
   const conflicts: Conflict[] = [];
   const graph = new Map<string, string[]>(names.map((name) => [name, []]));
   for (const [index, name] of names.entries()) {
-    for (const [place, target] of listAt(stacks[index], "dependsOn").entries()) {
+    for (const [position, target] of listAt(stacks[index], "dependsOn").entries()) {
       if (typeof target !== "string") continue;
       if (target !== name && graph.has(target)) graph.get(name)?.push(target);
       else {
         conflicts.push(
           conflictAt(
-            ["stacks", index, "dependsOn", place],
+            ["stacks", index, "dependsOn", position],
             `names ${target === name ? "the stack itself" : "an unknown stack"}`,
             "the name of another stack in this file",
           ),
@@ -49,21 +49,24 @@ function findDependencyConflicts(stacks: readonly Json[]): readonly Conflict[] {
   return conflicts;
 }
 
-type WrittenStack = StackBranches & { readonly stack: Json };
+type StackEntry = StackBranches & { readonly stack: Json };
 
 function findPromotionConflict(
-  own: WrittenStack,
-  all: readonly WrittenStack[],
+  own: StackEntry,
+  all: readonly StackEntry[],
 ): Omit<Conflict, "path"> | undefined {
   const branch = textAt(own.stack, "promote", "branch");
   if (branch === undefined) return undefined;
   if (!isRemoteUrl(textAt(own.stack, "source", "url") ?? "")) {
     return { what: "requires a remote repository", expected: "an HTTPS or SSH URL in source.url" };
   }
-  const neighbours = all.filter(({ url }) => url === own.url);
+  const inSameRepository = all.filter(({ url }) => url === own.url);
   const isPinned = PINS.some((key) => valueAt(own.stack, "source", key) !== undefined);
-  const taken = neighbours.flatMap(({ ledger, adopt }) => [ledger, adopt]);
-  if ([...taken, ...(isPinned ? [] : [own.source])].some((each) => isSameRef(each, branch))) {
+  const taken = inSameRepository.flatMap(({ ledger: reportBranch, adopt }) => [
+    reportBranch,
+    adopt,
+  ]);
+  if ([...taken, ...(isPinned ? [] : [own.source])].some((each) => refsCollide(each, branch))) {
     return {
       what: "conflicts with the stack's source branch or with a branch for reports",
       expected: "the branch that the next cluster follows",
@@ -78,7 +81,7 @@ function findPromotionConflict(
       expected: "the forge and its token in reports.pullRequest",
     };
   }
-  const first = neighbours.find(({ stack }) => textAt(stack, "promote", "branch") === branch);
+  const first = inSameRepository.find(({ stack }) => textAt(stack, "promote", "branch") === branch);
   if (first === undefined || settingsOf(first) === settingsOf(own)) return undefined;
   return {
     what: `has the same branch as stacks[${first.index}].promote, but other settings`,
@@ -88,7 +91,7 @@ function findPromotionConflict(
 
 const PINS = ["tag", "semver", "commit"];
 
-function settingsOf({ stack, source }: WrittenStack): string {
+function settingsOf({ stack, source }: StackEntry): string {
   return JSON.stringify([
     source,
     ...PINS.map((key) => valueAt(stack, "source", key)),

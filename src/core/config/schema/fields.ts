@@ -50,22 +50,22 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
 }
 
 /** Distinguishes our notes from zod's own messages. */
-const MARK = "lockstep:";
+const NOTE_PREFIX = "lockstep:";
 
 /**
  * Passes data to `describeIssue` inside the message, because zod preserves nothing else for these
  * issues.
  */
 function writeIssueNote(note: string): string {
-  return `${MARK}${note}`;
+  return `${NOTE_PREFIX}${note}`;
 }
 
 /** Returns `undefined` for zod's own messages, which are never shown to users. */
 export function readIssueNote(message: string): string | undefined {
-  return message.startsWith(MARK) ? message.slice(MARK.length) : undefined;
+  return message.startsWith(NOTE_PREFIX) ? message.slice(NOTE_PREFIX.length) : undefined;
 }
 
-export function shortList<Item extends z.ZodType>(
+export function boundedList<Item extends z.ZodType>(
   item: Item,
   lengthMax: number,
   expected: string,

@@ -32,7 +32,7 @@ import {
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
 import { CHECK_TEXT, checkFieldPattern } from "../values/text.ts";
-import { section, shortList, text, wholeNumber } from "./fields.ts";
+import { boundedList, section, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitute.ts";
@@ -78,7 +78,7 @@ const cluster = section({
   }).prefault({}),
 });
 
-const hooks = section({
+const webhooks = section({
   listen: listen.default(DEFAULTS.webhooks),
   secretFile: plain.optional(),
   secretEnv: plain.optional(),
@@ -91,7 +91,7 @@ const agent = section({
   workDir: plain.default(".lockstep"),
   page: listen.default(DEFAULTS.page),
   probes: listen.default(DEFAULTS.probes),
-  hooks: hooks.optional(),
+  hooks: webhooks.optional(),
   concurrency: wholeNumber({ min: 1, max: 256 }).default(16),
 });
 
@@ -259,7 +259,7 @@ const forgeKeys = {
 const pullRequest = section({
   ...forgeKeys,
   includeRights: z.boolean().default(false),
-  labels: shortList(text(checkForgeLabel), 10, "at most ten labels").default([]),
+  labels: boundedList(text(checkForgeLabel), 10, "at most ten labels").default([]),
 });
 
 const reports = section({
@@ -270,7 +270,7 @@ const reports = section({
   people: z.array(text(checkManagerPattern)).default([]),
   values: z.boolean().default(true),
   author: section({ name: text(checkPersonName), email: text(checkEmail) }).optional(),
-  trailers: shortList(text(checkTrailer), 20, "at most twenty trailers").default([]),
+  trailers: boundedList(text(checkTrailer), 20, "at most twenty trailers").default([]),
   signingKeyFile: plain.optional(),
   pullRequest: pullRequest.optional(),
 });

@@ -1,11 +1,11 @@
 import { z } from "zod";
 import { VARIABLE_NAME } from "../../inputs/variables/expansion.ts";
 import { CHECK_TEXT } from "../values/text.ts";
-import { section, shortList, text } from "./fields.ts";
+import { boundedList, section, text } from "./fields.ts";
 
-const SOURCES_MAX = 100;
+const FROM_ENTRIES_MAX = 100;
 
-const source = section({
+const fromEntry = section({
   kind: z.enum(["ConfigMap", "Secret"]),
   name: text(CHECK_TEXT.plain),
   namespace: text(CHECK_TEXT.label).optional(),
@@ -33,5 +33,9 @@ export const substituteConfig = section({
       params: { expected: "letters, digits and underscores, with no digit first" },
     })
     .default({}),
-  from: shortList(source, SOURCES_MAX, `at most ${SOURCES_MAX} ConfigMaps and Secrets`).default([]),
+  from: boundedList(
+    fromEntry,
+    FROM_ENTRIES_MAX,
+    `at most ${FROM_ENTRIES_MAX} ConfigMaps and Secrets`,
+  ).default([]),
 });

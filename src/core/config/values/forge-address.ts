@@ -81,10 +81,10 @@ const API =
  * One segment of a repository path on any forge. `.` and `..` are excluded because they would
  * change the URL.
  */
-const PART = /^(?!\.{1,2}$)[A-Za-z0-9_.][A-Za-z0-9_.-]{0,254}$/;
+const PATH_SEGMENT = /^(?!\.{1,2}$)[A-Za-z0-9_.][A-Za-z0-9_.-]{0,254}$/;
 
 /** GitLab nests groups twenty deep. */
-const PARTS_MAX = 21;
+const SEGMENTS_MAX = 21;
 
 /**
  * Validates the base URL of a forge's API and removes trailing slashes. Errors never quote it,
@@ -99,9 +99,10 @@ export function checkForgeApi(text: string): Checked<string> {
   }
   const [, scheme = "", host = "", port = ""] = API.exec(text) ?? [];
   if (text.length > URL_LENGTH_MAX || !checkExternalHost(`${host}${port}`).ok) {
-    return complain("is not a valid API URL");
+    return invalidApiUrl("is not a valid API URL");
   }
-  if (scheme.toLowerCase() === "http" && !isLoopback(host)) return complain("does not use HTTPS");
+  if (scheme.toLowerCase() === "http" && !isLoopback(host))
+    return invalidApiUrl("does not use HTTPS");
   return { ok: true, value: text.replace(/\/+$/, "") };
 }
 
@@ -109,7 +110,9 @@ export function checkForgeApi(text: string): Checked<string> {
 export function checkForgeRepository(text: string): Checked<string> {
   const parts = text.split("/");
   const isPath =
-    parts.length >= 2 && parts.length <= PARTS_MAX && parts.every((part) => PART.test(part));
+    parts.length >= 2 &&
+    parts.length <= SEGMENTS_MAX &&
+    parts.every((part) => PATH_SEGMENT.test(part));
   if (isPath && !text.endsWith(".git")) return { ok: true, value: text };
   return invalid(
     "is not a valid repository path",
@@ -126,7 +129,7 @@ export function checkForgeLabel(text: string): Checked<string> {
   );
 }
 
-function complain(what: string): Checked<string> {
+function invalidApiUrl(what: string): Checked<string> {
   return invalid(
     what,
     "a URL such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for localhost)",

@@ -18,7 +18,7 @@ export function checkBranch(text: string): Checked<string> {
     !text.includes("@{") &&
     // Printable characters, except those that Git reserves.
     /^[^\p{C}\p{Z}~^:?*[\\]+$/u.test(text) &&
-    text.split("/").every(isPart);
+    text.split("/").every(isValidRefSegment);
   if (isWellFormed) return { ok: true, value: text };
   return invalid(
     "is not a valid branch name",
@@ -26,7 +26,7 @@ export function checkBranch(text: string): Checked<string> {
   );
 }
 
-function isPart(part: string): boolean {
+function isValidRefSegment(part: string): boolean {
   return part !== "" && !part.startsWith(".") && !part.endsWith(".") && !part.endsWith(".lock");
 }
 
@@ -53,12 +53,14 @@ const LENGTH_MAX = 256;
  *
  * @see https://git-scm.com/docs/git-commit-tree#_commit_information
  */
-const CRUD = /^[\s.,:;"'\\]|[\s.,:;"'\\]$/;
+const TRIMMED_BY_GIT = /^[\s.,:;"'\\]|[\s.,:;"'\\]$/;
 
 /** Validates a committer name, which precedes `<email>` in a commit. */
 export function checkPersonName(text: string): Checked<string> {
   const isName =
-    /^[^<>\p{C}\p{Zl}\p{Zp}]+$/u.test(text) && text.length <= LENGTH_MAX && !CRUD.test(text);
+    /^[^<>\p{C}\p{Zl}\p{Zp}]+$/u.test(text) &&
+    text.length <= LENGTH_MAX &&
+    !TRIMMED_BY_GIT.test(text);
   if (isName) return { ok: true, value: text };
   return invalid(
     "is not a valid committer name",
@@ -69,7 +71,7 @@ export function checkPersonName(text: string): Checked<string> {
 /** Validates a committer's email address. Forges use it to match a signature to an account. */
 export function checkEmail(text: string): Checked<string> {
   const isAddress = /^[^<>\s\p{C}@]+@[^<>\s\p{C}@]+$/u.test(text) && text.length <= LENGTH_MAX;
-  if (isAddress && !CRUD.test(text)) return { ok: true, value: text };
+  if (isAddress && !TRIMMED_BY_GIT.test(text)) return { ok: true, value: text };
   return invalid("is not a valid email address", "an address such as lockstep@example.org");
 }
 
@@ -99,7 +101,7 @@ const HOST = /^(?:[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
  */
 export function checkSourceUrl(text: string): Checked<string> {
   if (text === "" || /[\p{C}\p{Zl}\p{Zp}]/u.test(text)) {
-    return complain("is empty or contains control characters");
+    return invalidSourceUrl("is empty or contains control characters");
   }
   if (isSshUrl(text)) {
     if (parseSshAddress(text) !== undefined) return { ok: true, value: text };
@@ -109,12 +111,12 @@ export function checkSourceUrl(text: string): Checked<string> {
     );
   }
   const found = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/.exec(text);
-  if (found !== null) return checkParts(text, found);
-  if (isRemoteUrl(text)) return complain("has an unknown scheme");
+  if (found !== null) return checkHttpUrl(text, found);
+  if (isRemoteUrl(text)) return invalidSourceUrl("has an unknown scheme");
   return { ok: true, value: text };
 }
 
-function checkParts(text: string, found: RegExpExecArray): Checked<string> {
+function checkHttpUrl(text: string, found: RegExpExecArray): Checked<string> {
   const [, scheme = "", authority = "", rest = ""] = found;
   if (authority.includes("@")) {
     return invalid(
@@ -123,15 +125,15 @@ function checkParts(text: string, found: RegExpExecArray): Checked<string> {
     );
   }
   const protocol = scheme.toLowerCase();
-  if (protocol !== "https" && protocol !== "http") return complain("has an unknown scheme");
-  if (!HOST.test(authority)) return complain("has no valid host");
-  if (/[?#]/.test(rest)) return complain("has a query or a fragment");
+  if (protocol !== "https" && protocol !== "http") return invalidSourceUrl("has an unknown scheme");
+  if (!HOST.test(authority)) return invalidSourceUrl("has no valid host");
+  if (/[?#]/.test(rest)) return invalidSourceUrl("has a query or a fragment");
   const host = authority.replace(/:\d{1,5}$/, "");
-  if (protocol === "http" && !isLoopback(host)) return complain("does not use HTTPS");
+  if (protocol === "http" && !isLoopback(host)) return invalidSourceUrl("does not use HTTPS");
   return { ok: true, value: text };
 }
 
-function complain(what: string): Checked<string> {
+function invalidSourceUrl(what: string): Checked<string> {
   return invalid(
     what,
     "https://host/path, git@host:path, or a folder relative to this file (http:// only for localhost)",
@@ -195,7 +197,7 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
  * Whether two branches cannot coexist. Git cannot have both `a` and `a/b`, because a ref is stored
  * as a file.
  */
-export function isSameRef(a: string, b: string): boolean {
+export function refsCollide(a: string, b: string): boolean {
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }
 

@@ -1,12 +1,12 @@
 import { z } from "zod";
-import type { Expression, FieldPath } from "../../expression/expression.ts";
+import type { Expression, ExpressionPath } from "../../expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { CHECK_TEXT } from "./text.ts";
 
 /** Fields that every object needs or that only the server writes, so `ignore` may not name them. */
-const KEPT = ["apiVersion", "kind", "status"];
-const KEPT_METADATA = ["", "name", "namespace"];
+const UNIGNORABLE_FIELDS = ["apiVersion", "kind", "status"];
+const UNIGNORABLE_METADATA = ["", "name", "namespace"];
 
 /**
  * Validates a path of `ignore`. It may not cover the whole object, its identity or all of its
@@ -16,10 +16,10 @@ export function checkIgnoredPath(text: string): Checked<string> {
   const checked = CHECK_TEXT.pathPattern(text);
   if (!checked.ok) return checked;
   const [, first = "", second = ""] = text.split("/");
-  const isTooWide = first === "" || first.includes("*") || KEPT.includes(first);
-  const isOfIdentity =
-    first === "metadata" && (KEPT_METADATA.includes(second) || second.includes("*"));
-  if (!isTooWide && !isOfIdentity) return checked;
+  const isTooWide = first === "" || first.includes("*") || UNIGNORABLE_FIELDS.includes(first);
+  const isIdentityField =
+    first === "metadata" && (UNIGNORABLE_METADATA.includes(second) || second.includes("*"));
+  if (!isTooWide && !isIdentityField) return checked;
   return invalid(
     "is a path that cannot be ignored",
     "a field such as /spec/replicas or /metadata/annotations/example.com~1*",
@@ -44,7 +44,7 @@ export function checkTime(text: string): Checked<string> {
 }
 
 /** The state of the regular expression check after a token. */
-interface Reading {
+interface RegexState {
   /** For each open group, outermost first, whether it contains a quantifier. */
   readonly groups: readonly boolean[];
   /**
@@ -55,12 +55,12 @@ interface Reading {
 }
 
 /** One character or range in `[…]`. A literal hyphen must be escaped, first or last. */
-const MEMBER = String.raw`(\\(?:[dDwWsS]|[^A-Za-z0-9])|[^\]\\-])(?:-(\\[^A-Za-z0-9]|[^\]\\-]))?`;
+const CLASS_MEMBER = String.raw`(\\(?:[dDwWsS]|[^A-Za-z0-9])|[^\]\\-])(?:-(\\[^A-Za-z0-9]|[^\]\\-]))?`;
 
 const TOKEN = new RegExp(
   [
     String.raw`\\(?:[dDwWsS]|[^A-Za-z0-9])`,
-    String.raw`\[\^?-?(?:${MEMBER})+-?\]`,
+    String.raw`\[\^?-?(?:${CLASS_MEMBER})+-?\]`,
     String.raw`\((?:\?:)?`,
     "[)|^$]",
     String.raw`(?:[*+?]|\{\d{1,3}(?:,\d{0,3})?\})\??`,
@@ -80,11 +80,11 @@ const EXPECTED =
  * are untrusted.
  */
 export function checkManagerPattern(text: string): Checked<string> {
-  const fault = findFault(text);
-  return fault === undefined ? { ok: true, value: text } : invalid(fault, EXPECTED);
+  const error = findPatternError(text);
+  return error === undefined ? { ok: true, value: text } : invalid(error, EXPECTED);
 }
 
-function findFault(text: string): string | undefined {
+function findPatternError(text: string): string | undefined {
   if (text === "" || text.length > 256 || /\p{C}/u.test(text)) {
     return "is empty, too long or unprintable";
   }
@@ -92,43 +92,43 @@ function findFault(text: string): string | undefined {
     if (text.length < 3 || !text.endsWith("/")) {
       return "is a regular expression without a closing slash";
     }
-    return findRegexFault(text.slice(1, -1));
+    return findRegexError(text.slice(1, -1));
   }
   if (text.slice(0, -1).includes("*")) return "has a * that is not its last character";
   return undefined;
 }
 
-function findRegexFault(source: string): string | undefined {
+function findRegexError(source: string): string | undefined {
   const tokens = tokensOf(source);
   if (tokens === undefined) return "uses unsupported regular expression syntax";
-  let reading: Reading = { groups: [false], before: "nothing" };
+  let state: RegexState = { groups: [false], before: "nothing" };
   for (const token of tokens) {
-    const next = readToken(token, reading);
+    const next = readToken(token, state);
     if (typeof next === "string") return next;
-    reading = next;
+    state = next;
   }
-  return reading.groups.length === 1 ? undefined : "has an unclosed group";
+  return state.groups.length === 1 ? undefined : "has an unclosed group";
 }
 
 /** Returns the state after the token, or an error message. */
-function readToken(token: string, { groups, before }: Reading): Reading | string {
+function readToken(token: string, { groups, before }: RegexState): RegexState | string {
   if (token === ")") {
     return groups.length === 1 ? "has an unmatched closing parenthesis" : closeGroup(groups);
   }
   if (/^[*+?{]/.test(token)) {
     if (before === "nothing") return "has a quantifier with nothing to repeat";
     if (before === "repeating") return "has nested quantifiers";
-    if (isBackwards(token)) return "has a quantifier whose minimum exceeds its maximum";
+    if (hasReversedBounds(token)) return "has a quantifier whose minimum exceeds its maximum";
     return { groups: [...groups.slice(0, -1), true], before: "nothing" };
   }
-  if (isClassBackwards(token)) return "has a character range that is out of order";
+  if (hasReversedRange(token)) return "has a character range that is out of order";
   return {
     groups: token.startsWith("(") ? [...groups, false] : groups,
     before: /^[(|^$]/.test(token) ? "nothing" : "atom",
   };
 }
 
-function closeGroup(groups: readonly boolean[]): Reading {
+function closeGroup(groups: readonly boolean[]): RegexState {
   const outer = groups.slice(0, -1);
   if (groups.at(-1) !== true) return { groups: outer, before: "atom" };
   return { groups: [...outer.slice(0, -1), true], before: "repeating" };
@@ -140,22 +140,24 @@ function tokensOf(source: string): readonly string[] | undefined {
 }
 
 /** Detects a quantifier such as `{3,1}`. */
-function isBackwards(quantifier: string): boolean {
+function hasReversedBounds(quantifier: string): boolean {
   const [, least, most] = /^\{(\d+),(\d+)\}/.exec(quantifier) ?? [];
   return least !== undefined && most !== undefined && Number(least) > Number(most);
 }
 
 /** Detects a character class such as `[z-a]`. */
-function isClassBackwards(token: string): boolean {
+function hasReversedRange(token: string): boolean {
   if (!token.startsWith("[")) return false;
   const members = token
     .slice(1, -1)
     .replace(/^\^?-?/, "")
-    .matchAll(new RegExp(MEMBER, "gsu"));
-  return [...members].some(([, from = "", to]) => to !== undefined && lastOf(from) > lastOf(to));
+    .matchAll(new RegExp(CLASS_MEMBER, "gsu"));
+  return [...members].some(
+    ([, from = "", to]) => to !== undefined && codePointOf(from) > codePointOf(to),
+  );
 }
 
-function lastOf(character: string): number {
+function codePointOf(character: string): number {
   return character.replace(/^\\/, "").codePointAt(0) ?? 0;
 }
 
@@ -177,7 +179,7 @@ export function checkExpression(text: string): Checked<Expression> {
     : invalid(parsed.what, `a condition such as status.phase == "Ready" && status.replicas >= 3`);
 }
 
-export function checkFieldPath(text: string): Checked<FieldPath> {
+export function checkFieldPath(text: string): Checked<ExpressionPath> {
   const parsed = parseFieldPath(text);
   return parsed.ok ? parsed : invalid(parsed.what, "a path such as spec.image.tag");
 }

@@ -139,7 +139,7 @@ function checkBranchPattern(text: string): Checked<string> {
   return checked.ok ? { ok: true, value: text } : checked;
 }
 
-const TAKEN = /^(?:lockstep\.dev|applyset\.kubernetes\.io)\//;
+const RESERVED_PREFIX = /^(?:lockstep\.dev|applyset\.kubernetes\.io)\//;
 
 const NAME = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
 const PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
@@ -153,7 +153,7 @@ function checkSkipLabel(text: string): Checked<string> {
   const parts = text.split("/");
   const [prefix, name] = parts.length === 2 ? parts : [undefined, text];
   const isKey = NAME.test(name ?? "") && (prefix === undefined || PREFIX.test(prefix));
-  if (isKey && !TAKEN.test(text)) return { ok: true, value: text };
+  if (isKey && !RESERVED_PREFIX.test(text)) return { ok: true, value: text };
   return invalid(
     isKey ? "is reserved by Lockstep or ApplySet" : "is not a valid label key",
     "your own label key, such as example.org/hands-off",

@@ -14,7 +14,7 @@ export interface FightClock {
 }
 
 /** A path that other managers changed and that a revert would restore. */
-export interface Taking {
+export interface ForeignChange {
   /** As in `Drift`. It is empty for a deleted object. */
   readonly path: string;
   /** The managers that made the change, as far as they are known. */
@@ -64,7 +64,7 @@ const PATHS_PER_OBJECT = 4;
  * The rules for a whole object. They only slow reverts down, so that an uncontested path is never
  * abandoned.
  */
-export function wholeRules(rules: FightRules): FightRules {
+export function objectRules(rules: FightRules): FightRules {
   return { ...rules, budget: rules.budget * PATHS_PER_OBJECT, onBudget: "slow" };
 }
 
@@ -82,7 +82,7 @@ const PATH_LENGTH_MAX = 300;
  * The delays between reverts after the budget runs out, as fractions of the window. For 10 minutes
  * they are 1, 2 and then always 5 minutes.
  */
-const PACE = [1 / 10, 1 / 5, 1 / 2] as const;
+const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
 
 /** Whether the budget has run out and no quiet window has passed since. */
 export function isContested(
@@ -102,8 +102,10 @@ export function nextRevertMs(
   fight: Fight & { readonly slowed: number },
   { windowMs }: Pick<FightRules, "windowMs">,
 ): number {
-  const pace = PACE[Math.min(fight.slowed, PACE.length - 1)] ?? PACE[2];
-  return fight.lastMs + Math.round(windowMs * pace);
+  const fraction =
+    SLOWDOWN_FRACTIONS[Math.min(fight.slowed, SLOWDOWN_FRACTIONS.length - 1)] ??
+    SLOWDOWN_FRACTIONS[2];
+  return fight.lastMs + Math.round(windowMs * fraction);
 }
 
 /** When an object's drift may be reverted. */
@@ -128,27 +130,29 @@ export interface RevertTime {
  */
 export function chooseRevertTime(
   fights: ObjectFights,
-  takings: readonly Taking[],
+  foreignChanges: readonly ForeignChange[],
   at: FightClock,
 ): RevertTime {
-  const whole = timeOf(fights.whole, { ...at, rules: wholeRules(at.rules) });
-  const places = takings.map((taking) => {
-    const own = timeOf(fights.paths.get(fightPath(taking.path)), at);
-    const isStopped = own !== undefined && at.rules.onBudget === "stop" && !taking.isNeverStopped;
-    return { taking, own, isStopped };
+  const whole = dueTimeOf(fights.whole, { ...at, rules: objectRules(at.rules) });
+  const candidates = foreignChanges.map((change) => {
+    const own = dueTimeOf(fights.paths.get(fightPath(change.path)), at);
+    const isStopped = own !== undefined && at.rules.onBudget === "stop" && !change.isNeverStopped;
+    return { taking: change, own, isStopped };
   });
-  const contested = places.filter(({ own }) => own !== undefined || whole !== undefined);
-  const times = places.flatMap(({ own, isStopped }) =>
+  const contested = candidates.filter(({ own }) => own !== undefined || whole !== undefined);
+  const times = candidates.flatMap(({ own, isStopped }) =>
     isStopped ? [] : [Math.max(own ?? at.nowMs, whole ?? at.nowMs)],
   );
   return {
-    contested: new Set(contested.map(({ taking }) => taking.path)),
-    stopped: new Set(places.flatMap(({ taking, isStopped }) => (isStopped ? [taking.path] : []))),
+    contested: new Set(contested.map(({ taking: change }) => change.path)),
+    stopped: new Set(
+      candidates.flatMap(({ taking: change, isStopped }) => (isStopped ? [change.path] : [])),
+    ),
     atMs: times.length === 0 ? undefined : Math.min(...times),
   };
 }
 
 /** When a contested path is due for a revert. Returns `undefined` if it is not contested. */
-function timeOf(fight: Fight | undefined, at: FightClock): number | undefined {
+function dueTimeOf(fight: Fight | undefined, at: FightClock): number | undefined {
   return isContested(fight, at) ? nextRevertMs(fight, at.rules) : undefined;
 }

@@ -1,11 +1,11 @@
 import {
   type Fight,
   type FightClock,
+  type ForeignChange,
   fightPath,
   isQuiet,
   type ObjectFights,
-  type Taking,
-  wholeRules,
+  objectRules,
 } from "./fight.ts";
 
 /** The most managers kept for one path. */
@@ -17,22 +17,24 @@ const PATHS_MAX = 100;
  * Records which paths currently differ from Git. A path that was never reverted is not tracked yet.
  * Returns `fights` itself if nothing changed.
  */
-export function noteTaken(
+export function recordForeignChanges(
   fights: ObjectFights,
-  takings: readonly Taking[],
+  foreignChanges: readonly ForeignChange[],
   at: FightClock,
 ): ObjectFights {
-  const taken = new Map(takings.map((each) => [fightPath(each.path), each.managers] as const));
+  const changed = new Map(
+    foreignChanges.map((each) => [fightPath(each.path), each.managers] as const),
+  );
   const paths = new Map<string, Fight>();
   let isSame = true;
   for (const [path, before] of fights.paths) {
-    const after = seeFight(before, taken.get(path), at);
+    const after = observeFight(before, changed.get(path), at);
     isSame = isSame && after === before;
     paths.set(path, after);
   }
-  const managers = takings.flatMap((each) => each.managers);
-  const holders = takings.length === 0 ? undefined : managers;
-  const whole = fights.whole && seeFight(fights.whole, holders, at);
+  const managers = foreignChanges.flatMap((each) => each.managers);
+  const currentManagers = foreignChanges.length === 0 ? undefined : managers;
+  const whole = fights.whole && observeFight(fights.whole, currentManagers, at);
   return isSame && whole === fights.whole ? fights : { whole, paths };
 }
 
@@ -40,7 +42,7 @@ export function noteTaken(
  * Limits times to now, so that a clock set back or an edited state ConfigMap cannot delay the next
  * revert.
  */
-function notAhead(fight: Fight, nowMs: number): Fight {
+function clampToNow(fight: Fight, nowMs: number): Fight {
   if (Math.max(fight.lastMs, fight.seenMs) <= nowMs) return fight;
   return {
     ...fight,
@@ -50,72 +52,80 @@ function notAhead(fight: Fight, nowMs: number): Fight {
 }
 
 /** @param managers The managers that changed the path, or `undefined` if it matches Git. */
-function seeFight(known: Fight, managers: readonly string[] | undefined, at: FightClock): Fight {
-  const fight = notAhead(known, at.nowMs);
+function observeFight(
+  known: Fight,
+  managers: readonly string[] | undefined,
+  at: FightClock,
+): Fight {
+  const fight = clampToNow(known, at.nowMs);
   if (managers === undefined) return fight.isTaken ? { ...fight, isTaken: false } : fight;
   return {
     ...fight,
-    ...(isQuiet(fight, at) ? WHOLE_BUDGET : {}),
+    ...(isQuiet(fight, at) ? FULL_BUDGET : {}),
     managers: joinManagers(fight.managers, managers),
     isTaken: true,
     seenMs: at.nowMs,
   };
 }
 
-const WHOLE_BUDGET = { recentMs: [], slowed: undefined } as const;
+const FULL_BUDGET = { recentMs: [], slowed: undefined } as const;
 
 /** Records a write that reverted these changes. */
-export function noteReverts(
+export function recordReverts(
   fights: ObjectFights,
-  takings: readonly Taking[],
+  foreignChanges: readonly ForeignChange[],
   at: FightClock,
 ): ObjectFights {
-  if (takings.length === 0) return fights;
-  const paths = new Map([...fights.paths].filter(([, fight]) => isKept(fight, at)));
-  for (const taking of takings) {
-    const key = fightPath(taking.path);
-    const after = countRevert(paths.get(key), taking, at);
+  if (foreignChanges.length === 0) return fights;
+  const paths = new Map([...fights.paths].filter(([, fight]) => isWorthKeeping(fight, at)));
+  for (const change of foreignChanges) {
+    const key = fightPath(change.path);
+    const after = countRevert(paths.get(key), change, at);
     // Move the path to the end, because the oldest paths are dropped first.
     paths.delete(key);
     paths.set(key, after);
   }
-  const managers = takings.flatMap((each) => each.managers);
-  const known = fights.whole !== undefined && isKept(fights.whole, at) ? fights.whole : undefined;
+  const managers = foreignChanges.flatMap((each) => each.managers);
+  const known =
+    fights.whole !== undefined && isWorthKeeping(fights.whole, at) ? fights.whole : undefined;
   const whole = countRevert(
     known,
     { managers, isNeverStopped: true },
-    { ...at, rules: wholeRules(at.rules) },
+    { ...at, rules: objectRules(at.rules) },
   );
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
 }
 
 /** A single revert followed by a quiet window is not a fight, and is forgotten. */
-function isKept(fight: Fight, at: FightClock): boolean {
+function isWorthKeeping(fight: Fight, at: FightClock): boolean {
   return fight.count > 1 || !isQuiet(fight, at);
 }
 
 function countRevert(
   before: Fight | undefined,
-  taking: Omit<Taking, "path">,
+  change: Omit<ForeignChange, "path">,
   at: FightClock,
 ): Fight {
   const { nowMs } = at;
-  const spent = spend(before, at);
+  const spent = spendBudget(before, at);
   return {
     ...spent,
-    managers: joinManagers(before?.managers ?? [], taking.managers),
+    managers: joinManagers(before?.managers ?? [], change.managers),
     count: (before?.count ?? 0) + 1,
     firstMs: before?.firstMs ?? nowMs,
     lastMs: nowMs,
     hasSpent: before?.hasSpent === true || spent.slowed !== undefined,
-    isNeverStopped: taking.isNeverStopped,
+    isNeverStopped: change.isNeverStopped,
     isTaken: false,
     seenMs: nowMs,
   };
 }
 
 /** Charges one revert to the budget, which resets after a quiet window. */
-function spend(before: Fight | undefined, at: FightClock): Pick<Fight, "recentMs" | "slowed"> {
+function spendBudget(
+  before: Fight | undefined,
+  at: FightClock,
+): Pick<Fight, "recentMs" | "slowed"> {
   const { rules, nowMs } = at;
   const isOver = before === undefined || isQuiet(before, at);
   if (!isOver && before.slowed !== undefined) {

@@ -3,15 +3,20 @@ import { escapedSegments } from "../../object/pointer.ts";
 import type { Drift } from "../drift.ts";
 
 /** The API groups in which every kind affects permissions: RBAC and admission. */
-const GROUPS: ReadonlySet<string> = new Set([
+const SECURITY_GROUPS: ReadonlySet<string> = new Set([
   "rbac.authorization.k8s.io",
   "admissionregistration.k8s.io",
 ]);
 
-const FIELDS: ReadonlySet<string> = new Set(["image", "securityContext"]);
+const SECURITY_FIELDS: ReadonlySet<string> = new Set(["image", "securityContext"]);
 
 /** Top-level fields that never contain a pod spec. */
-const OUTSIDE: ReadonlySet<string> = new Set(["metadata", "data", "binaryData", "stringData"]);
+const NON_POD_ROOTS: ReadonlySet<string> = new Set([
+  "metadata",
+  "data",
+  "binaryData",
+  "stringData",
+]);
 
 /** A value nested deeper than this is assumed to contain a security field. */
 const DEPTH_MAX = 32;
@@ -27,18 +32,21 @@ export function isNeverStopped({
   desired,
   live,
 }: Pick<Drift, "id" | "path" | "desired" | "live">): boolean {
-  if (GROUPS.has(id.group) || id.kind.endsWith("NetworkPolicy")) return true;
+  if (SECURITY_GROUPS.has(id.group) || id.kind.endsWith("NetworkPolicy")) return true;
   const segments = escapedSegments(path);
   const [root] = segments;
-  if (root === undefined || OUTSIDE.has(root)) return false;
+  if (root === undefined || NON_POD_ROOTS.has(root)) return false;
   return (
-    segments.some((each) => FIELDS.has(each)) || [desired, live].some((each) => holds(each, 0))
+    segments.some((each) => SECURITY_FIELDS.has(each)) ||
+    [desired, live].some((each) => containsSecurityField(each, 0))
   );
 }
 
-function holds(value: Json | undefined, depth: number): boolean {
+function containsSecurityField(value: Json | undefined, depth: number): boolean {
   if (depth > DEPTH_MAX) return true;
-  if (isJsonList(value)) return value.some((each) => holds(each, depth + 1));
+  if (isJsonList(value)) return value.some((each) => containsSecurityField(each, depth + 1));
   if (!isJsonObject(value)) return false;
-  return Object.entries(value).some(([name, each]) => FIELDS.has(name) || holds(each, depth + 1));
+  return Object.entries(value).some(
+    ([name, each]) => SECURITY_FIELDS.has(name) || containsSecurityField(each, depth + 1),
+  );
 }

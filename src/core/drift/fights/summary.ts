@@ -4,7 +4,7 @@ import {
   isContested,
   nextRevertMs,
   type ObjectFights,
-  wholeRules,
+  objectRules,
 } from "./fight.ts";
 
 /** A path that was changed again after a revert. */
@@ -40,18 +40,21 @@ export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs
 type FightState = "in-budget" | "contested" | "stopped" | "quiet" | "again" | "left";
 
 /** The reason why each path is no longer enforced. The empty path means the whole object. */
-export type LeftPlaces = ReadonlyMap<string, string>;
+export type UnenforcedPaths = ReadonlyMap<string, string>;
 
-interface At extends FightClock {
-  readonly left?: LeftPlaces;
+interface SummaryOptions extends FightClock {
+  readonly left?: UnenforcedPaths;
 }
 
 /**
  * Lists an object's current and past fights. A path that was reverted only once is left out. The
  * object itself is listed only if its own budget ran out.
  */
-export function listFights({ whole, paths }: ObjectFights, at: At): readonly ListedFight[] {
-  const atWhole = { ...at, rules: wholeRules(at.rules) };
+export function listFights(
+  { whole, paths }: ObjectFights,
+  at: SummaryOptions,
+): readonly ListedFight[] {
+  const atWhole = { ...at, rules: objectRules(at.rules) };
   const wholeNextMs = isContested(whole, atWhole) ? nextRevertMs(whole, at.rules) : undefined;
   const rows = new Map(
     [...paths]
@@ -66,33 +69,34 @@ export function listFights({ whole, paths }: ObjectFights, at: At): readonly Lis
 }
 
 /** Whether reverts have stopped for every path that currently differs from Git. */
-function isAllStopped(paths: ObjectFights["paths"], at: At): boolean {
+function isAllStopped(paths: ObjectFights["paths"], at: SummaryOptions): boolean {
   const taken = [...paths.values()].filter((fight) => fight.isTaken);
   return taken.length > 0 && taken.every((fight) => isContested(fight, at) && isStopped(fight, at));
 }
 
 /** Whether reverts stop once this path is contested. */
-function isStopped(fight: Fight, { rules }: At): boolean {
+function isStopped(fight: Fight, { rules }: SummaryOptions): boolean {
   return rules.onBudget === "stop" && !fight.isNeverStopped;
 }
 
-interface Seen {
+interface FightAtPath {
   readonly path: string;
   readonly fight: Fight;
   readonly wholeNextMs: number | undefined;
 }
 
-function listFight(seen: Seen, at: At): ListedFight {
-  const { path, fight } = seen;
+function listFight(entry: FightAtPath, at: SummaryOptions): ListedFight {
+  const { path, fight } = entry;
   const { managers, count, firstMs, lastMs } = fight;
-  const told = { path, managers, count, firstMs, lastMs, left: undefined };
+  const common = { path, managers, count, firstMs, lastMs, left: undefined };
   const left = at.left?.get("") ?? at.left?.get(path);
-  if (left !== undefined) return { ...told, ...OVER, state: "left", left };
-  if (!isContested(fight, at)) return { ...told, ...OVER, state: calmState(fight) };
-  const nextMs = Math.max(nextRevertMs(fight, at.rules), seen.wholeNextMs ?? 0);
+  if (left !== undefined) return { ...common, ...NOT_CONTESTED, state: "left", left };
+  if (!isContested(fight, at))
+    return { ...common, ...NOT_CONTESTED, state: uncontestedState(fight) };
+  const nextMs = Math.max(nextRevertMs(fight, at.rules), entry.wholeNextMs ?? 0);
   const isPaused = isStopped(fight, at);
   return {
-    ...told,
+    ...common,
     isContested: true,
     state: isPaused ? "stopped" : "contested",
     isStopped: isPaused,
@@ -101,12 +105,12 @@ function listFight(seen: Seen, at: At): ListedFight {
   };
 }
 
-function calmState({ hasSpent, slowed }: Fight): FightState {
+function uncontestedState({ hasSpent, slowed }: Fight): FightState {
   if (!hasSpent) return "in-budget";
   return slowed === undefined ? "again" : "quiet";
 }
 
-const OVER = {
+const NOT_CONTESTED = {
   isContested: false,
   isStopped: false,
   nextRevertMs: undefined,

@@ -1,6 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { suggestionText, suggestKey } from "../../base/spelling.ts";
-import type { Lint, ScopeOf } from "../../manifest/manifest.ts";
+import type { ScopeOf, Warning } from "../../manifest/manifest.ts";
 import {
   kindKey,
   type ObjectId,
@@ -8,18 +8,18 @@ import {
   parseKind,
   parseObjectId,
 } from "../../object/object-id.ts";
-import { type Ends, type Gate, makeEdge, parseGate } from "../model/edge.ts";
+import { type EdgeIds, type Gate, makeEdge, parseGate } from "../model/edge.ts";
 import {
   type AnnotatedEdges,
   type GraphObject,
   type ObjectSet,
-  selfLint,
+  selfReferenceWarning,
 } from "../model/object-set.ts";
-import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
+import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 
 interface FoundAfter extends AnnotatedEdges {
   /** Pairs whose other edges `@none` disables. */
-  readonly off: readonly Ends[];
+  readonly off: readonly EdgeIds[];
 }
 
 /**
@@ -29,7 +29,7 @@ interface FoundAfter extends AnnotatedEdges {
 export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter {
   const { text, problems } = readAnnotation(object, CONTROL_KEYS.after);
   if (text === undefined) return { edges: [], off: [], problems, lints: [] };
-  const { items, faults } = parseAfter({
+  const { items, faults: errors } = parseAfter({
     object: object.id,
     value: text,
     scopeOf: set.scopeOf,
@@ -49,11 +49,11 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter 
     off: others
       .filter(({ gate }) => gate.kind === "none")
       .map(({ target }) => ({ dependent, target })),
-    problems: [...faults, ...misnamed].map((fault) =>
-      annotationProblem(object, CONTROL_KEYS.after, fault),
+    problems: [...errors, ...misnamed].map((error) =>
+      annotationProblem(object, CONTROL_KEYS.after, error),
     ),
     lints: [
-      ...(others.length < items.length ? [selfLint(object, CONTROL_KEYS.after)] : []),
+      ...(others.length < items.length ? [selfReferenceWarning(object, CONTROL_KEYS.after)] : []),
       ...others.flatMap(({ target }) => findMistypedKind(object, target, set)),
     ],
   };
@@ -73,14 +73,14 @@ function findMistypedKind(
   { id, where }: GraphObject,
   target: ObjectId,
   set: ObjectSet,
-): readonly Lint[] {
+): readonly Warning[] {
   if (set.isPartial || set.byKind.has(kindKey(target))) return [];
   const kinds = [...set.byKind.keys()].filter((kind) =>
     set.byKey.has(objectKey({ ...target, ...parseKind(kind) })),
   );
-  const meant = suggestKey(kindKey(target), kinds);
-  if (meant === undefined) return [];
-  const named = objectKey({ ...target, ...parseKind(meant) });
+  const suggestion = suggestKey(kindKey(target), kinds);
+  if (suggestion === undefined) return [];
+  const named = objectKey({ ...target, ...parseKind(suggestion) });
   const what = `${objectKey(id)}: ${CONTROL_KEYS.after} refers to ${objectKey(target)}, which is not in Git; did you mean ${named}?`;
   return [{ where, what }];
 }
@@ -88,27 +88,29 @@ function findMistypedKind(
 const ORIGIN = `annotation:${CONTROL_KEYS.after}`;
 
 /** kubectl accepts `kibana` for `Kibana`, but as an ID it would name a kind that does not exist. */
-function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationFault[] {
+function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
   const written = kindKey(target);
   if (/^[A-Z]/.test(written) || set.byKind.has(written)) return [];
-  const meant = [...set.byKind.keys()].find((kind) => kind.toLowerCase() === written.toLowerCase());
-  return meant === undefined
+  const suggestion = [...set.byKind.keys()].find(
+    (kind) => kind.toLowerCase() === written.toLowerCase(),
+  );
+  return suggestion === undefined
     ? []
-    : [{ what: `refers to the unknown kind ${written}`, expected: meant }];
+    : [{ what: `refers to the unknown kind ${written}`, expected: suggestion }];
 }
 
 /**
  * Detects `Deployment/shop/db`, which names the core group, when Git has that object in another
  * group.
  */
-function findMissingGroup(target: ObjectId, set: ObjectSet): readonly AnnotationFault[] {
+function findMissingGroup(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
   if (set.isPartial || target.group !== "" || set.byKey.has(objectKey(target))) return [];
-  const meant = [...set.byKind.keys()]
+  const suggestion = [...set.byKind.keys()]
     .filter((kind) => kind.startsWith(`${target.kind}.`))
     .map((kind) => objectKey({ ...target, group: kind.slice(target.kind.length + 1) }))
     .find((key) => set.byKey.has(key));
-  if (meant === undefined) return [];
-  return [{ what: `refers to ${objectKey(target)} without its API group`, expected: meant }];
+  if (suggestion === undefined) return [];
+  return [{ what: `refers to ${objectKey(target)} without its API group`, expected: suggestion }];
 }
 
 /** One item of `lockstep.dev/after`. The gate `none` disables other edges to the target. */
@@ -140,42 +142,42 @@ const GRAMMAR =
  */
 export function parseAfter(written: WrittenAfter): {
   readonly items: readonly AfterItem[];
-  readonly faults: readonly AnnotationFault[];
+  readonly faults: readonly AnnotationError[];
 } {
   const items = new Map<string, AfterItem>();
-  const faults: AnnotationFault[] = [];
+  const errors: AnnotationError[] = [];
   for (const text of written.value.split(",").map((part) => part.trim())) {
     const item = parseItem(text, written);
     if ("expected" in item) {
-      faults.push(item);
+      errors.push(item);
       continue;
     }
     const key = objectKey(item.target);
     const earlier = items.get(key);
     if (earlier === undefined) items.set(key, item);
     else if (!isSameGate(earlier, item)) {
-      faults.push({ what: `lists ${key} with two gates`, expected: "one gate for each target" });
+      errors.push({ what: `lists ${key} with two gates`, expected: "one gate for each target" });
     }
   }
-  return { items: [...items.values()], faults };
+  return { items: [...items.values()], faults: errors };
 }
 
-function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationFault {
+function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationError {
   if (text === "") return { what: "has an empty item", expected: GRAMMAR };
   const at = text.lastIndexOf("@");
   const named = at < 0 ? text : text.slice(0, at);
   const id = parseObjectId(named);
-  if (id === undefined || !isWellNamed(id)) {
-    const meant = suggestionText(written.suggestId?.(named.trim()));
+  if (id === undefined || !hasValidName(id)) {
+    const suggestion = suggestionText(written.suggestId?.(named.trim()));
     return {
-      what: `has the item "${text}", which does not start with an object ID${meant}`,
+      what: `has the item "${text}", which does not start with an object ID${suggestion}`,
       expected: GRAMMAR,
     };
   }
   const gate = at < 0 ? ({ kind: "rolled-out" } as const) : parseSuffix(text.slice(at + 1));
   if (gate === undefined) {
-    const meant = suggestionText(suggestKey(text.slice(at + 1).trim(), GATES));
-    const what = `has the item "${text}", whose suffix is neither a gate nor a semver range${meant}`;
+    const suggestion = suggestionText(suggestKey(text.slice(at + 1).trim(), GATES));
+    const what = `has the item "${text}", whose suffix is neither a gate nor a semver range${suggestion}`;
     return { what, expected: GRAMMAR };
   }
   const target = inNamespace(id, written);
@@ -192,7 +194,7 @@ function parseSuffix(text: string): AfterItem["gate"] | undefined {
  *
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
  */
-function isWellNamed({ group, namespace, name }: ObjectId): boolean {
+function hasValidName({ group, namespace, name }: ObjectId): boolean {
   return (
     (namespace === "" || DNS_NAME.test(namespace)) &&
     (group === "rbac.authorization.k8s.io" || DNS_NAME.test(name))
@@ -201,7 +203,7 @@ function isWellNamed({ group, namespace, name }: ObjectId): boolean {
 
 const DNS_NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
 
-function inNamespace(id: ObjectId, { object, scopeOf }: WrittenAfter): ObjectId | AnnotationFault {
+function inNamespace(id: ObjectId, { object, scopeOf }: WrittenAfter): ObjectId | AnnotationError {
   const scope = scopeOf(id);
   if (id.namespace !== "") {
     if (scope !== "cluster") return id;

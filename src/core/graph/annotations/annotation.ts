@@ -6,7 +6,7 @@ import type { GraphObject } from "../model/object-set.ts";
 /**
  * An error in an annotation. `what` continues a sentence that starts with the annotation's name.
  */
-export interface AnnotationFault {
+export interface AnnotationError {
   readonly what: string;
   readonly expected: string;
 }
@@ -19,15 +19,15 @@ export function readAnnotation(
   const value = valueAt(object.body, "metadata", "annotations", key);
   if (value === undefined || value === null) return { text: undefined, problems: [] };
   if (typeof value === "string") return { text: value, problems: [] };
-  const fault = { what: "is not a string", expected: "a string" };
-  return { text: undefined, problems: [annotationProblem(object, key, fault)] };
+  const error = { what: "is not a string", expected: "a string" };
+  return { text: undefined, problems: [annotationProblem(object, key, error)] };
 }
 
 export function annotationProblem(
   object: GraphObject,
   key: string,
-  { what, expected }: AnnotationFault,
+  { what, expected }: AnnotationError,
 ): Problem {
-  const place = `${objectKey(object.id)}: metadata.annotations["${key}"]`;
-  return { where: object.where, what: `${place} ${what}`, expected };
+  const prefix = `${objectKey(object.id)}: metadata.annotations["${key}"]`;
+  return { where: object.where, what: `${prefix} ${what}`, expected };
 }

@@ -1,10 +1,10 @@
 import { groupBy } from "../../base/group-by.ts";
-import type { Lint } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifest/manifest.ts";
 import { objectAt, textAt } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import type { GraphObject, ObjectProblem, ObjectSet, SetEdges } from "../model/object-set.ts";
-import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
+import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 
 const GROUP_KEY = "kapp.k14s.io/change-group";
 const RULE_KEY = "kapp.k14s.io/change-rule";
@@ -20,38 +20,39 @@ const EDGES_MAX = 100_000;
  * @see https://carvel.dev/kapp/docs/latest/apply-ordering/
  */
 export function findChangeRuleEdges(set: ObjectSet): SetEdges {
-  const groups = findNotes(set, GROUP_KEY);
-  const rules = findNotes(set, RULE_KEY);
-  const membersOf = groupBy(groups.notes, ({ object, text }) => fillIn(text, object));
+  const groups = findAnnotations(set, GROUP_KEY);
+  const rules = findAnnotations(set, RULE_KEY);
+  const membersOf = groupBy(groups.notes, ({ object, text }) => expandPlaceholders(text, object));
   const edges: Edge[] = [];
-  const lints: Lint[] = [];
+  const lints: Warning[] = [];
   const problems = [...groups.problems, ...groups.notes.flatMap(checkGroup), ...rules.problems];
-  for (const note of rules.notes) {
-    const rule = parseRule(note);
-    if ("expected" in rule) problems.push(problemOf(note, rule));
+  for (const annotation of rules.notes) {
+    const rule = parseRule(annotation);
+    if ("expected" in rule) problems.push(problemOf(annotation, rule));
     else if (rule.order !== "none") {
-      const members = (membersOf.get(rule.group) ?? []).filter((each) => isOther(each, note));
-      if (members.length === 0) lints.push(idleRule(note, rule.group));
-      if (edges.length + members.length > EDGES_MAX) problems.push(problemOf(note, TOO_MANY));
-      else edges.push(...members.map((member) => edgeBetween(note, rule.order, member.object)));
+      const members = (membersOf.get(rule.group) ?? []).filter((each) => isOther(each, annotation));
+      if (members.length === 0) lints.push(emptyGroupWarning(annotation, rule.group));
+      if (edges.length + members.length > EDGES_MAX) problems.push(problemOf(annotation, TOO_MANY));
+      else
+        edges.push(...members.map((member) => edgeBetween(annotation, rule.order, member.object)));
     }
   }
   return { edges, problems, lints };
 }
 
-interface Note {
+interface Annotation {
   readonly object: GraphObject;
   readonly key: string;
   readonly text: string;
 }
 
-interface Notes {
-  readonly notes: readonly Note[];
+interface Annotations {
+  readonly notes: readonly Annotation[];
   readonly problems: readonly ObjectProblem[];
 }
 
 /** Finds the annotations with this name, with or without a suffix, sorted by object and key. */
-function findNotes(set: ObjectSet, name: string): Notes {
+function findAnnotations(set: ObjectSet, name: string): Annotations {
   const read = set.objects.flatMap((object) =>
     Object.keys(objectAt(object.body, "metadata", "annotations") ?? {})
       .filter((key) => key === name || key.startsWith(`${name}.`))
@@ -70,10 +71,10 @@ function findNotes(set: ObjectSet, name: string): Notes {
 
 const GROUP_NAME = /^[A-Za-z0-9]([A-Za-z0-9._/-]*[A-Za-z0-9])?$/;
 
-function checkGroup(note: Note): readonly ObjectProblem[] {
-  if (GROUP_NAME.test(fillIn(note.text, note.object))) return [];
+function checkGroup(annotation: Annotation): readonly ObjectProblem[] {
+  if (GROUP_NAME.test(expandPlaceholders(annotation.text, annotation.object))) return [];
   const expected = "letters, digits, `.`, `_`, `-` and `/`";
-  return [problemOf(note, { what: `has the value "${note.text}"`, expected })];
+  return [problemOf(annotation, { what: `has the value "${annotation.text}"`, expected })];
 }
 
 interface Rule {
@@ -83,9 +84,9 @@ interface Rule {
 
 const RULE = /^(upsert|delete) (before|after) (upserting|deleting) (\S+)$/;
 
-function parseRule({ text, object }: Note): Rule | AnnotationFault {
+function parseRule({ text, object }: Annotation): Rule | AnnotationError {
   const [, action, order, of, written = ""] = RULE.exec(text) ?? [];
-  const group = fillIn(written, object);
+  const group = expandPlaceholders(written, object);
   if (!GROUP_NAME.test(group)) {
     const expected = "<upsert|delete> <before|after> <upserting|deleting> <group>";
     return { what: `has the value "${text}"`, expected };
@@ -95,7 +96,7 @@ function parseRule({ text, object }: Note): Rule | AnnotationFault {
 }
 
 /** Replaces kapp's placeholders, such as `{name}`, with the object's values. */
-function fillIn(text: string, { id, body }: GraphObject): string {
+function expandPlaceholders(text: string, { id, body }: GraphObject): string {
   return text
     .replaceAll("{api-group}", id.group)
     .replaceAll("{kind}", id.kind)
@@ -105,26 +106,26 @@ function fillIn(text: string, { id, body }: GraphObject): string {
     .replaceAll("{crd-group}", textAt(body, "spec", "group") ?? "");
 }
 
-function edgeBetween({ object, key }: Note, order: Rule["order"], member: GraphObject): Edge {
+function edgeBetween({ object, key }: Annotation, order: Rule["order"], member: GraphObject): Edge {
   const [dependent, target] = order === "after" ? [object.id, member.id] : [member.id, object.id];
   const origin = `annotation:${key}`;
   return makeEdge({ dependent, target, gate: { kind: "rolled-out" }, origin });
 }
 
-function isOther(member: Note, { object }: Note): boolean {
+function isOther(member: Annotation, { object }: Annotation): boolean {
   return objectKey(member.object.id) !== objectKey(object.id);
 }
 
-const TOO_MANY: AnnotationFault = {
+const TOO_MANY: AnnotationError = {
   what: `creates more than ${EDGES_MAX} dependencies in this stack`,
   expected: "smaller groups, or lockstep.dev/after on the objects that must wait",
 };
 
-function problemOf({ object, key }: Note, fault: AnnotationFault): ObjectProblem {
-  return { object, problem: annotationProblem(object, key, fault) };
+function problemOf({ object, key }: Annotation, error: AnnotationError): ObjectProblem {
+  return { object, problem: annotationProblem(object, key, error) };
 }
 
-function idleRule({ object, key }: Note, group: string): Lint {
+function emptyGroupWarning({ object, key }: Annotation, group: string): Warning {
   const what = `${objectKey(object.id)}: ${key} refers to the group ${group}, which contains no other object`;
   return { where: object.where, what };
 }

@@ -1,17 +1,17 @@
-import type { Lint } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifest/manifest.ts";
 import { objectAt } from "../../object/json.ts";
 import { podTemplateOf } from "../../object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { type Edge, type Ends, makeEdge, pairOf } from "../model/edge.ts";
+import { type Edge, type EdgeIds, makeEdge, pairOf } from "../model/edge.ts";
 import {
   type AnnotatedEdges,
   type GraphObject,
   type ObjectProblem,
   type ObjectSet,
-  selfLint,
+  selfReferenceWarning,
 } from "../model/object-set.ts";
 import { findAfterEdges } from "./after.ts";
-import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
+import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 import { findChangeRuleEdges } from "./change-rules.ts";
 import { findWaveEdges, type Waves } from "./waves.ts";
 
@@ -20,12 +20,12 @@ export interface UserEdges {
   /** Edges of `lockstep.dev/after`. */
   readonly after: readonly Edge[];
   /** Pairs whose edges `@none` disables. */
-  readonly off: readonly Ends[];
+  readonly off: readonly EdgeIds[];
   /** Edges from other tools' annotations: depends-on, sync waves and change rules. */
   readonly field: readonly Edge[];
   readonly waves: Waves;
   readonly problems: readonly ObjectProblem[];
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
 }
 
 export function findUserEdges(set: ObjectSet): UserEdges {
@@ -64,7 +64,7 @@ export function isOrderKey(key: string): boolean {
  * Warns about ordering annotations on a pod template. They have no effect, because those pods are
  * not in Git.
  */
-function findMisplaced({ id, body, where }: GraphObject): readonly Lint[] {
+function findMisplaced({ id, body, where }: GraphObject): readonly Warning[] {
   const annotations = objectAt(podTemplateOf(body), "metadata", "annotations") ?? {};
   return Object.keys(annotations)
     .filter(isOrderKey)
@@ -80,28 +80,30 @@ function findMisplaced({ id, body, where }: GraphObject): readonly Lint[] {
  * directions, and `@none` disables them. Other tools' annotations replace only an edge in the
  * opposite direction: they cannot express a version gate, so one in the same direction must stay.
  */
-export function chooseBuiltIn(builtIn: readonly Edge[], users: UserEdges): readonly Edge[] {
-  const { after, off, field } = users;
-  const gone = pairsOf([...after, ...after.map(reverse), ...off, ...field.map(reverse)]);
-  return builtIn.filter((edge) => !gone.has(pairOf(edge)) && !isAgainst(users.waves, edge));
+export function keepBuiltInEdges(builtIn: readonly Edge[], userEdges: UserEdges): readonly Edge[] {
+  const { after, off, field } = userEdges;
+  const overridden = pairsOf([...after, ...after.map(reverse), ...off, ...field.map(reverse)]);
+  return builtIn.filter(
+    (edge) => !overridden.has(pairOf(edge)) && !contradictsWaves(userEdges.waves, edge),
+  );
 }
 
 /** Drops the edges from other tools' annotations that `lockstep.dev/after` replaces or disables. */
-export function chooseField({ after, off, field }: UserEdges): readonly Edge[] {
-  const gone = pairsOf([...after, ...off]);
-  return field.filter((edge) => !gone.has(pairOf(edge)));
+export function keepThirdPartyEdges({ after, off, field }: UserEdges): readonly Edge[] {
+  const overridden = pairsOf([...after, ...off]);
+  return field.filter((edge) => !overridden.has(pairOf(edge)));
 }
 
-function pairsOf(edges: readonly Ends[]): ReadonlySet<string> {
+function pairsOf(edges: readonly EdgeIds[]): ReadonlySet<string> {
   return new Set(edges.map(pairOf));
 }
 
-function reverse({ dependent, target }: Ends): Ends {
+function reverse({ dependent, target }: EdgeIds): EdgeIds {
   return { dependent: target, target: dependent };
 }
 
 /** Compares wave numbers, because wave edges connect only neighbouring waves. */
-function isAgainst(waves: Waves, { dependent, target }: Edge): boolean {
+function contradictsWaves(waves: Waves, { dependent, target }: Edge): boolean {
   const own = waves.get(objectKey(dependent));
   const other = waves.get(objectKey(target));
   return own !== undefined && other !== undefined && other > own;
@@ -121,16 +123,16 @@ function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
   const { text, problems } = readAnnotation(object, KEY);
   if (text === undefined) return { edges: [], problems, lints: [] };
   const targets = new Map<ObjectKey, ObjectId>();
-  const faults: AnnotationFault[] = [];
+  const errors: AnnotationError[] = [];
   for (const item of text.split(",").map((part) => part.trim())) {
     const target = parseTarget(item);
     if (target === undefined) {
-      faults.push({
+      errors.push({
         what: `has the item "${item}", which is not a valid reference`,
         expected: GRAMMAR,
       });
     } else if (targets.has(objectKey(target))) {
-      faults.push({ what: `lists ${objectKey(target)} twice`, expected: GRAMMAR });
+      errors.push({ what: `lists ${objectKey(target)} twice`, expected: GRAMMAR });
     } else targets.set(objectKey(target), target);
   }
   const namesItself = targets.delete(objectKey(object.id));
@@ -143,8 +145,8 @@ function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
         origin: `annotation:${KEY}`,
       }),
     ),
-    problems: faults.map((fault) => annotationProblem(object, KEY, fault)),
-    lints: namesItself ? [selfLint(object, KEY)] : [],
+    problems: errors.map((error) => annotationProblem(object, KEY, error)),
+    lints: namesItself ? [selfReferenceWarning(object, KEY)] : [],
   };
 }
 

@@ -1,6 +1,6 @@
 import { groupBy } from "../../base/group-by.ts";
 import type { Problem } from "../../base/problem.ts";
-import type { Lint } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import {
@@ -40,10 +40,10 @@ export function findWaveEdges(whole: ObjectSet): FoundWaves {
   );
   const read = all.filter(({ object }) => whole.outsideWaves?.has(objectKey(object.id)) !== true);
   const set = { ...whole, objects: read.map(({ object }) => object) };
-  const writers = read.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
-  if (writers.length === 0) return { edges: [], waves: new Map(), problems, lints: [] };
+  const annotated = read.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
+  if (annotated.length === 0) return { edges: [], waves: new Map(), problems, lints: [] };
   const written = new Map(read.map(({ object, wave }) => [objectKey(object.id), wave ?? 0]));
-  const waves = withEarlierRoots(set, written);
+  const waves = withPrerequisitesFirst(set, written);
   const groups = [...groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
     .toSorted(([a], [b]) => a - b)
     .map(([, members]) => members);
@@ -54,8 +54,8 @@ export function findWaveEdges(whole: ObjectSet): FoundWaves {
     problems: isBounded ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
     lints:
       groups.length > 1 || read.length < all.length
-        ? findOverruled(writers, { written, waves })
-        : writers.map(idleWave),
+        ? findOverruled(annotated, { written, waves })
+        : annotated.map(singleWaveWarning),
   };
 }
 
@@ -66,11 +66,11 @@ function readWave(object: GraphObject): {
   const { text, problems } = readAnnotation(object, KEY);
   if (text === undefined) return { wave: undefined, problems };
   if (/^[+-]?\d{1,9}$/.test(text)) return { wave: Number(text), problems };
-  const fault = { what: `has the value "${text}"`, expected: "an integer of at most 9 digits" };
-  return { wave: undefined, problems: [annotationProblem(object, KEY, fault)] };
+  const error = { what: `has the value "${text}"`, expected: "an integer of at most 9 digits" };
+  return { wave: undefined, problems: [annotationProblem(object, KEY, error)] };
 }
 
-function withEarlierRoots(set: ObjectSet, written: Waves): Waves {
+function withPrerequisitesFirst(set: ObjectSet, written: Waves): Waves {
   const earliest = new Map(written);
   const crds = crdsByKind(set);
   for (const { id } of set.objects) {
@@ -110,19 +110,19 @@ export function waveEdge(dependent: ObjectId, target: ObjectId): Edge {
 }
 
 function tooManyEdges(object: GraphObject): ObjectProblem {
-  const fault = {
+  const error = {
     what: `creates more than ${EDGES_MAX} dependencies in this stack`,
     expected: "smaller waves, or lockstep.dev/after on the objects that must wait",
   };
-  return { object, problem: annotationProblem(object, KEY, fault) };
+  return { object, problem: annotationProblem(object, KEY, error) };
 }
 
 /** Warns about a Namespace or CRD that declares a later wave than an object that needs it. */
 function findOverruled(
-  writers: readonly GraphObject[],
+  annotated: readonly GraphObject[],
   { written, waves }: { readonly written: Waves; readonly waves: Waves },
-): readonly Lint[] {
-  return writers.flatMap(({ id, where }) => {
+): readonly Warning[] {
+  return annotated.flatMap(({ id, where }) => {
     const wave = waves.get(objectKey(id));
     if (wave === written.get(objectKey(id))) return [];
     const why = `an object that needs it is in wave ${wave}`;
@@ -130,6 +130,6 @@ function findOverruled(
   });
 }
 
-function idleWave({ id, where }: GraphObject): Lint {
+function singleWaveWarning({ id, where }: GraphObject): Warning {
   return { where, what: `${objectKey(id)}: ${KEY} has no effect: all objects are in one wave` };
 }

@@ -34,13 +34,13 @@ export interface Association
 }
 
 /** An association and how its field is read. */
-export interface CatalogueEntry extends Association {
+export interface ResolvedAssociation extends Association {
   readonly selector: SelectorName;
 }
 
 /** The active associations, by kind key of the dependent. */
-export interface Catalogue {
-  get(kind: string): readonly CatalogueEntry[];
+export interface AssociationIndex {
+  get(kind: string): readonly ResolvedAssociation[];
   has(kind: string): boolean;
 }
 
@@ -55,7 +55,7 @@ const DEFAULTS = {
 } as const;
 
 const indexBuiltIn = once(() => {
-  const builtIn = CATALOGUE.flatMap(({ associations = [], secrets }): CatalogueEntry[] => [
+  const builtIn = CATALOGUE.flatMap(({ associations = [], secrets }): ResolvedAssociation[] => [
     ...associations.map((entry) => ({ ...DEFAULTS, ...entry })),
     ...(secrets?.references ?? []).flatMap(expandReference),
   ]);
@@ -66,9 +66,9 @@ const indexBuiltIn = once(() => {
  * The catalogue's associations with those of the configuration. A configured entry replaces the built-in ones of the
  * same kind and field, and `enabled: false` leaves it out. Each kind is resolved at its first use.
  */
-export function resolveCatalogue(configured: readonly Association[]): Catalogue {
-  const resolved = new Map<string, readonly CatalogueEntry[]>();
-  function get(kind: string): readonly CatalogueEntry[] {
+export function indexAssociations(configured: readonly Association[]): AssociationIndex {
+  const resolved = new Map<string, readonly ResolvedAssociation[]>();
+  function get(kind: string): readonly ResolvedAssociation[] {
     const entries = resolved.get(kind) ?? resolveKind(kind, configured);
     resolved.set(kind, entries);
     return entries;
@@ -76,7 +76,10 @@ export function resolveCatalogue(configured: readonly Association[]): Catalogue 
   return { get, has: (kind) => get(kind).length > 0 };
 }
 
-function resolveKind(kind: string, configured: readonly Association[]): readonly CatalogueEntry[] {
+function resolveKind(
+  kind: string,
+  configured: readonly Association[],
+): readonly ResolvedAssociation[] {
   const keys = [kind, ...kindPatternsOf(kind)];
   return merge(
     keys.flatMap((key) => indexBuiltIn().get(key) ?? []),
@@ -85,28 +88,28 @@ function resolveKind(kind: string, configured: readonly Association[]): readonly
 }
 
 function merge(
-  builtIn: readonly CatalogueEntry[],
+  builtIn: readonly ResolvedAssociation[],
   configured: readonly Association[],
-): readonly CatalogueEntry[] {
-  const selectors = new Map(builtIn.map((entry) => [placeOf(entry), entry.selector]));
-  const replaced = new Set(configured.map(placeOf));
+): readonly ResolvedAssociation[] {
+  const selectors = new Map(builtIn.map((entry) => [overrideKeyOf(entry), entry.selector]));
+  const replaced = new Set(configured.map(overrideKeyOf));
   return [
-    ...builtIn.filter((entry) => !replaced.has(placeOf(entry))),
+    ...builtIn.filter((entry) => !replaced.has(overrideKeyOf(entry))),
     ...configured
       .filter((entry) => entry.enabled)
       .map((entry) => ({
         ...entry,
-        selector: entry.selector ?? selectors.get(placeOf(entry)) ?? "any",
+        selector: entry.selector ?? selectors.get(overrideKeyOf(entry)) ?? "any",
       })),
   ];
 }
 
-function placeOf({ field, selector }: Association): string {
+function overrideKeyOf({ field, selector }: Association): string {
   return `${selector === "source" ? "source" : "association"} ${field}`;
 }
 
 /** An entry of `secrets.references` as one association for each kind and field. */
-export function expandReference(entry: ReferenceEntry): readonly CatalogueEntry[] {
+export function expandReference(entry: ReferenceEntry): readonly ResolvedAssociation[] {
   const { kinds, secrets = [], configMaps = [], uidLabel = true, enabled = true } = entry;
   const common = {
     ...DEFAULTS,
@@ -129,7 +132,7 @@ export function findDependentKinds(
   target: string,
   associations: readonly Association[],
 ): readonly string[] {
-  const catalogue = resolveCatalogue(associations);
+  const catalogue = indexAssociations(associations);
   const kinds = [...indexBuiltIn().keys(), ...associations.map(({ kind }) => kind)]
     .flatMap((kind) => catalogue.get(kind))
     .filter((each) => each.gate === "lockstep" && !each.informational && mayReferTo(each, target))
@@ -138,7 +141,7 @@ export function findDependentKinds(
 }
 
 /** A reference's own `kind` can choose another kind of the target's group. */
-function mayReferTo({ target, selector }: CatalogueEntry, kind: string): boolean {
+function mayReferTo({ target, selector }: ResolvedAssociation, kind: string): boolean {
   return (
     target === kind || (selector === "any" && parseKind(target).group === parseKind(kind).group)
   );

@@ -9,8 +9,8 @@ import { acceptsTarget, findFieldReferences } from "../../references/field-refer
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject, ObjectSet } from "../model/object-set.ts";
 import { toPlainReference } from "./argo-references.ts";
-import type { Catalogue, CatalogueEntry, SelectorName } from "./catalogue.ts";
-import { type Fault, type Reference, readReference } from "./reference.ts";
+import type { AssociationIndex, ResolvedAssociation, SelectorName } from "./catalogue.ts";
+import { type Reference, type ReferenceFieldError, readReference } from "./reference.ts";
 
 /**
  * Reads the edges of an object's reference fields, and the errors of invalid references.
@@ -24,7 +24,7 @@ import { type Fault, type Reference, readReference } from "./reference.ts";
  */
 export function findAssociationEdges(
   object: GraphObject,
-  catalogue: Catalogue,
+  catalogue: AssociationIndex,
   set: ObjectSet,
 ): FoundEdges {
   const entries = catalogue.get(kindKey(object.id));
@@ -38,32 +38,32 @@ export function findAssociationEdges(
   });
   const self = objectKey(object.id);
   // Two associations may report the same malformed field.
-  const faults = uniqueBy(
+  const errors = uniqueBy(
     found.flatMap((each) => each.faults),
     ({ path, what }) => `${path} ${what}`,
   );
   return {
     edges: found.flatMap(({ edges }) => edges).filter(({ target }) => objectKey(target) !== self),
-    problems: faults.map((fault) => problemOf(object, fault)),
+    problems: errors.map((error) => problemOf(object, error)),
   };
 }
 
 interface Field {
   readonly object: GraphObject;
-  readonly entry: CatalogueEntry;
+  readonly entry: ResolvedAssociation;
   /** All associations of the kind. */
-  readonly entries: readonly CatalogueEntry[];
+  readonly entries: readonly ResolvedAssociation[];
   readonly value: FieldValue;
   readonly set: ObjectSet;
 }
 
 interface FoundInField {
   readonly edges: readonly Edge[];
-  readonly faults: readonly Fault[];
+  readonly faults: readonly ReferenceFieldError[];
 }
 
-function readEntry(place: Omit<Field, "value">): FoundInField {
-  const { object, entry, set } = place;
+function readEntry(context: Omit<Field, "value">): FoundInField {
+  const { object, entry, set } = context;
   const { selector } = entry;
   if (selector === "source") {
     const edges = findFieldReferences(object, entry)
@@ -78,16 +78,16 @@ function readEntry(place: Omit<Field, "value">): FoundInField {
       );
     return { edges, faults: [] };
   }
-  const { values, misfits } = findFieldValues(object.body, entry.field);
+  const { values, typeMismatches: misfits } = findFieldValues(object.body, entry.field);
   const wrong = misfits.map(({ path, expected }) => ({
     path,
     what: `is not ${expected}`,
     expected,
   }));
-  const read = values.map((value) => readField({ ...place, value }, selector));
+  const read = values.map((value) => readField({ ...context, value }, selector));
   return {
     edges: read.flatMap(({ edges }) => edges),
-    faults: [...wrong, ...read.flatMap(({ faults }) => faults)],
+    faults: [...wrong, ...read.flatMap(({ faults: errors }) => errors)],
   };
 }
 
@@ -164,8 +164,8 @@ function certificateEdges(field: Field, reference: Reference): readonly Edge[] {
 function readLabels(field: Field): FoundInField {
   const { entry, object, set, value } = field;
   if (!isJsonObject(value.value)) {
-    const fault = { path: value.path, what: "is not a label selector", expected: "an object" };
-    return { edges: [], faults: [fault] };
+    const error = { path: value.path, what: "is not a label selector", expected: "an object" };
+    return { edges: [], faults: [error] };
   }
   const [namespaces] = findFieldValues(object.body, "spec.namespaceSelector").values;
   const isMap = Object.values(value.value).every((each) => typeof each === "string");
@@ -196,10 +196,10 @@ function edgeTo({ object, entry }: Field, target: ObjectId): Edge {
   );
 }
 
-function problemOf(object: GraphObject, fault: Fault): Problem {
+function problemOf(object: GraphObject, error: ReferenceFieldError): Problem {
   return {
     where: object.where,
-    what: `${objectKey(object.id)}: ${fault.path} ${fault.what}`,
-    expected: fault.expected,
+    what: `${objectKey(object.id)}: ${error.path} ${error.what}`,
+    expected: error.expected,
   };
 }

@@ -14,7 +14,7 @@ export interface Reference {
   readonly clientCertificateSecretName: string;
 }
 
-export interface Fault {
+export interface ReferenceFieldError {
   /** The path of the invalid field: `spec.elasticsearchRef.namespace`. */
   readonly path: string;
   readonly what: string;
@@ -23,7 +23,7 @@ export interface Fault {
 
 type ReadReference =
   | { readonly ok: true; readonly reference: Reference }
-  | { readonly ok: false; readonly faults: readonly Fault[] };
+  | { readonly ok: false; readonly faults: readonly ReferenceFieldError[] };
 
 type Selector = Exclude<SelectorName, "labels" | "labelsInAllNamespaces" | "source" | ArgoSelector>;
 
@@ -60,12 +60,12 @@ export function readReference(written: FieldValue, selector: Selector): ReadRefe
     return { ok: false, faults: [{ path: written.path, what: "is not a reference", expected }] };
   }
   const reference = fieldsOf(written.value);
-  const faults = [
+  const errors = [
     ...findWrongTypes(written),
     ...findUnknownFields(written, reference, selector),
     ...findContradictions(written, reference),
   ];
-  return faults.length > 0 ? { ok: false, faults } : { ok: true, reference };
+  return errors.length > 0 ? { ok: false, faults: errors } : { ok: true, reference };
 }
 
 function fieldsOf(value: JsonObject): Fields {
@@ -78,7 +78,7 @@ function fieldsOf(value: JsonObject): Fields {
   };
 }
 
-function findWrongTypes({ path, value }: FieldValue): readonly Fault[] {
+function findWrongTypes({ path, value }: FieldValue): readonly ReferenceFieldError[] {
   return FIELDS.filter((field) => typeof (valueAt(value, field) ?? "") !== "string").map(
     (field) => ({ path: `${path}.${field}`, what: "is not a string", expected: "a string" }),
   );
@@ -88,7 +88,7 @@ function findUnknownFields(
   { path }: FieldValue,
   reference: Fields,
   selector: Selector,
-): readonly Fault[] {
+): readonly ReferenceFieldError[] {
   const expected = `one of ${FIELDS.slice(0, FIELD_COUNT[selector]).join(", ")}`;
   return FIELDS.slice(FIELD_COUNT[selector])
     .filter((field) => reference[field] !== "")
@@ -127,13 +127,13 @@ const CONTRADICTIONS: readonly Contradiction[] = [
   },
   {
     field: "serviceName",
-    isBroken: (fields) => fields.serviceName !== "" && namesNothing(fields),
+    isBroken: (fields) => fields.serviceName !== "" && hasNoTarget(fields),
     what: "is set without name",
     expected: "the name of the target, in whose namespace the Service is",
   },
   {
     field: "namespace",
-    isBroken: (fields) => fields.namespace !== "" && namesNothing(fields),
+    isBroken: (fields) => fields.namespace !== "" && hasNoTarget(fields),
     what: "is set without name",
     expected: "the name of the target, or no namespace",
   },
@@ -145,12 +145,15 @@ const CONTRADICTIONS: readonly Contradiction[] = [
   },
 ];
 
-function findContradictions({ path }: FieldValue, reference: Fields): readonly Fault[] {
+function findContradictions(
+  { path }: FieldValue,
+  reference: Fields,
+): readonly ReferenceFieldError[] {
   return CONTRADICTIONS.filter(({ isBroken }) => isBroken(reference)).map(
     ({ field, what, expected }) => ({ path: `${path}.${field}`, what, expected }),
   );
 }
 
-function namesNothing({ name, secretName }: Fields): boolean {
+function hasNoTarget({ name, secretName }: Fields): boolean {
   return name === "" && secretName === "";
 }

@@ -2,7 +2,7 @@ import semver from "semver";
 import type { Problem } from "../../base/problem.ts";
 import { compareUtf16 } from "../../base/text.ts";
 import type { Hook } from "../../manifest/hook-annotations.ts";
-import type { Lint } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifest/manifest.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 
 /** What an edge waits for. `range` is a valid semver range. */
@@ -60,7 +60,7 @@ export interface Graph {
    * Their dependents are not listed; the planner holds those.
    */
   readonly refused: ReadonlyMap<ObjectKey, readonly Problem[]>;
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
   /** Present if the set has hooks. */
   readonly hooks?: HookOrder;
 }
@@ -73,8 +73,8 @@ export interface Cycle {
 
 /** Creates a gated edge. Each option defaults to its strictest value. */
 export function makeEdge(
-  essence: Pick<Edge, "dependent" | "target" | "gate" | "origin">,
-  choices: Partial<Edge> = {},
+  required: Pick<Edge, "dependent" | "target" | "gate" | "origin">,
+  options: Partial<Edge> = {},
 ): Edge {
   return {
     informational: false,
@@ -82,8 +82,8 @@ export function makeEdge(
     unknownVersion: "hold",
     trust: "status",
     external: "",
-    ...choices,
-    ...essence,
+    ...options,
+    ...required,
   };
 }
 
@@ -118,12 +118,12 @@ export function parseGate(text: string): Gate | undefined {
 }
 
 /** The two objects of an edge. */
-export type Ends = Pick<Edge, "dependent" | "target">;
+export type EdgeIds = Pick<Edge, "dependent" | "target">;
 
 /** A dependent and its target as a map key. */
 type Pair = `${ObjectKey} after ${ObjectKey}`;
 
-export function pairOf({ dependent, target }: Ends): Pair {
+export function pairOf({ dependent, target }: EdgeIds): Pair {
   return `${objectKey(dependent)} after ${objectKey(target)}`;
 }
 
@@ -196,7 +196,7 @@ function compareKeyed(a: Keyed, b: Keyed): number {
 }
 
 /** An object's position in a rollout. A stage is one weight or wave of one phase. */
-export interface Slot {
+export interface RolloutPosition {
   readonly key: ObjectKey;
   readonly id: ObjectId;
   readonly hook: Hook | undefined;
@@ -205,7 +205,7 @@ export interface Slot {
 
 export interface HookOrder {
   /** Every object of the stack, by stage. Within a stage, targets come before their dependents. */
-  readonly stages: readonly (readonly Slot[])[];
+  readonly stages: readonly (readonly RolloutPosition[])[];
   /** Main objects that are applied early because a hook needs them. */
   readonly early: ReadonlySet<ObjectKey>;
   /** The edges of the graph without those of `findHookEdges`. */

@@ -1,6 +1,6 @@
 import { groupBy } from "../../base/group-by.ts";
 import type { Problem } from "../../base/problem.ts";
-import type { Lint, ScopeOf } from "../../manifest/manifest.ts";
+import type { ScopeOf, Warning } from "../../manifest/manifest.ts";
 import { type JsonObject, objectAt, textAt } from "../../object/json.ts";
 import { indexLabels, type LabelIndex } from "../../object/label-index.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
@@ -29,17 +29,17 @@ export interface FoundEdges {
 
 /** The result of reading one annotation. Warnings are about entries that have no effect. */
 export interface AnnotatedEdges extends FoundEdges {
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
 }
 
 /** The edges, errors and warnings found in a whole set. */
 export interface SetEdges {
   readonly edges: readonly Edge[];
   readonly problems: readonly ObjectProblem[];
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
 }
 
-export function selfLint({ id, where }: GraphObject, key: string): Lint {
+export function selfReferenceWarning({ id, where }: GraphObject, key: string): Warning {
   const what = `${objectKey(id)}: ${key} refers to the object itself, which has no effect`;
   return { where, what };
 }

@@ -23,12 +23,12 @@ export function findComponents<Node>(graph: Successors<Node>): readonly (readonl
   const components: (readonly Node[])[] = [];
   for (const root of graph.keys()) {
     const path = visits.has(root) ? [] : [enter(root)];
-    for (let here = path.at(-1); here !== undefined; here = path.at(-1)) {
-      const next = here.successors.next();
+    for (let current = path.at(-1); current !== undefined; current = path.at(-1)) {
+      const next = current.successors.next();
       if (next.done === true) {
         path.pop();
-        leave(here, path.at(-1));
-      } else follow(here, next.value, path);
+        leave(current, path.at(-1));
+      } else follow(current, next.value, path);
     }
   }
   return components;

@@ -1,5 +1,5 @@
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Cycle, Edge, Ends } from "../model/edge.ts";
+import type { Cycle, Edge, EdgeIds } from "../model/edge.ts";
 
 /** The most cycles reported for one strongly connected component. */
 const CYCLES_MAX = 10;
@@ -11,7 +11,7 @@ const CYCLES_MAX = 10;
  * @param members The component's keys, sorted.
  * @param linksOf The links of a member, sorted by target.
  */
-export function findCycles<L extends Ends>(
+export function findCycles<L extends EdgeIds>(
   members: readonly ObjectKey[],
   linksOf: (member: ObjectKey) => readonly L[],
 ): readonly (readonly L[])[] {
@@ -24,21 +24,21 @@ export function findCycles<L extends Ends>(
       linksOf(key).filter(({ target }) => within.has(objectKey(target))),
     );
     for (const { dependent } of links) covered.add(objectKey(dependent));
-    cycles.push(turned(links));
+    cycles.push(rotateToSmallestKey(links));
   }
   return cycles;
 }
 
 /** Finds a shortest path from `start` back to itself by breadth-first search. */
-function shortestCycle<L extends Ends>(
+function shortestCycle<L extends EdgeIds>(
   start: ObjectKey,
   linksOf: (member: ObjectKey) => readonly L[],
 ): readonly L[] {
   const arrivals = new Map<ObjectKey, L>();
   const queue = [start];
   // The queue grows while it is walked; each member enters it once.
-  for (const here of queue) {
-    for (const link of linksOf(here)) {
+  for (const current of queue) {
+    for (const link of linksOf(current)) {
       const target = objectKey(link.target);
       if (arrivals.has(target)) continue;
       arrivals.set(target, link);
@@ -49,7 +49,7 @@ function shortestCycle<L extends Ends>(
   return [];
 }
 
-function pathBack<L extends Ends>(
+function pathBack<L extends EdgeIds>(
   start: ObjectKey,
   arrivals: ReadonlyMap<ObjectKey, L>,
 ): readonly L[] {
@@ -63,7 +63,7 @@ function pathBack<L extends Ends>(
   return backwards.toReversed();
 }
 
-function turned<L extends Ends>(links: readonly L[]): readonly L[] {
+function rotateToSmallestKey<L extends EdgeIds>(links: readonly L[]): readonly L[] {
   const keys = links.map(({ dependent }) => objectKey(dependent));
   const first = keys.reduce((best, key, index) => (key < (keys[best] ?? key) ? index : best), 0);
   return [...links.slice(first), ...links.slice(0, first)];
@@ -75,27 +75,27 @@ function turned<L extends Ends>(links: readonly L[]): readonly L[] {
  * @param members The component's keys, sorted.
  * @param edgesOf The gated edges of a member, sorted by target.
  */
-export function nameCycles(
+export function describeCycles(
   members: readonly ObjectKey[],
   edgesOf: (member: ObjectKey) => readonly Edge[],
 ): readonly Cycle[] {
   return findCycles(members, edgesOf).map((edges) => ({
     ids: edges.map(({ dependent }) => dependent),
-    text: spellCycle(edges, ({ origin }) => origin),
+    text: formatCycle(edges, ({ origin }) => origin),
   }));
 }
 
 /** The most objects shown in a cycle's description. */
-const SPELLED_MAX = 12;
+const SHOWN_MAX = 12;
 
 /** Formats a cycle as `A → B (…) → A (…)`. `describe` supplies the text in parentheses. */
-export function spellCycle<L extends Ends>(
+export function formatCycle<L extends EdgeIds>(
   links: readonly L[],
   describe: (link: L) => string,
 ): string {
   const hops = links.map((link) => ` → ${objectKey(link.target)} (${describe(link)})`);
   const start = links.slice(0, 1).map(({ dependent }) => objectKey(dependent));
-  if (hops.length <= SPELLED_MAX) return [...start, ...hops].join("");
-  const left = ` → … ${hops.length - SPELLED_MAX} more …`;
-  return [...start, ...hops.slice(0, SPELLED_MAX - 1), left, ...hops.slice(-1)].join("");
+  if (hops.length <= SHOWN_MAX) return [...start, ...hops].join("");
+  const omitted = ` → … ${hops.length - SHOWN_MAX} more …`;
+  return [...start, ...hops.slice(0, SHOWN_MAX - 1), omitted, ...hops.slice(-1)].join("");
 }

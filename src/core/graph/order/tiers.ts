@@ -1,10 +1,10 @@
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Cycle, Edge } from "../model/edge.ts";
 import { findComponents } from "./components.ts";
-import { nameCycles } from "./cycles.ts";
+import { describeCycles } from "./cycles.ts";
 
 /** A strongly connected component of more than one object. */
-export interface Knot {
+export interface CyclicComponent {
   /** Sorted by key. */
   readonly members: readonly ObjectKey[];
   /** Never empty. */
@@ -22,13 +22,16 @@ export interface Knot {
 export function findOrder(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],
-): { readonly tiers: ReadonlyMap<ObjectKey, number>; readonly knots: readonly Knot[] } {
+): {
+  readonly tiers: ReadonlyMap<ObjectKey, number>;
+  readonly cyclicComponents: readonly CyclicComponent[];
+} {
   const waits = groupByDependent(keys, edges);
   const successors = new Map(
     [...waits].map(([key, own]) => [key, own.map(({ target }) => objectKey(target))]),
   );
   const tiers = new Map<ObjectKey, number>();
-  const knots: Knot[] = [];
+  const cyclicComponents: CyclicComponent[] = [];
   for (const component of findComponents(successors)) {
     const targets = component.flatMap((member) => successors.get(member) ?? []);
     // The component's own members have no tier yet, so only its outside targets count.
@@ -36,11 +39,16 @@ export function findOrder(
     for (const member of component) tiers.set(member, tier);
     if (component.length === 1) continue;
     const members = component.toSorted();
-    knots.push({ members, cycles: nameCycles(members, (member) => waits.get(member) ?? []) });
+    cyclicComponents.push({
+      members,
+      cycles: describeCycles(members, (member) => waits.get(member) ?? []),
+    });
   }
   return {
     tiers: new Map(keys.map((key) => [key, tiers.get(key) ?? 0])),
-    knots: knots.toSorted((a, b) => ((a.members[0] ?? "") < (b.members[0] ?? "") ? -1 : 1)),
+    cyclicComponents: cyclicComponents.toSorted((a, b) =>
+      (a.members[0] ?? "") < (b.members[0] ?? "") ? -1 : 1,
+    ),
   };
 }
 

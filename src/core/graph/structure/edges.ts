@@ -6,7 +6,7 @@ import { podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import { crdsByKind, type GraphObject, type ObjectSet } from "../model/object-set.ts";
-import { findNeeds, type Need } from "./needs.ts";
+import { findPrerequisites, type Prerequisite } from "./needs.ts";
 
 /**
  * Finds the edges that Kubernetes itself implies, such as an object's Namespace or a pod's
@@ -19,15 +19,16 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   const pods = podsByNamespace(set);
   return set.objects.flatMap((object) => {
     const self = objectKey(object.id);
-    const needs = findNeeds(object, set.templates);
+    const needs = findPrerequisites(object, set.templates);
     const crd = crds.get(kindKey(object.id));
-    const definition: readonly Need[] = crd === undefined ? [] : [{ id: crd, gate: "ready" }];
+    const definition: readonly Prerequisite[] =
+      crd === undefined ? [] : [{ id: crd, gate: "ready" }];
     return [
       ...namespaceOf(object),
       ...definition,
       ...needs,
-      ...needs.flatMap((each) => answering(each, set, pods)),
-      ...disruptedBy(object, pods),
+      ...needs.flatMap((each) => findBackends(each, set, pods)),
+      ...findBudgetWorkloads(object, pods),
     ]
       .filter(
         ({ id, countsOutsideGit = false }) =>
@@ -40,19 +41,19 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   });
 }
 
-function namespaceOf({ id }: GraphObject): readonly Need[] {
+function namespaceOf({ id }: GraphObject): readonly Prerequisite[] {
   if (id.namespace === "") return [];
   const namespace = { group: "", kind: "Namespace", namespace: "", name: id.namespace };
   return [{ id: namespace, gate: "exists" }];
 }
 
-type PodMakers = ReadonlyMap<string, LabelIndex<GraphObject>>;
+type WorkloadIndex = ReadonlyMap<string, LabelIndex<GraphObject>>;
 
 /** Indexes workloads and Pods by namespace, and then by their pods' labels. */
-function podsByNamespace(set: ObjectSet): PodMakers {
-  if (!SELECTING.some((kind) => set.byKind.has(kind))) return new Map();
-  const makers = set.objects.filter((object) => podLabelsOf(object) !== undefined);
-  const byNamespace = groupBy(makers, ({ id }) => id.namespace);
+function podsByNamespace(set: ObjectSet): WorkloadIndex {
+  if (!POD_SELECTING_KINDS.some((kind) => set.byKind.has(kind))) return new Map();
+  const workloads = set.objects.filter((object) => podLabelsOf(object) !== undefined);
+  const byNamespace = groupBy(workloads, ({ id }) => id.namespace);
   return new Map(
     [...byNamespace].map(([namespace, own]) => [namespace, indexLabels(own, podLabelsOf)]),
   );
@@ -67,7 +68,7 @@ function podLabelsOf({ id, body }: GraphObject): JsonObject | undefined {
 const BUDGET = "PodDisruptionBudget.policy";
 
 /** Kinds whose edges are found by the labels of pods. */
-const SELECTING = [
+const POD_SELECTING_KINDS = [
   BUDGET,
   "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
   "MutatingWebhookConfiguration.admissionregistration.k8s.io",
@@ -75,7 +76,7 @@ const SELECTING = [
 ];
 
 /** Kinds that those objects reference by name rather than by labels. */
-const NAMED: ReadonlySet<string> = new Set(["Namespace", "Service"]);
+const NAMED_KINDS: ReadonlySet<string> = new Set(["Namespace", "Service"]);
 
 /**
  * Whether the edge rests only on a label selector, so that any other matching object would do as
@@ -84,8 +85,8 @@ const NAMED: ReadonlySet<string> = new Set(["Namespace", "Service"]);
 export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
   return (
     origin === `structure:${target.kind}` &&
-    SELECTING.includes(kindKey(dependent)) &&
-    !NAMED.has(kindKey(target))
+    POD_SELECTING_KINDS.includes(kindKey(dependent)) &&
+    !NAMED_KINDS.has(kindKey(target))
   );
 }
 
@@ -95,23 +96,33 @@ export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
 const SERVING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
 
 /** The workloads behind a Service that must be ready. A Service without a selector has none. */
-function answering({ id, gate }: Need, set: ObjectSet, pods: PodMakers): readonly Need[] {
+function findBackends(
+  { id, gate }: Prerequisite,
+  set: ObjectSet,
+  pods: WorkloadIndex,
+): readonly Prerequisite[] {
   const service = gate === "ready" ? set.byKey.get(objectKey(id)) : undefined;
   const matchLabels = objectAt(service?.body, "spec", "selector") ?? {};
-  const makers = pods.get(id.namespace);
-  if (makers === undefined || Object.keys(matchLabels).length === 0) return [];
-  return selectByLabels(makers, { matchLabels })
-    .filter((maker) => SERVING_GROUPS.has(maker.id.group))
-    .map((maker) => ({ id: maker.id, gate }));
+  const workloads = pods.get(id.namespace);
+  if (workloads === undefined || Object.keys(matchLabels).length === 0) return [];
+  return selectByLabels(workloads, { matchLabels })
+    .filter((workload) => SERVING_GROUPS.has(workload.id.group))
+    .map((workload) => ({ id: workload.id, gate }));
 }
 
 /** A PodDisruptionBudget comes after the workloads whose pods it selects; in `policy/v1` an empty selector means all. */
-function disruptedBy({ id, body }: GraphObject, pods: PodMakers): readonly Need[] {
+function findBudgetWorkloads(
+  { id, body }: GraphObject,
+  pods: WorkloadIndex,
+): readonly Prerequisite[] {
   const selector = valueAt(body, "spec", "selector");
-  const makers = pods.get(id.namespace);
+  const workloads = pods.get(id.namespace);
   if (kindKey(id) !== BUDGET || selector === undefined || selector === null) return [];
-  if (makers === undefined) return [];
-  return selectByLabels(makers, selector).map((maker) => ({ id: maker.id, gate: "exists" }));
+  if (workloads === undefined) return [];
+  return selectByLabels(workloads, selector).map((workload) => ({
+    id: workload.id,
+    gate: "exists",
+  }));
 }
 
 const SETUP_KINDS: readonly string[] = [
@@ -154,7 +165,7 @@ export function isPodSetup({ origin }: Edge): boolean {
 }
 
 function accountsOf(object: GraphObject, { templates }: ObjectSet): readonly string[] {
-  return findNeeds(object, templates)
+  return findPrerequisites(object, templates)
     .filter(({ id }) => id.kind === "ServiceAccount")
     .map(({ id }) => objectKey(id));
 }

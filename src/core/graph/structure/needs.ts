@@ -11,7 +11,7 @@ import type { Gate } from "../model/edge.ts";
 import type { GraphObject } from "../model/object-set.ts";
 
 /** An object that must exist, or be ready, before another one works. */
-export interface Need {
+export interface Prerequisite {
   readonly id: ObjectId;
   readonly gate: Extract<Gate["kind"], "exists" | "ready">;
   /** Waited for even if something other than this stack creates it. */
@@ -19,7 +19,10 @@ export interface Need {
 }
 
 /** The objects that an object names in the fields of Kubernetes' own kinds, and in the pod templates of any kind. */
-export function findNeeds(object: GraphObject, templates: PodTemplates): readonly Need[] {
+export function findPrerequisites(
+  object: GraphObject,
+  templates: PodTemplates,
+): readonly Prerequisite[] {
   const ofKind = BY_KIND.get(kindKey(object.id));
   return [
     ...findPodSpecs(object, templates)
@@ -31,7 +34,7 @@ export function findNeeds(object: GraphObject, templates: PodTemplates): readonl
 
 const RBAC = "rbac.authorization.k8s.io";
 
-const BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Need[]> = new Map([
+const BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Prerequisite[]> = new Map([
   [`RoleBinding.${RBAC}`, ofBinding],
   [`ClusterRoleBinding.${RBAC}`, ofBinding],
   ["HorizontalPodAutoscaler.autoscaling", ofAutoscaler],
@@ -47,29 +50,35 @@ const BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Need[]> = n
   ["APIService.apiregistration.k8s.io", ofApiService],
 ]);
 
-function ofBinding({ id, body }: GraphObject): readonly Need[] {
+function ofBinding({ id, body }: GraphObject): readonly Prerequisite[] {
   const role = textAt(body, "roleRef", "kind") ?? "";
   const roleNamespace = role === "Role" ? id.namespace : "";
   const accounts = listAt(body, "subjects").filter(
     (subject) => textAt(subject, "kind") === "ServiceAccount",
   );
   return [
-    need({ group: RBAC, kind: role, namespace: roleNamespace }, textAt(body, "roleRef", "name")),
+    prerequisite(
+      { group: RBAC, kind: role, namespace: roleNamespace },
+      textAt(body, "roleRef", "name"),
+    ),
     ...accounts.map((subject) => {
       const namespace = textAt(subject, "namespace") ?? id.namespace;
-      return need({ group: "", kind: "ServiceAccount", namespace }, textAt(subject, "name"));
+      return prerequisite(
+        { group: "", kind: "ServiceAccount", namespace },
+        textAt(subject, "name"),
+      );
     }),
   ].flat();
 }
 
-function ofAutoscaler({ id, body }: GraphObject): readonly Need[] {
+function ofAutoscaler({ id, body }: GraphObject): readonly Prerequisite[] {
   const target = objectAt(body, "spec", "scaleTargetRef");
   const group = groupOf(textAt(target, "apiVersion") ?? "");
   const kind = textAt(target, "kind") ?? "";
-  return need({ group, kind, namespace: id.namespace }, textAt(target, "name"));
+  return prerequisite({ group, kind, namespace: id.namespace }, textAt(target, "name"));
 }
 
-function ofIngress({ id, body }: GraphObject): readonly Need[] {
+function ofIngress({ id, body }: GraphObject): readonly Prerequisite[] {
   const backends = [
     objectAt(body, "spec", "defaultBackend"),
     ...listAt(body, "spec", "rules")
@@ -79,8 +88,8 @@ function ofIngress({ id, body }: GraphObject): readonly Need[] {
   const ingressClass = { group: "networking.k8s.io", kind: "IngressClass", namespace: "" };
   const service = { group: "", kind: "Service", namespace: id.namespace };
   return [
-    ...need(ingressClass, textAt(body, "spec", "ingressClassName")),
-    ...backends.flatMap((backend) => need(service, textAt(backend, "service", "name"))),
+    ...prerequisite(ingressClass, textAt(body, "spec", "ingressClassName")),
+    ...backends.flatMap((backend) => prerequisite(service, textAt(backend, "service", "name"))),
   ];
 }
 
@@ -89,32 +98,32 @@ function ofIngress({ id, body }: GraphObject): readonly Need[] {
  *
  * @see https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller
  */
-function ofToken({ id, body }: GraphObject): readonly Need[] {
+function ofToken({ id, body }: GraphObject): readonly Prerequisite[] {
   if (textAt(body, "type") !== "kubernetes.io/service-account-token") return [];
   const name = textAt(body, "metadata", "annotations", "kubernetes.io/service-account.name");
-  return need({ ...id, kind: "ServiceAccount" }, name).map((each) => ({
+  return prerequisite({ ...id, kind: "ServiceAccount" }, name).map((each) => ({
     ...each,
     countsOutsideGit: true,
   }));
 }
 
 /** The endpoints controller deletes Endpoints that have no Service of the same name. */
-function ofEndpoints({ id }: GraphObject): readonly Need[] {
-  return need({ ...id, kind: "Service" }, id.name);
+function ofEndpoints({ id }: GraphObject): readonly Prerequisite[] {
+  return prerequisite({ ...id, kind: "Service" }, id.name);
 }
 
-function ofClaim(object: GraphObject): readonly Need[] {
+function ofClaim(object: GraphObject): readonly Prerequisite[] {
   return ofPod(object, storageClass(textAt(object.body, "spec", "storageClassName")));
 }
 
-function ofStatefulSet(object: GraphObject): readonly Need[] {
+function ofStatefulSet(object: GraphObject): readonly Prerequisite[] {
   return listAt(object.body, "spec", "volumeClaimTemplates").flatMap((claim) =>
     ofPod(object, storageClass(textAt(claim, "spec", "storageClassName"))),
   );
 }
 
 /** A webhook that names no failurePolicy fails closed: `Fail` is the default of `admissionregistration.k8s.io/v1`. */
-function ofWebhooks({ body }: GraphObject): readonly Need[] {
+function ofWebhooks({ body }: GraphObject): readonly Prerequisite[] {
   return listAt(body, "webhooks")
     .filter((webhook) => (textAt(webhook, "failurePolicy") ?? "Fail") === "Fail")
     .flatMap((webhook) => readyService(objectAt(webhook, "clientConfig", "service")));
@@ -124,26 +133,32 @@ function ofWebhooks({ body }: GraphObject): readonly Need[] {
  * Until its policy exists, the API server accepts a binding with parameters only from a user who
  * may read every kind.
  */
-function ofPolicyBinding({ id, body }: GraphObject): readonly Need[] {
+function ofPolicyBinding({ id, body }: GraphObject): readonly Prerequisite[] {
   if (objectAt(body, "spec", "paramRef") === undefined) return [];
-  return need({ ...id, kind: id.kind.replace(/Binding$/, "") }, textAt(body, "spec", "policyName"));
+  return prerequisite(
+    { ...id, kind: id.kind.replace(/Binding$/, "") },
+    textAt(body, "spec", "policyName"),
+  );
 }
 
-function ofApiService({ body }: GraphObject): readonly Need[] {
+function ofApiService({ body }: GraphObject): readonly Prerequisite[] {
   return readyService(objectAt(body, "spec", "service"));
 }
 
-function readyService(reference: Json | undefined): readonly Need[] {
+function readyService(reference: Json | undefined): readonly Prerequisite[] {
   const namespace = textAt(reference, "namespace") ?? "";
   const service = { group: "", kind: "Service", namespace };
-  return need(service, textAt(reference, "name")).map(({ id }) => ({ id, gate: "ready" }));
+  return prerequisite(service, textAt(reference, "name")).map(({ id }) => ({ id, gate: "ready" }));
 }
 
-function ofPod({ id }: GraphObject, reference: PodReference): readonly Need[] {
+function ofPod({ id }: GraphObject, reference: PodReference): readonly Prerequisite[] {
   const { group, kind, name, isNamespaced } = reference;
-  return need({ group, kind, namespace: isNamespaced ? id.namespace : "" }, name);
+  return prerequisite({ group, kind, namespace: isNamespaced ? id.namespace : "" }, name);
 }
 
-function need(kind: Omit<ObjectId, "name">, name: string | undefined): readonly Need[] {
+function prerequisite(
+  kind: Omit<ObjectId, "name">,
+  name: string | undefined,
+): readonly Prerequisite[] {
   return name === undefined || name === "" ? [] : [{ id: { ...kind, name }, gate: "exists" }];
 }

@@ -147,12 +147,12 @@ export function findLiveField(
   field: GeneratedField,
 ): Json | undefined {
   return live
-    .map((object) => follow(body, object, field.path))
+    .map((object) => findLiveValue(body, object, field.path))
     .find((value) => value !== undefined);
 }
 
 /** List items may have moved, so they are matched by name, and arguments by the preceding flag. */
-function follow(
+function findLiveValue(
   body: Json | undefined,
   live: Json | undefined,
   [step, ...path]: readonly Step[],
@@ -160,8 +160,8 @@ function follow(
   if (step === undefined) return live;
   // An item whose name is itself generated can be found only by its position.
   const isMovable = typeof step === "number" && path[0] !== "name";
-  const place = isMovable ? findItem(listAt(body), listAt(live), step) : step;
-  return follow(valueAt(body, step), valueAt(live, place), path);
+  const liveStep = isMovable ? findItem(listAt(body), listAt(live), step) : step;
+  return findLiveValue(valueAt(body, step), valueAt(live, liveStep), path);
 }
 
 function findItem(rendered: readonly Json[], live: readonly Json[], index: number): number {

@@ -46,9 +46,9 @@ function compareLines(line: string, other: string): Line {
   if (line === other) return line;
   let start = 0;
   while (line[start] === other[start]) start += 1;
-  const room = Math.min(line.length, other.length) - start;
+  const suffixMax = Math.min(line.length, other.length) - start;
   let end = 0;
-  while (end < room && line.at(-end - 1) === other.at(-end - 1)) end += 1;
+  while (end < suffixMax && line.at(-end - 1) === other.at(-end - 1)) end += 1;
   const [before = ""] = BEFORE.exec(line.slice(0, start).replace(/-----BEGIN .*/s, "")) ?? [];
   const [after = ""] = AFTER.exec(line.slice(line.length - end).replace(/^.*-----/s, "")) ?? [];
   const [value = "", otherValue = ""] = [line, other].map((each) =>
@@ -100,10 +100,10 @@ function cutValue(
 
 /** The string with these values in place of the generated ones; a missing value is left empty. */
 export function fillPattern(pattern: TextPattern, values: readonly string[]): string {
-  const left = [...values];
+  const remaining = [...values];
   return pattern
     .map((line) =>
-      typeof line === "string" ? line : line.before + (left.shift() ?? "") + line.after,
+      typeof line === "string" ? line : line.before + (remaining.shift() ?? "") + line.after,
     )
     .join("\n");
 }

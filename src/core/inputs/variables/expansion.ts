@@ -21,21 +21,21 @@ const ESCAPE_HINT = "$${…} to keep the text as it is";
 export function expand(template: string, lookup: Lookup, depth = 0): Expansion {
   const parts: Expansion[] = [];
   const opening = /\$[${]/g;
-  let done = 0;
+  let consumed = 0;
   for (let found = opening.exec(template); found !== null; found = opening.exec(template)) {
     const isEscape = found[0] === "$$";
     const end = isEscape ? found.index + 1 : findClosingBrace(template, opening.lastIndex);
     if (end === undefined) return invalid("a variable expression has no closing brace");
     parts.push(
-      literal(template.slice(done, found.index)),
+      literal(template.slice(consumed, found.index)),
       isEscape ? literal("$") : evaluate(template.slice(opening.lastIndex, end), lookup, depth),
     );
-    done = end + 1;
-    opening.lastIndex = done;
+    consumed = end + 1;
+    opening.lastIndex = consumed;
   }
   return {
-    text: parts.map(({ text }) => text).join("") + template.slice(done),
-    faults: parts.flatMap(({ faults }) => faults),
+    text: parts.map(({ text }) => text).join("") + template.slice(consumed),
+    faults: parts.flatMap(({ faults: errors }) => errors),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { Lint } from "../manifest.ts";
+import type { Warning } from "../manifest.ts";
 
 /** The tools whose rules for excluding files a stack can follow: `source.conventions`. */
 export const CONVENTIONS = ["flux", "argocd"] as const;
@@ -16,7 +16,7 @@ export function warnOfExclusion(
   path: string,
   { tool, rule }: Exclusion,
   conventions: Conventions | undefined,
-): Lint {
+): Warning {
   const setting = conventions === undefined ? ` or set source.conventions: ${tool}` : "";
   return {
     where: path,

@@ -1,14 +1,14 @@
 import ignore from "ignore";
 import type { Problem } from "../../base/problem.ts";
 import { textsAt } from "../../object/json.ts";
-import type { LeftOut } from "../manifest.ts";
+import type { SkippedInput } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import {
   folderOf,
   foldersAbove,
   isWithin,
-  plainFolder,
+  normalizeFolder,
   SourceTree,
   type Target,
   type TreeEntry,
@@ -50,7 +50,7 @@ export interface Selection {
   /** Argo CD's override files in the folders that are read or built on their own. */
   readonly overrides: readonly SelectedFile[];
   /** Input that is not read and holds pruning. */
-  readonly unread: readonly LeftOut[];
+  readonly unread: readonly SkippedInput[];
   /** If there are any errors, the other files are read only to report more errors. */
   readonly problems: readonly Problem[];
 }
@@ -87,7 +87,7 @@ export function isTextNeeded({ path, kind }: TreeEntry): boolean {
  */
 export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): Selection {
   const tree = new SourceTree(entries, options.textOf);
-  const path = plainFolder(options.path);
+  const path = normalizeFolder(options.path);
   const target = tree.resolve(path);
   if (target.kind === "folder") return selectFolder(target.path, tree, options);
   if (target.kind !== "file") {
@@ -162,7 +162,7 @@ function findBuilds(
  * Ignore rules match the path that a checkout shows (`shownAs`), not the link's target.
  */
 function walk(start: string, tree: SourceTree, options: SelectOptions): readonly Found[] {
-  const reports = plainFolder(options.reportsPath);
+  const reports = normalizeFolder(options.reportsPath);
   const ignoreFiles = new Map<string, string>();
   const seen = new Set<string>();
   const found: Found[] = [];
@@ -201,7 +201,7 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
   return found;
 }
 
-function findUnread({ path, target }: Found): readonly LeftOut[] {
+function findUnread({ path, target }: Found): readonly SkippedInput[] {
   if (target.kind === "submodule") return [{ where: path, fault: SUBMODULE }];
   if (target.kind === "folder") {
     const fault = `the symlink points to a parent of the stack, or more than ${LINKED_FOLDERS_MAX} folders are linked`;
@@ -325,28 +325,30 @@ function chooseKustomizeRoots(
       new Set(referencesOf(folder, text, tree).filter((each) => kustomizations.has(each))),
     ]),
   );
-  const reached = new Map(folders.map((folder) => [folder, reachedFrom(folder, direct)]));
-  const independent = folders.filter((folder) => isIndependent(folder, reached));
+  const reachable = new Map(folders.map((folder) => [folder, reachableFrom(folder, direct)]));
+  const independent = folders.filter((folder) => isIndependent(folder, reachable));
   const roots = independent.filter(
-    (folder) => !independent.some((user) => isPartOf(folder, user, reached)),
+    (folder) => !independent.some((referrer) => isPartOf(folder, referrer, reachable)),
   );
-  const used = new Set(roots.flatMap((root) => [root, ...(reached.get(root) ?? [])]));
+  const used = new Set(roots.flatMap((root) => [root, ...(reachable.get(root) ?? [])]));
   return { roots, unused: folders.filter((folder) => !used.has(folder)) };
 }
 
 /**
  * For each folder, those that it refers to, directly or not. It includes itself only in a cycle.
  */
-type Reached = ReadonlyMap<string, ReadonlySet<string>>;
+type Reachable = ReadonlyMap<string, ReadonlySet<string>>;
 
-function isIndependent(folder: string, reached: Reached): boolean {
+function isIndependent(folder: string, reachable: Reachable): boolean {
   return foldersAbove(folder).every(
-    (above) => !reached.has(above) || reached.get(folder)?.has(above) === true,
+    (above) => !reachable.has(above) || reachable.get(folder)?.has(above) === true,
   );
 }
 
-function isPartOf(folder: string, user: string, reached: Reached): boolean {
-  return reached.get(user)?.has(folder) === true && reached.get(folder)?.has(user) !== true;
+function isPartOf(folder: string, referrer: string, reachable: Reachable): boolean {
+  return (
+    reachable.get(referrer)?.has(folder) === true && reachable.get(folder)?.has(referrer) !== true
+  );
 }
 
 /**
@@ -361,12 +363,12 @@ function referencesOf(folder: string, text: string, tree: SourceTree): readonly 
   });
 }
 
-function reachedFrom(
+function reachableFrom(
   folder: string,
   direct: ReadonlyMap<string, ReadonlySet<string>>,
 ): ReadonlySet<string> {
-  const reached = new Set(direct.get(folder));
+  const reachable = new Set(direct.get(folder));
   // The loop also visits the folders that it adds.
-  for (const each of reached) for (const next of direct.get(each) ?? []) reached.add(next);
-  return reached;
+  for (const each of reachable) for (const next of direct.get(each) ?? []) reachable.add(next);
+  return reachable;
 }

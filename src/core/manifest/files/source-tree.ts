@@ -28,23 +28,23 @@ export class SourceTree {
   }
 
   resolve(path: string): Target {
-    const reached: string[] = [];
-    const ahead = stepsOf(path);
+    const resolved: string[] = [];
+    const remaining = stepsOf(path);
     let hops = 0;
-    for (let step = ahead.shift(); step !== undefined; step = ahead.shift()) {
-      if (step !== "..") reached.push(step);
-      else if (reached.pop() === undefined) return { kind: "outside" };
-      const entry = this.#entries.get(reached.join("/"));
+    for (let step = remaining.shift(); step !== undefined; step = remaining.shift()) {
+      if (step !== "..") resolved.push(step);
+      else if (resolved.pop() === undefined) return { kind: "outside" };
+      const entry = this.#entries.get(resolved.join("/"));
       if (entry?.kind === "submodule") return { kind: "submodule" };
       if (entry?.kind !== "symlink") continue;
       const target = this.#targetOf(entry.path) ?? "";
       if (target.startsWith("/")) return { kind: "outside" };
       hops += 1;
       if (hops > LINK_HOPS_MAX) return { kind: "missing" };
-      reached.pop();
-      ahead.unshift(...stepsOf(target));
+      resolved.pop();
+      remaining.unshift(...stepsOf(target));
     }
-    return this.#targetAt(reached.join("/") || ".");
+    return this.#targetAt(resolved.join("/") || ".");
   }
 
   #targetAt(path: string): Target {
@@ -76,7 +76,8 @@ export function folderOf(path: string): string {
 /** The ancestors of a path, from the deepest to `.`. */
 export function foldersAbove(path: string): readonly string[] {
   const folders: string[] = [];
-  for (let here = path; here !== "."; here = folderOf(here)) folders.push(folderOf(here));
+  for (let current = path; current !== "."; current = folderOf(current))
+    folders.push(folderOf(current));
   return folders;
 }
 
@@ -86,6 +87,6 @@ export function isWithin(path: string, folder: string): boolean {
 }
 
 /** Removes `./` and leading or trailing slashes. The root is `.`. */
-export function plainFolder(written: string): string {
+export function normalizeFolder(written: string): string {
   return stepsOf(written).join("/") || ".";
 }

@@ -1,11 +1,11 @@
 // Input that was not understood may still define objects, so it holds pruning. This module decides what is known to
-// define none. Everything else gets a `fault` in its `LeftOut` entry.
+// define none. Everything else gets a `fault` in its `SkippedInput` entry.
 
 import type { Problem } from "../../base/problem.ts";
 import { isJsonObject, type Json } from "../../object/json.ts";
-import type { LeftOut } from "../manifest.ts";
+import type { SkippedInput } from "../manifest.ts";
 import { CIPHERTEXT } from "./ciphertext.ts";
-import { plainFolder } from "./source-tree.ts";
+import { normalizeFolder } from "./source-tree.ts";
 import { decodeText } from "./text-encoding.ts";
 
 const LFS_POINTER = "version https://git-lfs";
@@ -71,10 +71,11 @@ export function explainUnreadDocument(value: Json): string | undefined {
 /** A file that `path` names directly is meant to be a manifest, so not understanding it is an error. */
 export function findNamedFileProblems(
   path: string,
-  leftOut: readonly LeftOut[],
+  leftOut: readonly SkippedInput[],
 ): readonly Problem[] {
   return leftOut.flatMap(({ where, fault }) =>
-    fault !== null && [":", " ("].some((end) => (where + end).startsWith(plainFolder(path) + end))
+    fault !== null &&
+    [":", " ("].some((end) => (where + end).startsWith(normalizeFolder(path) + end))
       ? [{ where, what: fault, expected: "Kubernetes objects in YAML or JSON" }]
       : [],
   );

@@ -17,12 +17,12 @@ import { CLUSTER_SCOPED_KINDS } from "../../object/kind-family.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import {
-  type Lint,
+  formatLocation,
   type Manifest,
-  type ManifestPlace,
-  placeText,
+  type ManifestLocation,
+  type ParsedManifest,
   type ScopeOf,
-  type WrittenManifest,
+  type Warning,
 } from "../manifest.ts";
 
 /** Objects in one revision. */
@@ -48,7 +48,7 @@ export interface AssembledManifests {
   readonly definedScopes: Scopes;
   readonly skipped: ReadonlySet<ObjectKey>;
   readonly manifests: readonly Manifest[];
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
 }
 
 /**
@@ -70,7 +70,7 @@ export type Assembly =
  * @returns The manifests, or all validation errors.
  */
 export function assembleManifests(
-  written: readonly WrittenManifest[],
+  written: readonly ParsedManifest[],
   options: AssembleOptions,
 ): Assembly {
   if (written.length > OBJECTS_MAX) {
@@ -78,14 +78,14 @@ export function assembleManifests(
   }
   const definedScopes = findDefinedScopes(written);
   const scopeOf = scopeWithin(definedScopes, options.scopeOf);
-  const placed = written
-    .toSorted((a, b) => comparePlaces(a.place, b.place))
+  const namespaced = written
+    .toSorted((a, b) => compareLocations(a.location, b.location))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
-  const { manifests, skipped, ...hooks } = expandHooks(placed.map(({ manifest }) => manifest));
+  const { manifests, skipped, ...hooks } = expandHooks(namespaced.map(({ manifest }) => manifest));
   const problems = [
     ...hooks.problems,
-    ...findTwins(manifests),
-    ...manifests.flatMap((manifest) => findFaults(manifest, options.ownObjects)),
+    ...findDuplicates(manifests),
+    ...manifests.flatMap((manifest) => validateManifest(manifest, options.ownObjects)),
   ];
   if (problems.length > 0) return { ok: false, problems, rest: firstOfEach(manifests) };
   return {
@@ -94,12 +94,12 @@ export function assembleManifests(
       manifests: sortedByKey(manifests),
       skipped,
       definedScopes,
-      lints: [...placed, hooks].flatMap(({ lints }) => lints),
+      lints: [...namespaced, hooks].flatMap(({ lints }) => lints),
     },
   };
 }
 
-function findDefinedScopes(written: readonly WrittenManifest[]): Scopes {
+function findDefinedScopes(written: readonly ParsedManifest[]): Scopes {
   return new Map(
     written.flatMap(({ id, body }) => {
       if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
@@ -112,16 +112,18 @@ function findDefinedScopes(written: readonly WrittenManifest[]): Scopes {
 }
 
 /** Resolves a scope from the built-in kinds, then the revision's CRDs, then the cluster. */
-export function scopeWithin(defined: Scopes, ask: ScopeOf): ScopeOf {
+export function scopeWithin(defined: Scopes, clusterScopeOf: ScopeOf): ScopeOf {
   return (kind) =>
-    CLUSTER_SCOPED_KINDS.has(kindKey(kind)) ? "cluster" : (defined.get(kindKey(kind)) ?? ask(kind));
+    CLUSTER_SCOPED_KINDS.has(kindKey(kind))
+      ? "cluster"
+      : (defined.get(kindKey(kind)) ?? clusterScopeOf(kind));
 }
 
 function withNamespace(
-  written: WrittenManifest,
+  written: ParsedManifest,
   scopeOf: ScopeOf,
   defaultNamespace: string,
-): { readonly manifest: Manifest; readonly lints: readonly Lint[] } {
+): { readonly manifest: Manifest; readonly lints: readonly Warning[] } {
   const { id, body } = written;
   const { namespace: _, ...metadata } = objectAt(body, "metadata") ?? {};
   if (scopeOf(id) === "cluster") {
@@ -129,7 +131,7 @@ function withNamespace(
     if (id.namespace === "") return { manifest, lints: [] };
     const topic = `is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
     const what = `${objectKey(manifest.id)} ${topic}`;
-    return { manifest, lints: [{ where: placeText(written.place), what, topic }] };
+    return { manifest, lints: [{ where: formatLocation(written.location), what, topic }] };
   }
   const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
   return {
@@ -143,45 +145,48 @@ function withNamespace(
 }
 
 /** Reports each repeated definition of an object, with the location of the first. */
-function findTwins(manifests: readonly Manifest[]): readonly Problem[] {
-  const firsts = new Map<ObjectKey, ManifestPlace>();
-  return manifests.flatMap(({ id, place }) => {
+function findDuplicates(manifests: readonly Manifest[]): readonly Problem[] {
+  const firstLocations = new Map<ObjectKey, ManifestLocation>();
+  return manifests.flatMap(({ id, location: place }) => {
     const key = objectKey(id);
-    const first = firsts.get(key);
+    const first = firstLocations.get(key);
     if (first === undefined) {
-      firsts.set(key, place);
+      firstLocations.set(key, place);
       return [];
     }
     return [
       {
-        where: placeText(place),
-        what: `${key} is already defined at ${placeText(first)}`,
+        where: formatLocation(place),
+        what: `${key} is already defined at ${formatLocation(first)}`,
         expected: "one manifest for each object",
       },
     ];
   });
 }
 
-function findFaults(manifest: Manifest, ownObjects: ReadonlySet<ObjectKey>): readonly Problem[] {
-  const { id, body, place } = manifest;
+function validateManifest(
+  manifest: Manifest,
+  ownObjects: ReadonlySet<ObjectKey>,
+): readonly Problem[] {
+  const { id, body, location: place } = manifest;
   const key = objectKey(id);
-  const faults = [
+  const errors = [
     ...findDuplicateItems(id, body).map((what) => ({ what, expected: "each item once" })),
-    ...marksOf(manifest).map((mark) => ({
+    ...findReservedKeys(manifest).map((mark) => ({
       what: `${mark} is reserved for Lockstep`,
       expected: "a manifest without it",
     })),
-    ...(ownObjects.has(key) ? [ownFault(id)] : []),
+    ...(ownObjects.has(key) ? [reservedObjectError(id)] : []),
   ];
-  return faults.map(({ what, expected }) => ({
-    where: placeText(place),
+  return errors.map(({ what, expected }) => ({
+    where: formatLocation(place),
     what: `${key}: ${what}`,
     expected,
   }));
 }
 
 /** Finds ownership labels and annotations, which only the agent may write. */
-function marksOf({ body }: Manifest): readonly string[] {
+function findReservedKeys({ body }: Manifest): readonly string[] {
   const keys = Object.keys(objectAt(body, "metadata", "labels") ?? {});
   return [
     ...keys
@@ -193,7 +198,7 @@ function marksOf({ body }: Manifest): readonly string[] {
   ];
 }
 
-function ownFault(id: ObjectId): { readonly what: string; readonly expected: string } {
+function reservedObjectError(id: ObjectId): { readonly what: string; readonly expected: string } {
   return {
     what: `this ${id.kind} is reserved for Lockstep's own state`,
     expected: "another name or namespace",
@@ -222,7 +227,7 @@ function sortedByKey(manifests: readonly Manifest[]): readonly Manifest[] {
     .map(({ manifest }) => manifest);
 }
 
-function comparePlaces(a: ManifestPlace, b: ManifestPlace): number {
+function compareLocations(a: ManifestLocation, b: ManifestLocation): number {
   return compareUtf16(a.file, b.file) || a.line - b.line || a.column - b.column;
 }
 
@@ -317,7 +322,7 @@ function keyTextOf(item: Json, keys: readonly string[]): readonly string[] {
   if (!isJsonObject(item)) return [];
   const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));
   if (!values.every(isScalar)) return [];
-  const parts = values.map(shown);
+  const parts = values.map(formatValue);
   if (keys.length === 1 && keys[0] === "name") return [`named ${parts.join("")}`];
   return [`with ${keys.map((key, index) => `${key} ${parts[index] ?? ""}`).join(", ")}`];
 }
@@ -326,13 +331,13 @@ function isScalar(value: Json | undefined): value is string | number {
   return typeof value === "string" || typeof value === "number";
 }
 
-function shown(value: string | number): string {
+function formatValue(value: string | number): string {
   return typeof value === "string" ? quoted(value) : String(value);
 }
 
 function repeated(texts: readonly string[]): readonly string[] {
   const seen = new Set<string>();
-  const twice = new Set<string>();
-  for (const text of texts) (seen.has(text) ? twice : seen).add(text);
-  return [...twice];
+  const duplicates = new Set<string>();
+  for (const text of texts) (seen.has(text) ? duplicates : seen).add(text);
+  return [...duplicates];
 }

@@ -2,9 +2,9 @@ import type { Problem } from "../../base/problem.ts";
 import type { Variables } from "../../inputs/variables/substitution.ts";
 import { isJsonList, type Json } from "../../object/json.ts";
 import { explainUnreadDocument, findLfsPointer, isWholeObject } from "../files/unread-input.ts";
-import type { LeftOut, Lint, ParsedFile, SourceFile } from "../manifest.ts";
+import type { ParsedFile, SkippedInput, SourceFile, Warning } from "../manifest.ts";
 import { parseManifestYaml } from "../yaml/common-subset.ts";
-import type { TextPlace, YamlDocument, YamlProblem } from "../yaml/document.ts";
+import type { TextPosition, YamlDocument, YamlProblem } from "../yaml/document.ts";
 import { OBJECTS_MAX, tooManyObjects } from "./assembly.ts";
 import { describeObject, isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
 
@@ -12,7 +12,7 @@ import { describeObject, isObjectLike, type ParsedObjects, parseObject } from ".
  * A file without `apiVersion`, `kind` or `metadata` is still parsed up to this length, to report
  * typos and syntax errors.
  */
-const STRANGER_LENGTH_MAX = 256 * 1024;
+const NON_MANIFEST_LENGTH_MAX = 256 * 1024;
 /** The most errors reported for one file. */
 const PROBLEMS_MAX = 100;
 /** Control characters that kubectl's YAML parser always rejects. */
@@ -40,12 +40,12 @@ export function* parseFileInSteps(
   const unreadable = findLfsPointer(file.path, file.text);
   if (unreadable !== undefined) return { ok: false, problems: [unreadable], rest: [] };
   const { path, text } = file;
-  const isMentioned = mentionsObject(text);
+  const hasObjectKeys = containsObjectKey(text);
   const forbidden = findForbidden(text);
-  if (forbidden !== undefined) return refuse(forbidden, file, isMentioned);
-  const isTried = isMentioned || text.length <= STRANGER_LENGTH_MAX;
-  if (!isTried) return leaveOut({ where: path, fault: explainUnreadDocument(text) ?? null });
-  return yield* readDocuments(file, isMentioned, variables);
+  if (forbidden !== undefined) return rejectOrSkip(forbidden, file, hasObjectKeys);
+  const shouldParse = hasObjectKeys || text.length <= NON_MANIFEST_LENGTH_MAX;
+  if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
+  return yield* readDocuments(file, hasObjectKeys, variables);
 }
 
 /**
@@ -54,42 +54,42 @@ export function* parseFileInSteps(
  */
 function* readDocuments(
   file: SourceFile,
-  isMentioned: boolean,
+  hasObjectKeys: boolean,
   variables: Variables | undefined,
 ): Generator<void, ParsedFile> {
-  const readings: DocumentReading[] = [];
+  const results: DocumentResult[] = [];
   let count = 0;
   let objects = 0;
   for (const document of parseManifestYaml(file.text)) {
-    const reading = readDocument(document, file, isMentioned, variables);
-    readings.push(reading);
-    count += reading.problems.length;
-    objects += reading.manifests.length;
+    const result = readDocument(document, file, hasObjectKeys, variables);
+    results.push(result);
+    count += result.problems.length;
+    objects += result.manifests.length;
     if (objects > OBJECTS_MAX) {
       return { ok: false, problems: [tooManyObjects(file.path)], rest: [] };
     }
-    if (count > PROBLEMS_MAX || (document.isBroken && !isMentioned)) break;
+    if (count > PROBLEMS_MAX || (document.isBroken && !hasObjectKeys)) break;
     yield;
   }
-  return joinReadings(readings, file.path);
+  return mergeResults(results, file.path);
 }
 
-function joinReadings(readings: readonly DocumentReading[], path: string): ParsedFile {
-  const manifests = readings.flatMap((reading) => reading.manifests);
-  const problems = readings.flatMap((reading) => reading.problems);
+function mergeResults(results: readonly DocumentResult[], path: string): ParsedFile {
+  const manifests = results.flatMap((result) => result.manifests);
+  const problems = results.flatMap((result) => result.problems);
   if (problems.length > 0) {
     return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), rest: manifests };
   }
-  const unread = readings.find((reading) => reading.fault !== undefined)?.fault;
+  const unread = results.find((result) => result.fault !== undefined)?.fault;
   // A file without objects is skipped silently. A non-object document among objects gets a warning.
-  if (readings.every((reading) => reading.isStray)) {
-    return leaveOut(unread ?? { where: path, fault: null });
+  if (results.every((result) => result.isNonObject)) {
+    return skipFile(unread ?? { where: path, fault: null });
   }
-  const lints = readings.flatMap((reading) => reading.lints);
+  const lints = results.flatMap((result) => result.lints);
   return { ok: true, value: { manifests, lints, leftOut: unread === undefined ? [] : [unread] } };
 }
 
-function leaveOut(file: LeftOut): ParsedFile {
+function skipFile(file: SkippedInput): ParsedFile {
   return { ok: true, value: { manifests: [], lints: [], leftOut: [file] } };
 }
 
@@ -97,25 +97,25 @@ function leaveOut(file: LeftOut): ParsedFile {
  * An unreadable file is an error only if it has object keys. Otherwise it is skipped and holds
  * pruning.
  */
-function refuse(fault: YamlProblem, file: SourceFile, isMentioned: boolean): ParsedFile {
+function rejectOrSkip(fault: YamlProblem, file: SourceFile, hasObjectKeys: boolean): ParsedFile {
   const problem = problemOf(fault, file, null);
-  if (!isMentioned) return leaveOut({ where: problem.where, fault: problem.what });
+  if (!hasObjectKeys) return skipFile({ where: problem.where, fault: problem.what });
   return { ok: false, problems: [problem], rest: [] };
 }
 
-interface DocumentReading extends ParsedObjects {
-  readonly isStray: boolean;
+interface DocumentResult extends ParsedObjects {
+  readonly isNonObject: boolean;
   /** Why the document was not understood, if that holds pruning instead of being an error. */
-  readonly fault?: LeftOut;
+  readonly fault?: SkippedInput;
 }
 
-const STRAY: DocumentReading = { manifests: [], lints: [], problems: [], isStray: true };
+const NON_OBJECT: DocumentResult = { manifests: [], lints: [], problems: [], isNonObject: true };
 
 function findForbidden(text: string): YamlProblem | undefined {
   const found = FORBIDDEN.exec(text);
   if (found === null) return undefined;
   return {
-    ...placeIn(text, found.index),
+    ...positionAt(text, found.index),
     what: "control characters are not allowed in YAML",
     expected: 'an escape such as "\\u0007" in double quotes',
   };
@@ -124,21 +124,21 @@ function findForbidden(text: string): YamlProblem | undefined {
 function readDocument(
   document: YamlDocument,
   file: SourceFile,
-  isMentioned: boolean,
+  hasObjectKeys: boolean,
   variables: Variables | undefined,
-): DocumentReading {
+): DocumentResult {
   const problems = documentProblems(document, file);
   if (document.isBroken) {
     const [first] = problems;
-    if (isMentioned || first === undefined) return { ...STRAY, problems };
-    return { ...STRAY, fault: { where: first.where, fault: first.what } };
+    if (hasObjectKeys || first === undefined) return { ...NON_OBJECT, problems };
+    return { ...NON_OBJECT, fault: { where: first.where, fault: first.what } };
   }
   const { value } = document;
-  if (!isObjectLike(value)) return readStray(document, file);
+  if (!isObjectLike(value)) return readNonObject(document, file);
   const objects = parseObject(value, {
     file: file.path,
     isBuilt: file.isBuilt,
-    placeOf: document.placeOf,
+    positionOf: document.positionOf,
     variables,
   });
   const pasted = document.problems.filter(({ isPasted }) => isPasted === true);
@@ -146,11 +146,11 @@ function readDocument(
     objects.problems.length > 0 ? pasted.map((each) => problemOf(each, file, value)) : [];
   return {
     ...objects,
-    lints: [...documentLints(document, file), ...objects.lints],
+    lints: [...documentWarnings(document, file), ...objects.lints],
     // Invalid values were replaced with null, which could cause misleading errors later.
     manifests: problems.length === 0 ? objects.manifests : [],
     problems: [...problems, ...(causes.length > 0 ? causes : objects.problems)],
-    isStray: false,
+    isNonObject: false,
   };
 }
 
@@ -168,32 +168,32 @@ function documentProblems(document: YamlDocument, file: SourceFile): readonly Pr
 }
 
 function problemOf(
-  { what, expected, ...place }: YamlProblem,
+  { what, expected, ...position }: YamlProblem,
   file: SourceFile,
   value: Json,
 ): Problem {
-  return { where: whereOf(file, place, value), what, expected };
+  return { where: whereOf(file, position, value), what, expected };
 }
 
-function documentLints(document: YamlDocument, file: SourceFile): readonly Lint[] {
+function documentWarnings(document: YamlDocument, file: SourceFile): readonly Warning[] {
   return document.problems
     .filter((each) => isWarning(each, file))
     .map((each) => ({ where: whereOf(file, each, document.value), what: each.what }));
 }
 
-function readStray({ value, placeOf }: YamlDocument, file: SourceFile): DocumentReading {
-  if (value === null) return STRAY;
-  const where = whereOf(file, placeOf([]), null);
+function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): DocumentResult {
+  if (value === null) return NON_OBJECT;
+  const where = whereOf(file, positionOf([]), null);
   if (isJsonList(value) && value.some(isWholeObject)) {
     const what = "the objects are in a bare list, which kubectl does not accept";
     const expected =
       "separate documents, or `apiVersion: v1`, `kind: List` and the objects in `items`";
-    return { ...STRAY, problems: [{ where, what, expected }] };
+    return { ...NON_OBJECT, problems: [{ where, what, expected }] };
   }
   const fault = explainUnreadDocument(value);
-  if (fault !== undefined) return { ...STRAY, fault: { where, fault } };
+  if (fault !== undefined) return { ...NON_OBJECT, fault: { where, fault } };
   return {
-    ...STRAY,
+    ...NON_OBJECT,
     lints: [{ where, what: "skipped a document that is not a Kubernetes object" }],
   };
 }
@@ -202,17 +202,21 @@ function readStray({ value, placeOf }: YamlDocument, file: SourceFile): Document
  * Whether the text has `apiVersion`, `kind` or `metadata` as a key, in any case. If not, it is not
  * meant as a manifest.
  */
-function mentionsObject(text: string): boolean {
+function containsObjectKey(text: string): boolean {
   return /(?<![\w-])(?:api[_-]?version|kind|metadata)["']?\s*:/i.test(text);
 }
 
-function placeIn(text: string, offset: number): TextPlace {
+function positionAt(text: string, offset: number): TextPosition {
   const before = text.slice(0, offset).split(/\r\n?|\n/);
   return { line: before.length, column: (before.at(-1) ?? "").length + 1 };
 }
 
 /** Errors in YAML itself name no field, so in a program's output they keep their line. */
-function whereOf({ path, isBuilt }: SourceFile, { line, column }: TextPlace, value: Json): string {
+function whereOf(
+  { path, isBuilt }: SourceFile,
+  { line, column }: TextPosition,
+  value: Json,
+): string {
   if (isBuilt !== true) return `${path}:${line}:${column}`;
   return `${path} (${isObjectLike(value) ? `${describeObject(value)}, ` : ""}rendered line ${line})`;
 }

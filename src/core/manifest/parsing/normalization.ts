@@ -18,17 +18,17 @@ import { groupOf } from "../../object/object-id.ts";
 /** A manifest without server-set fields, and the warnings and errors from stripping it. */
 interface StrippedManifest {
   readonly body: JsonObject;
-  readonly lints: readonly PathNote[];
+  readonly lints: readonly PathWarning[];
   readonly problems: readonly PathProblem[];
 }
 
-interface PathNote {
+interface PathWarning {
   readonly path: readonly Step[];
   readonly what: string;
 }
 
 /** A validation error at a path of a manifest. */
-export interface PathProblem extends PathNote {
+export interface PathProblem extends PathWarning {
   readonly expected: string;
 }
 
@@ -88,17 +88,17 @@ const PREFIXES: readonly {
  */
 export function stripManifest(body: JsonObject): StrippedManifest {
   const fields = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
-  const marks = findMarks(body);
-  const bare = withoutMarks(fields.reduce(without, body), marks);
+  const strippedKeys = findStrippedKeys(body);
+  const bare = withoutKeys(fields.reduce(without, body), strippedKeys);
   const lints = [
     ...fields
       .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
       .map((path) => ({ path, what: `${pathText(path)} is set by the server and is ignored` })),
-    ...marks.map(({ field, key, why }) => ({
+    ...strippedKeys.map(({ field, key, why }) => ({
       path: [...field, key],
       what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is ignored`,
     })),
-    ...findIdleMarks(bare),
+    ...findIneffectiveKeys(bare),
     ...findMarkWarnings(bare),
   ];
   if (!isSecret(bare) || bare["stringData"] === undefined) {
@@ -125,7 +125,7 @@ function without(body: JsonObject, path: readonly string[]): JsonObject {
 }
 
 /** A label or annotation to strip. */
-interface Mark {
+interface StrippedKey {
   /** The path of the map that contains it. */
   readonly field: readonly string[];
   readonly key: string;
@@ -136,21 +136,21 @@ interface Mark {
  * Finds the annotations of embedded templates at any depth, because `secrets.templates` can name
  * any path.
  */
-function findTemplatePlaces(
+function findTemplateAnnotationPaths(
   value: JsonObject,
   path: readonly string[],
 ): readonly (readonly string[])[] {
   return Object.entries(value).flatMap(([name, member]) => {
     if (!isJsonObject(member)) return [];
-    const place = [...path, name];
-    const isOfMetadata = name === "annotations" && path.at(-1) === "metadata";
-    if (!isOfMetadata) return findTemplatePlaces(member, place);
-    return path.length > 1 ? [place] : [];
+    const location = [...path, name];
+    const isMetadataAnnotations = name === "annotations" && path.at(-1) === "metadata";
+    if (!isMetadataAnnotations) return findTemplateAnnotationPaths(member, location);
+    return path.length > 1 ? [location] : [];
   });
 }
 
-function findMarks(body: JsonObject): readonly Mark[] {
-  const inTemplates = findTemplatePlaces(body, []).map((field) => ({
+function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
+  const inTemplates = findTemplateAnnotationPaths(body, []).map((field) => ({
     field,
     prefix: CONTROL_PREFIXES.content,
     why: "is reserved for Lockstep",
@@ -158,24 +158,24 @@ function findMarks(body: JsonObject): readonly Mark[] {
   const byPrefix = [...PREFIXES, ...inTemplates].flatMap(({ field, prefix, why }) =>
     Object.keys(objectAt(body, ...field) ?? {})
       .filter((key) => key.startsWith(prefix))
-      .map((key): Mark => ({ field, key, why })),
+      .map((key): StrippedKey => ({ field, key, why })),
   );
-  const ofLive = LIVE_ONLY.filter(
+  const liveOnly = LIVE_ONLY.filter(
     ([field, key]) => valueAt(body, "metadata", field, key) !== undefined,
   ).map(
-    ([field, key]): Mark => ({
+    ([field, key]): StrippedKey => ({
       field: ["metadata", field],
       key,
       why: "only has an effect on the live object",
     }),
   );
-  return [...byPrefix, ...ofLive];
+  return [...byPrefix, ...liveOnly];
 }
 
 /** A map that becomes empty is removed too, because Lockstep would own an empty map as a field. */
-function withoutMarks(body: JsonObject, marks: readonly Mark[]): JsonObject {
-  const bare = marks.reduce((rest, { field, key }) => without(rest, [...field, key]), body);
-  return marks.reduce((rest, { field }) => withoutEmpty(rest, field), bare);
+function withoutKeys(body: JsonObject, strippedKeys: readonly StrippedKey[]): JsonObject {
+  const bare = strippedKeys.reduce((rest, { field, key }) => without(rest, [...field, key]), body);
+  return strippedKeys.reduce((rest, { field }) => withoutEmpty(rest, field), bare);
 }
 
 function withoutEmpty(body: JsonObject, path: readonly string[]): JsonObject {
@@ -236,13 +236,13 @@ const PREFIX = "lockstep.dev/";
 const { after, version, mode, recreate, takeOver, restart, prune } = CONTROL_KEYS;
 
 /** A label or annotation map, its name in messages, and the Lockstep keys that are valid in it. */
-interface Place {
+interface KeyLocation {
   readonly field: readonly string[];
   readonly name: string;
   readonly keys: readonly string[];
 }
 
-const OBJECT_PLACES: readonly Place[] = [
+const OBJECT_LOCATIONS: readonly KeyLocation[] = [
   {
     field: ["metadata", "annotations"],
     name: "annotation",
@@ -254,7 +254,7 @@ const OBJECT_PLACES: readonly Place[] = [
 /**
  * `after` is listed only to avoid a second warning: the graph already warns about it on a template.
  */
-const TEMPLATE_PLACES: readonly Place[] = [
+const TEMPLATE_LOCATIONS: readonly KeyLocation[] = [
   {
     field: ["spec", "template", "metadata", "annotations"],
     name: "annotation of the pod template",
@@ -267,33 +267,33 @@ const TEMPLATE_PLACES: readonly Place[] = [
   },
 ];
 
-const PLACES = [...OBJECT_PLACES, ...TEMPLATE_PLACES];
+const LOCATIONS = [...OBJECT_LOCATIONS, ...TEMPLATE_LOCATIONS];
 
 /** These keys are reported as errors during assembly, so they need no warning. */
-const REFUSED: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revision];
+const RESERVED_KEYS: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revision];
 
 /**
  * Warns about `lockstep.dev/` labels and annotations that are misspelt or misplaced, and so have no
  * effect.
  */
-export function findIdleMarks(body: JsonObject): readonly PathNote[] {
+export function findIneffectiveKeys(body: JsonObject): readonly PathWarning[] {
   const family = workloadFamilyOf(body);
   // A Pod is its own template, so its keys are not checked. In other non-workload kinds,
   // `spec.template` may not be a pod.
   if (family === "Pod") return [];
-  return (family === undefined ? OBJECT_PLACES : PLACES).flatMap((place) =>
-    Object.keys(objectAt(body, ...place.field) ?? {})
-      .filter((key) => key.startsWith(PREFIX) && !place.keys.includes(key))
-      .filter((key) => !REFUSED.includes(key))
+  return (family === undefined ? OBJECT_LOCATIONS : LOCATIONS).flatMap((location) =>
+    Object.keys(objectAt(body, ...location.field) ?? {})
+      .filter((key) => key.startsWith(PREFIX) && !location.keys.includes(key))
+      .filter((key) => !RESERVED_KEYS.includes(key))
       .map((key) => ({
-        path: [...place.field, key],
-        what: `${place.name} ${quoted(key)} has no effect here${adviceFor(key, place)}`,
+        path: [...location.field, key],
+        what: `${location.name} ${quoted(key)} has no effect here${adviceFor(key, location)}`,
       })),
   );
 }
 
-function adviceFor(key: string, { keys }: Place): string {
-  const right = PLACES.find((each) => each.keys.includes(key));
+function adviceFor(key: string, { keys }: KeyLocation): string {
+  const right = LOCATIONS.find((each) => each.keys.includes(key));
   if (right !== undefined) return `; it is expected as ${right.name}`;
   const names = keys.map((each) => each.slice(PREFIX.length));
   const near = suggestKey(key.slice(PREFIX.length), names);

@@ -20,26 +20,31 @@ import { idOf } from "../../object/live-object.ts";
 import { groupOf } from "../../object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
 import { eventsOf, findExclusion } from "../hook-annotations.ts";
-import { type Lint, type ManifestPlace, placeText, type WrittenManifest } from "../manifest.ts";
-import type { TextPlace } from "../yaml/document.ts";
+import {
+  formatLocation,
+  type ManifestLocation,
+  type ParsedManifest,
+  type Warning,
+} from "../manifest.ts";
+import type { TextPosition } from "../yaml/document.ts";
 import { describeCharacter } from "../yaml/pasted-text.ts";
 import { type PathProblem, stripManifest } from "./normalization.ts";
 
 /** The objects of one document, with its warnings and errors. */
 export interface ParsedObjects {
-  readonly manifests: readonly WrittenManifest[];
-  readonly lints: readonly Lint[];
+  readonly manifests: readonly ParsedManifest[];
+  readonly lints: readonly Warning[];
   readonly problems: readonly Problem[];
 }
 
 /** The file that a value comes from, and how to locate its fields. */
-interface ValueSource {
+interface ParseContext {
   readonly file: string;
   readonly isBuilt?: boolean | undefined;
   /** The object's kind and name, for locations in rendered output. */
   readonly object?: string;
   readonly variables?: Variables | undefined;
-  readonly placeOf: (steps: readonly Step[]) => TextPlace;
+  readonly positionOf: (steps: readonly Step[]) => TextPosition;
 }
 
 const NOTHING: ParsedObjects = { manifests: [], lints: [], problems: [] };
@@ -48,7 +53,7 @@ const NOTHING: ParsedObjects = { manifests: [], lints: [], problems: [] };
 export function isObjectLike(value: Json): value is JsonObject {
   return (
     isJsonObject(value) &&
-    saysWhichObject(value) &&
+    hasIdentityKeys(value) &&
     // A kustomization is build input, not a cluster object.
     groupOf(textAt(value, "apiVersion") ?? "") !== "kustomize.config.k8s.io"
   );
@@ -58,25 +63,25 @@ export function isObjectLike(value: Json): value is JsonObject {
  * One exact identity key is enough. Near misses also occur in other formats, so it takes two, or a
  * variant of `apiVersion`.
  */
-function saysWhichObject(value: JsonObject): boolean {
+function hasIdentityKeys(value: JsonObject): boolean {
   if (IDENTITY_KEYS.some((key) => Object.hasOwn(value, key))) return true;
-  const { misspelt } = mendKeys(value);
-  return misspelt.size > 1 || isSameKey(misspelt.get("apiVersion") ?? "", "apiVersion");
+  const { typos } = correctKeys(value);
+  return typos.size > 1 || isSameKey(typos.get("apiVersion") ?? "", "apiVersion");
 }
 
 /** Parses one object, or the items of a `List`. Invalid ones are left out of `manifests`. */
-export function parseObject(written: JsonObject, parent: ValueSource): ParsedObjects {
-  const { value, misspelt } = mendKeys(written);
-  const source = parent.isBuilt === true ? { ...parent, object: describeObject(value) } : parent;
-  if (misspelt.size === 0) return parseMended(value, source);
-  const parsed = parseMended(value, {
-    ...source,
-    placeOf: (steps) => source.placeOf(respell(steps, misspelt)),
+export function parseObject(written: JsonObject, parent: ParseContext): ParsedObjects {
+  const { value, typos } = correctKeys(written);
+  const context = parent.isBuilt === true ? { ...parent, object: describeObject(value) } : parent;
+  if (typos.size === 0) return parseCorrected(value, context);
+  const parsed = parseCorrected(value, {
+    ...context,
+    positionOf: (steps) => context.positionOf(toWrittenPath(steps, typos)),
   });
-  const problems = [...misspelt].map(([right, near]) => ({
-    where: whereOf(source, [near]),
-    what: `unknown key ${quoted(near)} in a Kubernetes object`,
-    expected: `${DID_YOU_MEAN} "${right}"?`,
+  const problems = [...typos].map(([correct, typo]) => ({
+    where: whereOf(context, [typo]),
+    what: `unknown key ${quoted(typo)} in a Kubernetes object`,
+    expected: `${DID_YOU_MEAN} "${correct}"?`,
   }));
   return { ...parsed, problems: [...problems, ...parsed.problems] };
 }
@@ -94,16 +99,19 @@ export function describeObject(value: Json): string {
 }
 
 /** Maps a path back to the misspelt key that is in the file. */
-function respell(steps: readonly Step[], misspelt: ReadonlyMap<string, string>): readonly Step[] {
+function toWrittenPath(
+  steps: readonly Step[],
+  typos: ReadonlyMap<string, string>,
+): readonly Step[] {
   const [first, ...rest] = steps;
-  return first === undefined ? steps : [misspelt.get(String(first)) ?? first, ...rest];
+  return first === undefined ? steps : [typos.get(String(first)) ?? first, ...rest];
 }
 
-function parseMended(value: JsonObject, source: ValueSource): ParsedObjects {
+function parseCorrected(value: JsonObject, context: ParseContext): ParsedObjects {
   const items = itemsOf(value);
-  if (items === undefined) return parseSubstituted(value, source);
-  if (!isJsonList(items)) return refuseList(source, ["items"], "items is not a list");
-  const parsed = items.map((item, index) => parseItem(item, value, below(source, index)));
+  if (items === undefined) return parseSubstituted(value, context);
+  if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
+  const parsed = items.map((item, index) => parseItem(item, value, itemContext(context, index)));
   return {
     manifests: parsed.flatMap((each) => each.manifests),
     lints: parsed.flatMap((each) => each.lints),
@@ -120,9 +128,9 @@ function itemsOf(value: JsonObject): Json | undefined {
   return undefined;
 }
 
-function parseItem(item: Json, list: JsonObject, source: ValueSource): ParsedObjects {
-  if (!isJsonObject(item)) return refuseList(source, [], "a list item is not an object");
-  return parseObject(withKindOfList(item, list), source);
+function parseItem(item: Json, list: JsonObject, context: ParseContext): ParsedObjects {
+  if (!isJsonObject(item)) return listError(context, [], "a list item is not an object");
+  return parseObject(withKindOfList(item, list), context);
 }
 
 /** Items of a typed list such as `ConfigMapList` may omit `apiVersion` and `kind`. */
@@ -132,25 +140,34 @@ function withKindOfList(item: JsonObject, list: JsonObject): JsonObject {
   return { ...item, apiVersion: list["apiVersion"] ?? null, kind };
 }
 
-function below(source: ValueSource, index: number): ValueSource {
-  return { ...source, placeOf: (steps) => source.placeOf(["items", index, ...steps]) };
+function itemContext(context: ParseContext, index: number): ParseContext {
+  return { ...context, positionOf: (steps) => context.positionOf(["items", index, ...steps]) };
 }
 
-function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjects {
-  if (source.variables === undefined || findExclusion(written) !== undefined) {
-    return parseSingle(written, source);
+function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObjects {
+  if (context.variables === undefined || findExclusion(written) !== undefined) {
+    return parseSingle(written, context);
   }
-  const { value, faults, warnings, isChanged, usesSecret } = substitute(written, source.variables);
-  const problems = faults.map(({ path, ...fault }) => ({ where: whereOf(source, path), ...fault }));
+  const {
+    value,
+    faults: errors,
+    warnings,
+    isChanged,
+    usesSecret,
+  } = substitute(written, context.variables);
+  const problems = errors.map(({ path, ...error }) => ({
+    where: whereOf(context, path),
+    ...error,
+  }));
   if (problems.length > 0) return { ...NOTHING, problems };
-  const parsed = parseSingle(value, source);
+  const parsed = parseSingle(value, context);
   if (!isChanged) return parsed;
   const rendering = {
     generated: [],
     isSensitive: usesSecret,
     substituted: findSubstituted(written, value),
   };
-  const lints = warnings.map(({ path, what }) => ({ where: whereOf(source, path), what }));
+  const lints = warnings.map(({ path, what }) => ({ where: whereOf(context, path), what }));
   return {
     ...parsed,
     manifests: parsed.manifests.map((each) => ({ ...each, rendering })),
@@ -158,34 +175,34 @@ function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjec
   };
 }
 
-function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
+function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
   const exclusion = findExclusion(value);
   if (exclusion !== undefined) {
     // A test Pod's random name would change the stored status on every render.
-    const where = source.isBuilt === true ? source.file : whereOf(source, []);
+    const where = context.isBuilt === true ? context.file : whereOf(context, []);
     return { ...NOTHING, lints: [{ where, what: exclusion }] };
   }
   if (isLocal(value)) {
     const what = "skipped an object annotated with config.kubernetes.io/local-config";
-    return { ...NOTHING, lints: [{ where: whereOf(source, []), what }] };
+    return { ...NOTHING, lints: [{ where: whereOf(context, []), what }] };
   }
   const encrypted = findCiphertext(value);
   if (encrypted !== undefined) {
     const what = `${pathText(encrypted)} is encrypted with SOPS`;
     const expected = "a complete SOPS file, and its key in the stack's decryption.ageKeyFile";
-    return { ...NOTHING, problems: [{ where: whereOf(source, encrypted), what, expected }] };
+    return { ...NOTHING, problems: [{ where: whereOf(context, encrypted), what, expected }] };
   }
   const stripped = stripManifest(value);
   const problems = [...findIdentityProblems(value), ...stripped.problems].map(
-    ({ path, what, expected }) => ({ where: whereOf(source, path), what, expected }),
+    ({ path, what, expected }) => ({ where: whereOf(context, path), what, expected }),
   );
   if (problems.length > 0) return { ...NOTHING, problems };
   const apiVersion = textAt(value, "apiVersion") ?? "";
   const name = textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "";
   const id = { ...idOf(value), name };
   return {
-    manifests: [{ id, apiVersion, body: stripped.body, place: placeOf(source, []) }],
-    lints: stripped.lints.map(({ path, what }) => ({ where: whereOf(source, path), what })),
+    manifests: [{ id, apiVersion, body: stripped.body, location: locationOf(context, []) }],
+    lints: stripped.lints.map(({ path, what }) => ({ where: whereOf(context, path), what })),
     problems: [],
   };
 }
@@ -196,19 +213,19 @@ function isLocal(value: JsonObject): boolean {
   return mark === "true";
 }
 
-function refuseList(source: ValueSource, path: readonly Step[], what: string): ParsedObjects {
+function listError(context: ParseContext, path: readonly Step[], what: string): ParsedObjects {
   const expected = "a list of Kubernetes objects";
-  return { ...NOTHING, problems: [{ where: whereOf(source, path), what, expected }] };
+  return { ...NOTHING, problems: [{ where: whereOf(context, path), what, expected }] };
 }
 
-function whereOf(source: ValueSource, path: readonly Step[]): string {
-  return placeText(placeOf(source, path));
+function whereOf(context: ParseContext, path: readonly Step[]): string {
+  return formatLocation(locationOf(context, path));
 }
 
-function placeOf(source: ValueSource, path: readonly Step[]): ManifestPlace {
-  const { file, object } = source;
-  if (object === undefined) return { file, ...source.placeOf(path) };
-  return { file, ...source.placeOf([]), object };
+function locationOf(context: ParseContext, path: readonly Step[]): ManifestLocation {
+  const { file, object } = context;
+  if (object === undefined) return { file, ...context.positionOf(path) };
+  return { file, ...context.positionOf([]), object };
 }
 
 const IDENTITY_KEYS: readonly string[] = ["apiVersion", "kind", "metadata"];
@@ -217,47 +234,52 @@ const IDENTITY_KEYS: readonly string[] = ["apiVersion", "kind", "metadata"];
  * The identity keys without case, dashes and underscores, so that `api_version` matches
  * `apiVersion`.
  */
-const PLAIN_KEYS: readonly string[] = IDENTITY_KEYS.map(plain);
+const NORMALIZED_KEYS: readonly string[] = IDENTITY_KEYS.map(normalizeKey);
 
-interface MendedObject {
+interface CorrectedObject {
   readonly value: JsonObject;
   /** Maps each correct key to the typo written in its place. */
-  readonly misspelt: ReadonlyMap<string, string>;
+  readonly typos: ReadonlyMap<string, string>;
 }
 
 /**
  * Corrects misspelt `apiVersion`, `kind` and `metadata` keys, so that the rest of the object can
  * still be validated.
  */
-function mendKeys(value: JsonObject): MendedObject {
+function correctKeys(value: JsonObject): CorrectedObject {
   const written = Object.keys(value);
-  const misspelt = new Map(
-    IDENTITY_KEYS.filter((right) => !Object.hasOwn(value, right)).flatMap((right) => {
-      const near = written.find((key) => isMeantAs(key, right));
-      return near === undefined ? [] : [[right, near] as const];
+  const typos = new Map(
+    IDENTITY_KEYS.filter((correct) => !Object.hasOwn(value, correct)).flatMap((correct) => {
+      const typo = written.find((key) => isTypoOf(key, correct));
+      return typo === undefined ? [] : [[correct, typo] as const];
     }),
   );
-  if (misspelt.size === 0) return { value, misspelt };
-  const meant = new Map([...misspelt].map(([right, near]) => [near, right]));
-  const mended = Object.entries(value).map(([key, own]) => [meant.get(key) ?? key, own] as const);
-  return { value: Object.fromEntries(mended), misspelt };
+  if (typos.size === 0) return { value, typos };
+  const meant = new Map([...typos].map(([correct, typo]) => [typo, correct]));
+  const corrected = Object.entries(value).map(
+    ([key, own]) => [meant.get(key) ?? key, own] as const,
+  );
+  return { value: Object.fromEntries(corrected), typos };
 }
 
 /** Whether two keys differ only in case, dashes and underscores. */
-function isSameKey(written: string, right: string): boolean {
-  return plain(written) === plain(right);
+function isSameKey(written: string, correct: string): boolean {
+  return normalizeKey(written) === normalizeKey(correct);
 }
 
 /**
  * The first letter must match, so that real words such as `find` and `version` are not taken for
  * typos.
  */
-function isMeantAs(written: string, right: string): boolean {
-  const key = plain(written);
-  return key[0] === plain(right)[0] && suggestKey(key, PLAIN_KEYS) === plain(right);
+function isTypoOf(written: string, correct: string): boolean {
+  const key = normalizeKey(written);
+  return (
+    key[0] === normalizeKey(correct)[0] &&
+    suggestKey(key, NORMALIZED_KEYS) === normalizeKey(correct)
+  );
 }
 
-function plain(key: string): string {
+function normalizeKey(key: string): string {
   return key.toLowerCase().replace(/[_-]/g, "");
 }
 
@@ -340,10 +362,10 @@ function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
     ];
   }
   if (typeof value === "string" && field.isWellFormed(value)) return [];
-  return [{ path, what: `${pathText(path)} ${faultOf(value, field)}`, expected: form }];
+  return [{ path, what: `${pathText(path)} ${describeInvalid(value, field)}`, expected: form }];
 }
 
-function faultOf(value: Json, field: Field): string {
+function describeInvalid(value: Json, field: Field): string {
   if (typeof value !== "string") return "is not a string: put it in quotes";
   if (value === "") return "is empty";
   const [character] = FORBIDDEN_IN_NAME.exec(value) ?? [];

@@ -1,6 +1,6 @@
 import { isJsonEqual } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
-import type { Manifest, WrittenManifest } from "../manifest.ts";
+import type { Manifest, ParsedManifest } from "../manifest.ts";
 import {
   type AssembledManifests,
   type AssembleOptions,
@@ -10,8 +10,8 @@ import {
 
 /** The objects of the files that differ between two revisions. */
 interface Edit {
-  readonly before: readonly WrittenManifest[];
-  readonly after: readonly WrittenManifest[];
+  readonly before: readonly ParsedManifest[];
+  readonly after: readonly ParsedManifest[];
 }
 
 /**
@@ -40,7 +40,7 @@ export function reassemble(
 
 /** A CRD sets the scope of other objects, and a hook's generated name depends on the names that are taken. */
 function assembleAlone(
-  written: readonly WrittenManifest[],
+  written: readonly ParsedManifest[],
   options: AssembleOptions,
 ): AssembledManifests | undefined {
   if (written.some(({ id }) => id.kind === "CustomResourceDefinition")) return undefined;

@@ -2,7 +2,7 @@
 // This reader reports no errors: anything unusual or wrong goes to the full parser.
 
 import type { Json, Step } from "../../object/json.ts";
-import type { TextPlace, YamlDocument } from "./document.ts";
+import type { TextPosition, YamlDocument } from "./document.ts";
 import { parseYaml } from "./parser.ts";
 import { keyText, parseScalar } from "./scalars.ts";
 
@@ -63,12 +63,12 @@ function readDocument(
   }
   const start = { line: first + 1, column: 1 };
   let full: YamlDocument | undefined;
-  function placeOf(steps: readonly Step[]): TextPlace {
+  function positionOf(steps: readonly Step[]): TextPosition {
     if (steps.length > 0 && full === undefined) [full] = parseYaml(text);
-    const { line, column } = full?.placeOf(steps) ?? start;
+    const { line, column } = full?.positionOf(steps) ?? start;
     return { line: line + linesBefore, column };
   }
-  return { document: { value, isBroken: false, problems: [], placeOf }, lineCount };
+  return { document: { value, isBroken: false, problems: [], positionOf }, lineCount };
 }
 
 /** Translates indented maps and lists to JSON text. */

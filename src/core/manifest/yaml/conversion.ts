@@ -17,7 +17,7 @@ import {
   type JsonObject,
   type Step,
 } from "../../object/json.ts";
-import { offsetOf, type YamlFault } from "./document.ts";
+import { offsetOf, type YamlIssue } from "./document.ts";
 import {
   keyText,
   type PlainScalar,
@@ -27,7 +27,7 @@ import {
 } from "./scalars.ts";
 
 /** An error or warning at an offset in the text. */
-export interface ContentProblem extends YamlFault {
+export interface ContentProblem extends YamlIssue {
   readonly offset: number;
 }
 
@@ -41,7 +41,7 @@ const PROBLEMS_MAX = 100;
  * Maps of possibly secret strings. A nested map or list there is probably an unquoted secret, so
  * errors do not show it.
  */
-const TEXT_MAPS: ReadonlySet<Step> = new Set(["data", "stringData"]);
+const DATA_FIELDS: ReadonlySet<Step> = new Set(["data", "stringData"]);
 
 interface Path {
   readonly parent: Path | undefined;
@@ -55,7 +55,7 @@ interface Anchored {
   readonly length: number;
 }
 
-interface Walk {
+interface WalkState {
   readonly problems: ContentProblem[];
   readonly anchors: Map<string, Anchored>;
   values: number;
@@ -79,7 +79,7 @@ export function convertYaml(
   readonly value: Json;
   readonly problems: readonly ContentProblem[];
 } {
-  const walk: Walk = {
+  const walk: WalkState = {
     problems: [],
     anchors: new Map(),
     values: 0,
@@ -91,7 +91,7 @@ export function convertYaml(
   return { value: valueOf(root, undefined, walk), problems: walk.problems };
 }
 
-function valueOf(node: unknown, path: Path | undefined, walk: Walk): Json {
+function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
   walk.values += 1;
   if (isAlias(node)) return aliasValue(node, path, walk);
   if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
@@ -111,17 +111,17 @@ function valueOf(node: unknown, path: Path | undefined, walk: Walk): Json {
   return value;
 }
 
-function ownValue(node: YAMLMap | YAMLSeq | Scalar, path: Path | undefined, walk: Walk): Json {
+function ownValue(node: YAMLMap | YAMLSeq | Scalar, path: Path | undefined, walk: WalkState): Json {
   if (isScalar(node)) return jsonOf(parseTaggedScalar(node), { node, path, walk });
   const kind = isMap(node) ? "map" : "seq";
   if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
-    report(walk, node, below(path, UNKNOWN_TAG));
+    report(walk, node, withPathPrefix(path, UNKNOWN_TAG));
   }
   if (isMap(node)) return mapValue(node, path, walk);
   return node.items.map((item, index) => valueOf(item, { parent: path, step: index }, walk));
 }
 
-function aliasValue(alias: Alias, path: Path | undefined, walk: Walk): Json {
+function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json {
   walk.aliases += 1;
   const anchored = walk.anchors.get(alias.source);
   const { size, length } = anchored ?? { size: 0, length: 0 };
@@ -134,41 +134,41 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: Walk): Json {
     walk.aliasedValues > ALIASED_VALUES_MAX ||
     walk.aliasedLengthLeft < 0
   ) {
-    reportFlood(alias, walk);
+    reportTooManyAliases(alias, walk);
     return null;
   }
   if (anchored?.value !== undefined) return anchored.value;
   // The alias name is not quoted: a password that begins with `*` is read as an alias.
   report(walk, alias, {
-    what: `${pathBefore(path)}an alias ${anchored === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
+    what: `${pathPrefix(path)}an alias ${anchored === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
     expected: "an anchor that ends before the alias, or quotes around a value that begins with `*`",
   });
   return null;
 }
 
 /** Reports the alias limit once for each document. */
-function reportFlood(alias: Alias, walk: Walk): void {
+function reportTooManyAliases(alias: Alias, walk: WalkState): void {
   const expected = `at most ${String(ALIASES_MAX)} aliases in a document, for at most ${String(ALIASED_VALUES_MAX)} values and 4 MiB of text`;
   if (walk.problems.some((problem) => problem.expected === expected)) return;
   report(walk, alias, { what: "too many aliases", expected });
 }
 
-function mapValue(map: YAMLMap, path: Path | undefined, walk: Walk): JsonObject {
+function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonObject {
   const members = new Map<string, Json>();
   const merged = new Set<string>();
   for (const { key, value } of map.items) {
     if (isMergeKey(key)) {
       const at = { node: key, path, walk };
-      const sources = mergeSources(value, at);
-      if (sources.some((source) => Object.keys(source).some((name) => merged.has(name)))) {
+      const candidates = readMergedMaps(value, at);
+      if (candidates.some((source) => Object.keys(source).some((name) => merged.has(name)))) {
         const what = "two merge keys set the same key";
         report(
           walk,
           key,
-          below(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
+          withPathPrefix(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
         );
       }
-      for (const source of sources) addMerged(source, { members, merged }, at);
+      for (const source of candidates) addMerged(source, { members, merged }, at);
       continue;
     }
     const name = keyOf(key, path, walk);
@@ -176,17 +176,17 @@ function mapValue(map: YAMLMap, path: Path | undefined, walk: Walk): JsonObject 
     if (name === undefined) continue;
     if (members.has(name) && !merged.delete(name)) {
       const isHarmless = isJsonEqual(members.get(name), member);
-      report(walk, key, { ...twice(name, path), isHarmless });
+      report(walk, key, { ...duplicateKeyError(name, path), isHarmless });
     }
     members.set(name, member);
   }
   return Object.fromEntries(members);
 }
 
-interface At {
+interface NodeContext {
   readonly node: unknown;
   readonly path: Path | undefined;
-  readonly walk: Walk;
+  readonly walk: WalkState;
 }
 
 function isMergeKey(key: unknown): key is Scalar {
@@ -199,15 +199,15 @@ function isMergeKey(key: unknown): key is Scalar {
 }
 
 /** The maps that a merge key names, highest precedence first. */
-function mergeSources(value: unknown, at: At): readonly JsonObject[] {
+function readMergedMaps(value: unknown, at: NodeContext): readonly JsonObject[] {
   const step = { parent: at.path, step: "<<" };
   const known = at.walk.problems.length;
   const named = valueOf(value, step, at.walk);
-  const sources = isJsonList(named) && !isAlias(value) ? named : [named];
-  const maps = sources.filter((source) => isJsonObject(source));
-  if (maps.length < sources.length && at.walk.problems.length === known) {
+  const candidates = isJsonList(named) && !isAlias(value) ? named : [named];
+  const maps = candidates.filter((map) => isJsonObject(map));
+  if (maps.length < candidates.length && at.walk.problems.length === known) {
     report(at.walk, at.node, {
-      what: `${pathBefore(at.path)}the value of the merge key is not a map`,
+      what: `${pathPrefix(at.path)}the value of the merge key is not a map`,
       expected: "a map, or a list of maps",
     });
   }
@@ -215,15 +215,15 @@ function mergeSources(value: unknown, at: At): readonly JsonObject[] {
 }
 
 function addMerged(
-  source: JsonObject,
+  map: JsonObject,
   into: { readonly members: Map<string, Json>; readonly merged: Set<string> },
-  at: At,
+  at: NodeContext,
 ): void {
-  for (const [key, value] of Object.entries(source)) {
+  for (const [key, value] of Object.entries(map)) {
     if (into.merged.has(key)) continue;
     if (into.members.has(key)) {
       report(at.walk, at.node, {
-        what: `${pathBefore(at.path)}the merge key comes after ${shownKey(key, at.path)}, so kubectl would overwrite it`,
+        what: `${pathPrefix(at.path)}the merge key comes after ${shownKey(key, at.path)}, so kubectl would overwrite it`,
         expected: "the merge key first, so that explicit keys take precedence",
       });
       continue;
@@ -234,7 +234,7 @@ function addMerged(
 }
 
 /** Converts a key to a string. If that is impossible, reports an error and returns `undefined`. */
-function keyOf(key: unknown, path: Path | undefined, walk: Walk): string | undefined {
+function keyOf(key: unknown, path: Path | undefined, walk: WalkState): string | undefined {
   if (isScalar(key)) {
     const scalar = parseTaggedScalar(key);
     const text = keyText(scalar);
@@ -249,7 +249,7 @@ function keyOf(key: unknown, path: Path | undefined, walk: Walk): string | undef
   const value = isAlias(key) ? aliasValue(key, path, walk) : null;
   if (typeof value === "string") return value;
   report(walk, key, {
-    what: `${pathBefore(path)}a key is not a string`,
+    what: `${pathPrefix(path)}a key is not a string`,
     expected: "a plain or quoted string as the key",
   });
   return undefined;
@@ -259,35 +259,35 @@ function anchoredKey(scalar: PlainScalar): Json {
   return "value" in scalar ? scalar.value : null;
 }
 
-function unusableKey(scalar: PlainScalar, path: Path | undefined): YamlFault {
+function unusableKey(scalar: PlainScalar, path: Path | undefined): YamlIssue {
   const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
-  return below(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
+  return withPathPrefix(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
 }
 
-function jsonOf(scalar: PlainScalar, at: At): Json {
+function jsonOf(scalar: PlainScalar, at: NodeContext): Json {
   if (scalar.kind === "null") return null;
   if (scalar.kind !== "refused") return scalar.value;
   if (scalar.rounded !== undefined && isSchemaBound(at.path)) return scalar.rounded;
-  report(at.walk, at.node, below(at.path, scalar));
+  report(at.walk, at.node, withPathPrefix(at.path, scalar));
   return null;
 }
 
 /** The API server stores the bounds of an OpenAPI schema as doubles, so rounding them changes nothing. */
 function isSchemaBound(path: Path | undefined): boolean {
   if (path?.step !== "maximum" && path?.step !== "minimum") return false;
-  for (let here = path.parent; here !== undefined; here = here.parent) {
-    if (here.step === "openAPIV3Schema") return true;
+  for (let current = path.parent; current !== undefined; current = current.parent) {
+    if (current.step === "openAPIV3Schema") return true;
   }
   return false;
 }
 
-function below(path: Path | undefined, { what, expected }: YamlFault): YamlFault {
-  return { what: pathBefore(path) + what, expected };
+function withPathPrefix(path: Path | undefined, { what, expected }: YamlIssue): YamlIssue {
+  return { what: pathPrefix(path) + what, expected };
 }
 
-function twice(key: string, path: Path | undefined): YamlFault {
+function duplicateKeyError(key: string, path: Path | undefined): YamlIssue {
   return {
-    what: `${pathBefore(path)}${shownKey(key, path)} is written twice`,
+    what: `${pathPrefix(path)}${shownKey(key, path)} is written twice`,
     expected: "each key once",
     repeatedKey: key,
   };
@@ -295,30 +295,30 @@ function twice(key: string, path: Path | undefined): YamlFault {
 
 /** Names a key for a message, unless it may be part of a secret. */
 function shownKey(key: string, path: Path | undefined): string {
-  return isWithinText(path) ? "a key" : `key ${quoted(key)}`;
+  return isInsideDataValue(path) ? "a key" : `key ${quoted(key)}`;
 }
 
 /**
  * Formats a path as a message prefix: `spec.ports[0]: `. Steps that may be part of a secret are
  * omitted.
  */
-function pathBefore(path: Path | undefined): string {
+function pathPrefix(path: Path | undefined): string {
   const steps: Step[] = [];
-  for (let here = path; here !== undefined; here = here.parent) {
-    if (!isWithinText(here.parent)) steps.unshift(here.step);
+  for (let current = path; current !== undefined; current = current.parent) {
+    if (!isInsideDataValue(current.parent)) steps.unshift(current.step);
   }
   return steps.length === 0 ? "" : `${pathText(steps)}: `;
 }
 
 /** Whether `path` is at or below a value of `data` or `stringData`. */
-function isWithinText(path: Path | undefined): boolean {
-  for (let here = path?.parent; here !== undefined; here = here.parent) {
-    if (TEXT_MAPS.has(here.step)) return true;
+function isInsideDataValue(path: Path | undefined): boolean {
+  for (let current = path?.parent; current !== undefined; current = current.parent) {
+    if (DATA_FIELDS.has(current.step)) return true;
   }
   return false;
 }
 
-function report(walk: Walk, node: unknown, problem: YamlFault): void {
+function report(walk: WalkState, node: unknown, problem: YamlIssue): void {
   // Warnings may use only half the limit: an unreported error would let the document through.
   if (walk.problems.length >= (problem.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
     return;

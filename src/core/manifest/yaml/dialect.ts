@@ -24,8 +24,8 @@ export function* lexAsKubectl(written: string): Generator<string | typeof NEXT_J
   const text = written
     .replaceAll(/\r(?!\n)/g, "\n")
     .replaceAll(/\uFEFF(?:(?<=\n.)(?=---)|(?<=(?:^|\n)--- *\r?\n.))/g, "");
-  const pieces = unescapeApostrophes(createLexer().lex(text));
-  yield* isJsonStream(text) ? separateObjects(pieces) : pieces;
+  const lexemes = unescapeApostrophes(createLexer().lex(text));
+  yield* isJsonStream(text) ? separateObjects(lexemes) : lexemes;
 }
 
 /** Private members of the package's lexer, which has no options. Its version is pinned, and tests cover each use. */
@@ -71,29 +71,29 @@ function* unlessLoneDash(
 }
 
 /** Reads `\'` in double quotes as an apostrophe. Padding keeps the columns of what follows. */
-function* unescapeApostrophes(pieces: Iterable<string>): Generator<string, void> {
+function* unescapeApostrophes(lexemes: Iterable<string>): Generator<string, void> {
   let previous = "";
-  for (const piece of pieces) {
-    const isEscaped = previous !== CST.SCALAR && piece.startsWith('"') && piece.includes("\\'");
+  for (const lexeme of lexemes) {
+    const isEscaped = previous !== CST.SCALAR && lexeme.startsWith('"') && lexeme.includes("\\'");
     const plain = isEscaped
-      ? piece.replaceAll(/\\./g, (pair) => (pair === "\\'" ? "'" : pair))
-      : piece;
+      ? lexeme.replaceAll(/\\./g, (pair) => (pair === "\\'" ? "'" : pair))
+      : lexeme;
     yield plain;
-    if (plain !== piece) yield " ".repeat(piece.length - plain.length);
-    previous = piece;
+    if (plain !== lexeme) yield " ".repeat(lexeme.length - plain.length);
+    previous = lexeme;
   }
 }
 
 function* separateObjects(
-  pieces: Iterable<string>,
+  lexemes: Iterable<string>,
 ): Generator<string | typeof NEXT_JSON_OBJECT, void> {
   let depth = 0;
   let previous = "";
-  for (const piece of pieces) {
-    if (piece === "{" && previous === "}" && depth === 0) yield NEXT_JSON_OBJECT;
-    if (piece === "{" || piece === "[") depth += 1;
-    if (piece === "}" || piece === "]") depth -= 1;
-    if (piece.trim() !== "") previous = piece;
-    yield piece;
+  for (const lexeme of lexemes) {
+    if (lexeme === "{" && previous === "}" && depth === 0) yield NEXT_JSON_OBJECT;
+    if (lexeme === "{" || lexeme === "[") depth += 1;
+    if (lexeme === "}" || lexeme === "]") depth -= 1;
+    if (lexeme.trim() !== "") previous = lexeme;
+    yield lexeme;
   }
 }

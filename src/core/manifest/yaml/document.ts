@@ -2,7 +2,7 @@ import { isMap, isNode, isScalar, isSeq } from "yaml";
 import type { Json, Step } from "../../object/json.ts";
 
 /** Lines and columns start at 1. */
-export interface TextPlace {
+export interface TextPosition {
   readonly line: number;
   readonly column: number;
 }
@@ -10,7 +10,7 @@ export interface TextPlace {
 /**
  * An error or warning in a YAML text. It never quotes a value, because the text may be a Secret.
  */
-export interface YamlFault {
+export interface YamlIssue {
   readonly what: string;
   readonly expected: string;
   /**
@@ -24,7 +24,7 @@ export interface YamlFault {
   readonly isPasted?: boolean;
 }
 
-export type YamlProblem = YamlFault & TextPlace;
+export type YamlProblem = YamlIssue & TextPosition;
 
 /** One document of a YAML or JSON text. */
 export interface YamlDocument {
@@ -34,7 +34,7 @@ export interface YamlDocument {
   readonly isBroken: boolean;
   readonly problems: readonly YamlProblem[];
   /** The position of the key or item at `steps`, or of its nearest written parent. */
-  readonly placeOf: (steps: readonly Step[]) => TextPlace;
+  readonly positionOf: (steps: readonly Step[]) => TextPosition;
 }
 
 /**
@@ -42,13 +42,13 @@ export interface YamlDocument {
  * that is written there (a merged key and the inside of an alias are written elsewhere).
  */
 export function locateNode(root: unknown, steps: readonly Step[]): number {
-  let here = root;
+  let current = root;
   let offset = offsetOf(root) ?? 0;
   for (const step of steps) {
-    const next = childOf(here, step);
+    const next = childOf(current, step);
     if (next === undefined) return offset;
     offset = offsetOf(next.written) ?? offset;
-    here = next.value;
+    current = next.value;
   }
   return offset;
 }

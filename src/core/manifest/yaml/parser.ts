@@ -12,7 +12,7 @@ import { utf8Size } from "../../base/encoding.ts";
 import type { Step } from "../../object/json.ts";
 import { convertYaml } from "./conversion.ts";
 import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
-import { locateNode, type TextPlace, type YamlDocument, type YamlProblem } from "./document.ts";
+import { locateNode, type TextPosition, type YamlDocument, type YamlProblem } from "./document.ts";
 import { explainPastedLine, findOddSpaces } from "./pasted-text.ts";
 
 /** The deepest nesting of maps and lists. */
@@ -20,7 +20,7 @@ const DEPTH_MAX = 256;
 /** The parser's stack also holds the document and a scalar. The rest is a safety margin. */
 const STACK_MAX = DEPTH_MAX + 8;
 /** The most lexemes in one document. Each takes about a kilobyte during parsing. */
-const PIECES_MAX = 1_000_000;
+const LEXEMES_MAX = 1_000_000;
 /** The API server accepts requests of up to 3 MiB. */
 const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 /** The most syntax errors reported for one document. Later ones often follow from the first. */
@@ -37,7 +37,7 @@ const ERRORS_MAX = 20;
  */
 export function* parseYaml(
   text: string,
-  piecesMax = Number.POSITIVE_INFINITY,
+  lexemesMax = Number.POSITIVE_INFINITY,
   aliasedLengthMax: number = DOCUMENT_BYTES_MAX,
 ): Generator<YamlDocument> {
   const lines = new LineCounter();
@@ -49,26 +49,26 @@ export function* parseYaml(
     uniqueKeys: false,
     logLevel: "silent",
   });
-  const reading = { text, lines, aliasedLengthMax };
+  const context = { text, lines, aliasedLengthMax };
   const isJson = isJsonStream(text);
   let count = 0;
-  for (const token of tokensOf(text, { lines, piecesMax })) {
+  for (const token of tokensOf(text, { lines, lexemesMax })) {
     if ("what" in token) {
       yield brokenDocument(token);
       return;
     }
     if (isDeeper(token, DEPTH_MAX)) {
-      yield brokenDocument(tooDeep(placeOf(lines, token.offset)));
+      yield brokenDocument(tooDeep(positionAt(lines, token.offset)));
       return;
     }
     for (const document of composer.next(token)) {
-      yield readDocument(document, { ...reading, needsMarker: count > 0 && !isJson });
+      yield readDocument(document, { ...context, needsMarker: count > 0 && !isJson });
       count += 1;
     }
-    if (isForeignDirective(token)) yield brokenDocument(foreignDirective(token, lines));
+    if (isUnsupportedDirective(token)) yield brokenDocument(unsupportedDirective(token, lines));
   }
   for (const document of composer.end()) {
-    yield readDocument(document, { ...reading, needsMarker: count > 0 && !isJson });
+    yield readDocument(document, { ...context, needsMarker: count > 0 && !isJson });
     count += 1;
   }
   const { errors } = composer.streamInfo();
@@ -83,76 +83,76 @@ export function* parseYaml(
  */
 function* tokensOf(
   text: string,
-  { lines, piecesMax }: { readonly lines: LineCounter; readonly piecesMax: number },
+  { lines, lexemesMax }: { readonly lines: LineCounter; readonly lexemesMax: number },
 ): Generator<CST.Token | YamlProblem, void> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
   let size = { start: 0, pieces: 0, bytes: 0 };
-  let allPieces = 0;
-  for (const piece of lexAsKubectl(text)) {
-    if (piece === NEXT_JSON_OBJECT) {
+  let totalLexemes = 0;
+  for (const lexeme of lexAsKubectl(text)) {
+    if (lexeme === NEXT_JSON_OBJECT) {
       yield* parser.end();
       yield* parser.next(CST.DOCUMENT);
       continue;
     }
     const start = parser.stack[0]?.offset ?? 0;
     if (start !== size.start) size = { start, pieces: 0, bytes: 0 };
-    allPieces += 1;
+    totalLexemes += 1;
     size.pieces += 1;
-    if (piece !== CST.SCALAR && piece !== CST.DOCUMENT) size.bytes += utf8Size(piece);
+    if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) size.bytes += utf8Size(lexeme);
     if (size.bytes > DOCUMENT_BYTES_MAX) {
-      yield tooLarge(placeOf(lines, start));
+      yield tooLarge(positionAt(lines, start));
       return;
     }
     if (parser.stack.length > STACK_MAX) {
-      yield tooDeep(placeOf(lines, start));
+      yield tooDeep(positionAt(lines, start));
       return;
     }
-    if (size.pieces > PIECES_MAX || allPieces > piecesMax) {
-      yield tooLong(placeOf(lines, start), Math.min(PIECES_MAX, piecesMax));
+    if (size.pieces > LEXEMES_MAX || totalLexemes > lexemesMax) {
+      yield tooLong(positionAt(lines, start), Math.min(LEXEMES_MAX, lexemesMax));
       return;
     }
-    yield* parser.next(piece);
+    yield* parser.next(lexeme);
   }
   yield* parser.end();
 }
 
-interface Reading {
+interface ParseContext {
   readonly text: string;
   readonly lines: LineCounter;
   readonly aliasedLengthMax: number;
   readonly needsMarker: boolean;
 }
 
-function readDocument(document: Document.Parsed, reading: Reading): YamlDocument {
-  const { lines } = reading;
-  const start = placeOf(lines, document.contents?.range[0] ?? document.range[0]);
+function readDocument(document: Document.Parsed, context: ParseContext): YamlDocument {
+  const { lines } = context;
+  const start = positionAt(lines, document.contents?.range[0] ?? document.range[0]);
   const errors = document.errors.filter((error) => !isTolerated(error));
   const [first, ...rest] = syntaxProblems(errors, lines);
   if (first !== undefined) {
     // The parser may notice a bad line only at its end, and blame the key before it.
     for (const line of [first.line, first.line + 1]) {
-      const offset = lines.lineStarts[line - 1] ?? reading.text.length;
-      const pasted = explainPastedLine(reading.text.slice(offset, lines.lineStarts[line]));
+      const offset = lines.lineStarts[line - 1] ?? context.text.length;
+      const pasted = explainPastedLine(context.text.slice(offset, lines.lineStarts[line]));
       if (pasted !== undefined) return brokenDocument({ line, column: 1, ...pasted });
     }
     const opening = findOpening(document, errors[0]?.pos[0] ?? 0);
     if (opening === undefined) return brokenDocument(first, ...rest);
-    const { line } = placeOf(lines, opening);
+    const { line } = positionAt(lines, opening);
     const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
     return brokenDocument({ ...first, expected });
   }
-  const { value, problems } = convertYaml(document.contents, reading.aliasedLengthMax);
-  const isMarked = !reading.needsMarker || document.directives.docStart === true;
-  if (!isMarked && value !== null) return brokenDocument(dropped(start));
+  const { value, problems } = convertYaml(document.contents, context.aliasedLengthMax);
+  const isMarked = !context.needsMarker || document.directives.docStart === true;
+  if (!isMarked && value !== null) return brokenDocument(droppedDocument(start));
   return {
     value,
     isBroken: false,
-    problems: [...problems, ...findOddSpaces(reading.text, document)].map(
-      ({ offset, ...problem }) => ({ ...placeOf(lines, offset), ...problem }),
+    problems: [...problems, ...findOddSpaces(context.text, document)].map(
+      ({ offset, ...problem }) => ({ ...positionAt(lines, offset), ...problem }),
     ),
-    placeOf: (steps: readonly Step[]) =>
-      steps.length === 0 ? start : placeOf(lines, locateNode(document.contents, steps)),
+    positionOf: (steps: readonly Step[]) =>
+      steps.length === 0 ? start : positionAt(lines, locateNode(document.contents, steps)),
   };
 }
 
@@ -172,10 +172,10 @@ function findOpening(document: Document.Parsed, offset: number): number | undefi
 
 function brokenDocument(...problems: readonly YamlProblem[]): YamlDocument {
   const { line, column } = problems[0] ?? { line: 1, column: 1 };
-  return { value: null, isBroken: true, problems, placeOf: () => ({ line, column }) };
+  return { value: null, isBroken: true, problems, positionOf: () => ({ line, column }) };
 }
 
-function placeOf(lines: LineCounter, offset: number): TextPlace {
+function positionAt(lines: LineCounter, offset: number): TextPosition {
   const { line, col } = lines.linePos(offset);
   return { line: Math.max(line, 1), column: Math.max(col, 1) };
 }
@@ -185,13 +185,13 @@ function syntaxProblems(
   lines: LineCounter,
 ): readonly YamlProblem[] {
   return errors.slice(0, ERRORS_MAX).map(({ code, pos }) => ({
-    ...placeOf(lines, pos[0]),
+    ...positionAt(lines, pos[0]),
     what: syntaxText(code),
     expected: "YAML or JSON as kubectl reads it",
   }));
 }
 
-function dropped(start: TextPlace): YamlProblem {
+function droppedDocument(start: TextPosition): YamlProblem {
   return {
     ...start,
     what: "a document after `...`, which kubectl drops",
@@ -199,7 +199,7 @@ function dropped(start: TextPlace): YamlProblem {
   };
 }
 
-function tooDeep(start: TextPlace): YamlProblem {
+function tooDeep(start: TextPosition): YamlProblem {
   return {
     ...start,
     what: "the document is nested too deeply",
@@ -207,7 +207,7 @@ function tooDeep(start: TextPlace): YamlProblem {
   };
 }
 
-function tooLarge(start: TextPlace): YamlProblem {
+function tooLarge(start: TextPosition): YamlProblem {
   return {
     ...start,
     what: "the document is larger than 4 MiB",
@@ -215,22 +215,22 @@ function tooLarge(start: TextPlace): YamlProblem {
   };
 }
 
-function tooLong(start: TextPlace, piecesMax: number): YamlProblem {
+function tooLong(start: TextPosition, lexemesMax: number): YamlProblem {
   return {
     ...start,
     what: "the document is too long",
-    expected: `at most ${String(piecesMax)} YAML tokens`,
+    expected: `at most ${String(lexemesMax)} YAML tokens`,
   };
 }
 
 /** `%YAML 1.1` and `%YAML 1.2` are accepted and read the same way. */
-function isForeignDirective(token: CST.Token): boolean {
+function isUnsupportedDirective(token: CST.Token): boolean {
   return token.type === "directive" && !/^%YAML[ \t]+1\.[12](?:[ \t]|$)/.test(token.source);
 }
 
-function foreignDirective(token: CST.Token, lines: LineCounter): YamlProblem {
+function unsupportedDirective(token: CST.Token, lines: LineCounter): YamlProblem {
   return {
-    ...placeOf(lines, token.offset),
+    ...positionAt(lines, token.offset),
     what: "unsupported YAML directive",
     expected: "no line that begins with `%` before a document",
   };
@@ -261,7 +261,7 @@ function childrenOf(token: CST.Token): readonly CST.Token[] {
  * Our messages for the YAML package's error codes. Its own messages quote the text, which may be a
  * Secret.
  */
-const TEXTS: ReadonlyMap<string, string> = new Map([
+const SYNTAX_MESSAGES: ReadonlyMap<string, string> = new Map([
   ["ALIAS_PROPS", "an alias with an anchor or a tag"],
   ["BAD_ALIAS", "an alias without a usable name"],
   ["BAD_COLLECTION_TYPE", "a tag that does not fit its map or list"],
@@ -282,5 +282,5 @@ const TEXTS: ReadonlyMap<string, string> = new Map([
 ]);
 
 function syntaxText(code: string): string {
-  return `not valid YAML: ${TEXTS.get(code) ?? "syntax error"}`;
+  return `not valid YAML: ${SYNTAX_MESSAGES.get(code) ?? "syntax error"}`;
 }

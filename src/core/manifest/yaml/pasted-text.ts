@@ -1,7 +1,7 @@
 // Text from a web page, a chat or a word processor brings characters that the YAML parser's own errors do not name.
 
 import { type Document, Scalar, visit } from "yaml";
-import type { YamlFault } from "./document.ts";
+import type { YamlIssue } from "./document.ts";
 
 /** A space other than U+0020, or a zero-width character. */
 const ODD = String.raw`(?! )[\p{Zs}\u200B-\u200D\u2060\uFEFF]`;
@@ -12,20 +12,20 @@ const ODD_SPACE = new RegExp(String.raw`^[ -]*(?:[\w./][\w./-]*(?::|(?=.:)))?(${
 const LINES_MAX = 20;
 const INVALID = "not valid YAML: ";
 
-const PATTERNS: readonly (readonly [RegExp, YamlFault])[] = [
+const PATTERNS: readonly (readonly [RegExp, YamlIssue])[] = [
   [/^\s*```/, { what: "a Markdown code fence", expected: "the text between the fences only" }],
   [/^\s*\/\//, { what: "a // comment", expected: "# before a comment" }],
   [/^ *\t\s*[^\s#]/, { what: "a tab used for indentation", expected: "spaces" }],
 ];
 
 /** A plainer cause of a syntax error on this line, if there is one. */
-export function explainPastedLine(line: string): YamlFault | undefined {
+export function explainPastedLine(line: string): YamlIssue | undefined {
   const space = ODD_SPACE.exec(line)?.[1];
-  const fault =
+  const issue =
     space === undefined
       ? PATTERNS.find(([pattern]) => pattern.test(line))?.[1]
       : { what: describeCharacter(space), expected: "an ordinary space" };
-  return fault && { ...fault, what: INVALID + fault.what };
+  return issue && { ...issue, what: INVALID + issue.what };
 }
 
 /**
@@ -36,21 +36,21 @@ export function findPastedLines(
   text: string,
   document: Document,
   [from, to]: readonly [number, number] = [0, text.length],
-): readonly (YamlFault & { readonly offset: number })[] {
+): readonly (YamlIssue & { readonly offset: number })[] {
   const verbatim: (readonly number[])[] = [];
   visit(document, {
     Scalar(_, { type, range }) {
       if (type !== Scalar.PLAIN && range) verbatim.push(range);
     },
   });
-  const found: (YamlFault & { readonly offset: number })[] = [];
+  const found: (YamlIssue & { readonly offset: number })[] = [];
   let next = 0;
   for (const { index, 0: line } of text.slice(from, to).matchAll(/^(?! *\t).+/gm)) {
     const offset = from + index;
     while ((verbatim[next]?.[1] ?? Infinity) <= offset) next += 1;
     if ((verbatim[next]?.[0] ?? Infinity) < offset) continue;
-    const fault = explainPastedLine(line.replace(/^\uFEFF/, ""));
-    if (fault !== undefined && found.push({ offset, ...fault }) === LINES_MAX) break;
+    const issue = explainPastedLine(line.replace(/^\uFEFF/, ""));
+    if (issue !== undefined && found.push({ offset, ...issue }) === LINES_MAX) break;
   }
   return found;
 }
@@ -62,9 +62,9 @@ export function findOddSpaces(
 ): ReturnType<typeof findPastedLines> {
   const [start, end] = document.range;
   if (!HAS_ODD_SPACE.test(text.slice(start, end))) return [];
-  return findPastedLines(text, document, [start, end]).map((fault) => ({
-    ...fault,
-    what: `${fault.what.replace(INVALID, "")} is read as part of a key or value`,
+  return findPastedLines(text, document, [start, end]).map((issue) => ({
+    ...issue,
+    what: `${issue.what.replace(INVALID, "")} is read as part of a key or value`,
     isHarmless: true,
     isPasted: true,
   }));

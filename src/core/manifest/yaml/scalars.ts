@@ -25,8 +25,8 @@ const NOT_FINITE = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 const INTEGER = /^([-+]?)(?:(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+)|0([0-7]+)|(0|[1-9][0-9]*))$/;
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
 /** kubectl reads hexadecimal, octal and binary integers only up to 64 bits. */
-const WIDEST = 2n ** 64n;
-const EXACT = 2n ** 53n;
+const UINT64_LIMIT = 2n ** 64n;
+const EXACT_INTEGER_MAX = 2n ** 53n;
 
 /**
  * Reads a scalar without quotes as kubectl does: YAML 1.1's words and octals, 1.2's `0o`, and no
@@ -66,12 +66,13 @@ function integerOf(bare: string): PlainScalar | undefined {
   if (sign === undefined) return undefined;
   const digits = prefixed ?? decimal ?? `0o${oldOctal ?? "0"}`;
   const size = BigInt(digits.toLowerCase());
-  if (prefixed !== undefined && size >= WIDEST) return undefined;
+  if (prefixed !== undefined && size >= UINT64_LIMIT) return undefined;
   return exactInteger(sign === "-" ? -size : size);
 }
 
 function exactInteger(value: bigint): PlainScalar {
-  if (value <= EXACT && value >= -EXACT) return { kind: "integer", value: Number(value) };
+  if (value <= EXACT_INTEGER_MAX && value >= -EXACT_INTEGER_MAX)
+    return { kind: "integer", value: Number(value) };
   return {
     kind: "refused",
     rounded: Number(value),
@@ -97,19 +98,23 @@ export function parseTaggedScalar(scalar: Scalar): PlainScalar {
     case `${STANDARD_TAG}str`:
       return { kind: "text", value: text };
     case `${STANDARD_TAG}int`:
-      return demanded(text, "!!int", ["integer"]);
+      return parseWithTag(text, "!!int", ["integer"]);
     case `${STANDARD_TAG}float`:
-      return demanded(text, "!!float", ["float", "integer"]);
+      return parseWithTag(text, "!!float", ["float", "integer"]);
     case `${STANDARD_TAG}bool`:
-      return demanded(text, "!!bool", ["boolean"]);
+      return parseWithTag(text, "!!bool", ["boolean"]);
     case `${STANDARD_TAG}null`:
-      return demanded(text, "!!null", ["null"]);
+      return parseWithTag(text, "!!null", ["null"]);
     default:
       return { kind: "refused", ...UNKNOWN_TAG };
   }
 }
 
-function demanded(text: string, tag: string, kinds: readonly PlainScalar["kind"][]): PlainScalar {
+function parseWithTag(
+  text: string,
+  tag: string,
+  kinds: readonly PlainScalar["kind"][],
+): PlainScalar {
   const scalar = parseScalar(text);
   if (scalar.kind === "refused" || kinds.includes(scalar.kind)) return scalar;
   return {

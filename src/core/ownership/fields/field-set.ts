@@ -197,9 +197,9 @@ function combine(
 export function ownsPath(set: FieldSet, path: FieldPath, all: FieldSet): boolean {
   if (nodeAt(set, path) !== undefined) return true;
   return path.some((_, index) => {
-    const place = path.slice(0, index);
-    const above = nodeAt(set, place);
-    const whole = nodeAt(all, place);
+    const ancestor = path.slice(0, index);
+    const above = nodeAt(set, ancestor);
+    const whole = nodeAt(all, ancestor);
     return above !== undefined && isLeaf(above) && (whole === undefined || isLeaf(whole));
   });
 }

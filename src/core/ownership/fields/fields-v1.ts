@@ -8,7 +8,7 @@ import {
   sortedNodes,
   unionNodes,
 } from "./field-set.ts";
-import { elementText, parseElement, type ReadElement } from "./path.ts";
+import { elementText, type ParsedElement, parseElement } from "./path.ts";
 
 /** Far deeper than any Kubernetes object. It keeps untrusted input from overflowing the stack. */
 const DEPTH_MAX = 200;
@@ -27,7 +27,7 @@ export function parseFieldSet(json: Json, depthLeft = DEPTH_MAX): ParsedFieldSet
   if (depthLeft === 0) return { ok: false, what: `nested deeper than ${DEPTH_MAX}` };
   const members = Object.entries(json);
   // Most nodes are leaves.
-  return members.length === 0 ? NOTHING : parseMembers(members, depthLeft);
+  return members.length === 0 ? EMPTY_RESULT : parseMembers(members, depthLeft);
 }
 
 function parseMembers(
@@ -45,13 +45,13 @@ function parseMembers(
     const isMember = isEmptySet(children.value) || valueAt(below, ".") !== undefined;
     addNode(nodes, read.text, { element: read.element, isMember, children: children.value });
   }
-  return nodes.size === 0 ? NOTHING : { ok: true, value: { nodes } };
+  return nodes.size === 0 ? EMPTY_RESULT : { ok: true, value: { nodes } };
 }
 
-const NOTHING: ParsedFieldSet = { ok: true, value: EMPTY_SET };
+const EMPTY_RESULT: ParsedFieldSet = { ok: true, value: EMPTY_SET };
 
 /** The key `.` marks its parent as a member, and is not a child. */
-const SKIPPED: ReadElement = { kind: "unknown" };
+const SKIPPED: ParsedElement = { kind: "unknown" };
 
 /** Merges equivalent spellings of an element, such as merge keys in another order. */
 function addNode(nodes: Map<string, FieldNode>, text: string, node: FieldNode): void {

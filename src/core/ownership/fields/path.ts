@@ -25,7 +25,7 @@ export function fieldPath(names: readonly string[]): FieldPath {
  * A parsed FieldsV1 key. `unknown` is a prefix from a newer server, and is skipped with its
  * children.
  */
-export type ReadElement =
+export type ParsedElement =
   /** `text` is the canonical form, from `elementText`. */
   | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
   | { readonly kind: "unknown" }
@@ -35,14 +35,14 @@ export type ReadElement =
 const parseOtherOnce = memoizeByText(parseOther, { countMax: 10_000, lengthMax: 200 });
 
 /** Reads one FieldsV1 key: `f:name`, `k:{"name":"web"}`, `v:"text"`, `i:3`. */
-export function parseElement(text: string): ReadElement {
+export function parseElement(text: string): ParsedElement {
   if (text.startsWith("f:")) {
     return { kind: "element", element: { kind: "field", name: text.slice(2) }, text };
   }
   return parseOtherOnce(text);
 }
 
-function parseOther(text: string): ReadElement {
+function parseOther(text: string): ParsedElement {
   if (text.length < 2 || text[1] !== ":") {
     return malformed(text, "has no colon as its second character");
   }
@@ -89,31 +89,31 @@ export function sortedKeys(keys: ReadonlyMap<string, Json>): readonly (readonly 
 
 const ELEMENT_RANK = { field: 0, key: 1, value: 2, index: 3 } as const;
 
-function parseKeys(text: string, rest: string): ReadElement {
+function parseKeys(text: string, rest: string): ParsedElement {
   const keys = parseJsonText(rest)?.value;
   if (!isJsonObject(keys)) return malformed(text, "does not contain a supported JSON object");
-  return readAs({ kind: "key", keys: new Map(Object.entries(keys)) });
+  return parsedElement({ kind: "key", keys: new Map(Object.entries(keys)) });
 }
 
-function parseSetValue(text: string, rest: string): ReadElement {
+function parseSetValue(text: string, rest: string): ParsedElement {
   const read = parseJsonText(rest);
   if (read === undefined) return malformed(text, "does not contain a supported JSON value");
-  return readAs({ kind: "value", value: read.value });
+  return parsedElement({ kind: "value", value: read.value });
 }
 
-function parseIndex(text: string, rest: string): ReadElement {
+function parseIndex(text: string, rest: string): ParsedElement {
   const index = Number(rest);
   if (!/^-?\d+$/.test(rest) || !Number.isSafeInteger(index)) {
     return malformed(text, "is not a valid index");
   }
-  return readAs({ kind: "index", index });
+  return parsedElement({ kind: "index", index });
 }
 
-function readAs(element: PathElement): ReadElement {
+function parsedElement(element: PathElement): ParsedElement {
   return { kind: "element", element, text: elementText(element) };
 }
 
-function malformed(text: string, why: string): ReadElement {
+function malformed(text: string, why: string): ParsedElement {
   return { kind: "malformed", what: `${JSON.stringify(text.slice(0, 80))} ${why}` };
 }
 

@@ -6,7 +6,7 @@
 export function matchesPattern(pattern: string, pathText: string): boolean {
   // Most patterns have no wildcard, or fail on their prefix.
   const star = pattern.indexOf("*");
-  if (star < 0) return isPlaceOrBelow(pattern, pathText);
+  if (star < 0) return isAtOrBelow(pattern, pathText);
   if (!pathText.startsWith(pattern.slice(0, star))) return false;
   const wanted = pattern.split("/");
   const given = pathText.split("/");
@@ -16,9 +16,9 @@ export function matchesPattern(pattern: string, pathText: string): boolean {
   );
 }
 
-export function isPlaceOrBelow(place: string, pathText: string): boolean {
-  if (!pathText.startsWith(place)) return false;
-  return pathText.length === place.length || pathText[place.length] === "/";
+export function isAtOrBelow(ancestor: string, pathText: string): boolean {
+  if (!pathText.startsWith(ancestor)) return false;
+  return pathText.length === ancestor.length || pathText[ancestor.length] === "/";
 }
 
 /** Matches one segment against a glob that supports only `*`, without backtracking. */

@@ -28,10 +28,10 @@ export function resolvePath(body: Json, path: FieldPath): Resolved {
  * Whether a desired object sets the path. It also does if it sets an ancestor to something that
  * cannot contain the path: null, a scalar, or a list instead of a map.
  */
-export function setsPath(intent: JsonObject, path: FieldPath): boolean {
-  let here: Json = intent;
+export function setsPath(desired: JsonObject, path: FieldPath): boolean {
+  let here: Json = desired;
   for (const element of path) {
-    if (!hasRoomFor(here, element)) return true;
+    if (!canContain(here, element)) return true;
     const next = childAt(here, element);
     if (next === undefined) return false;
     here = next;
@@ -44,7 +44,7 @@ export function defaultOfKey(key: string): Json | undefined {
   return key === "protocol" ? "TCP" : undefined;
 }
 
-function hasRoomFor(container: Json, element: PathElement): boolean {
+function canContain(container: Json, element: PathElement): boolean {
   return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
 }
 
@@ -64,13 +64,13 @@ function childAt(container: Json, element: PathElement): Json | undefined {
 }
 
 function itemWithKeys(list: readonly Json[], keys: ReadonlyMap<string, Json>): Json | undefined {
-  const exact = list.find((item) => fits(item, keys, { allowAbsent: false }));
+  const exact = list.find((item) => matchesKeys(item, keys, { allowAbsent: false }));
   if (exact !== undefined) return exact;
-  const loose = list.filter((item) => fits(item, keys, { allowAbsent: true }));
+  const loose = list.filter((item) => matchesKeys(item, keys, { allowAbsent: true }));
   return loose.length === 1 ? loose[0] : undefined;
 }
 
-function fits(
+function matchesKeys(
   item: Json,
   keys: ReadonlyMap<string, Json>,
   options: { readonly allowAbsent: boolean },
@@ -81,8 +81,8 @@ function fits(
     const written = valueAt(item, key);
     if (written !== undefined) present += 1;
     const value = written ?? defaultOfKey(key);
-    const isFit = value === undefined ? options.allowAbsent : isJsonEqual(value, wanted);
-    if (!isFit) return false;
+    const isMatch = value === undefined ? options.allowAbsent : isJsonEqual(value, wanted);
+    if (!isMatch) return false;
   }
   // An item with none of the keys cannot be identified.
   return present > 0;

@@ -55,12 +55,12 @@ export interface OwnershipRules extends KnownManagers {
  * - `legacy`: left by a client-side apply, `before-first-apply`, or an earlier name of Lockstep.
  * - `other`: foreign, unless a rule allows it (`isAllowed`).
  */
-export type Standing = "own" | "apart" | "legacy" | "other";
+export type ManagerRole = "own" | "apart" | "legacy" | "other";
 
 /** @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply */
 const LEGACY_MANAGERS: readonly string[] = ["kubectl-client-side-apply", "before-first-apply"];
 
-export function standingOf(entry: ManagerEntry, rules: OwnershipRules): Standing {
+export function managerRoleOf(entry: ManagerEntry, rules: OwnershipRules): ManagerRole {
   if (!isOfMainResource(entry)) return "apart";
   if (entry.subresource !== "") return "other";
   if (isOwnEntry(entry, rules.manager)) return "own";
@@ -78,8 +78,8 @@ export function isOfMainResource({ subresource }: Pick<ManagerEntry, "subresourc
 }
 
 /** Whether a configured or built-in rule lets the entry own the path on this object. */
-export function isAllowed(entry: ManagerEntry, where: Place, rules: OwnershipRules): boolean {
-  return findAllowRule(entry, where, rules) !== undefined;
+export function isAllowed(entry: ManagerEntry, target: RuleTarget, rules: OwnershipRules): boolean {
+  return findAllowRule(entry, target, rules) !== undefined;
 }
 
 /**
@@ -87,25 +87,26 @@ export function isAllowed(entry: ManagerEntry, where: Place, rules: OwnershipRul
  */
 export function findAllowRule(
   entry: ManagerEntry,
-  where: Place,
+  target: RuleTarget,
   rules: OwnershipRules,
 ): AllowRule | undefined {
-  const own = rules.allow.find((rule) => covers(rule, entry, where));
+  const own = rules.allow.find((rule) => covers(rule, entry, target));
   // Only the user's rules apply to subresources. Autoscaled paths are already unmanaged at this
   // point.
   if (own !== undefined || entry.subresource !== "") return own;
-  const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, where));
-  if (builtIn !== undefined || isAlwaysReverted(where.path, rules)) return builtIn;
+  const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, target));
+  if (builtIn !== undefined || isAlwaysReverted(target.path, rules)) return builtIn;
   return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
     (rule) =>
-      covers(rule, entry, where) && (nameManagers(rule.manager) !== "*" || isProgram(entry, rules)),
+      covers(rule, entry, target) &&
+      (nameManagers(rule.manager) !== "*" || isProgram(entry, rules)),
   );
 }
 
 /** The user's rule that lets a manager write the path without further conditions. */
 export function findUnconditionalRule(
   manager: string,
-  { id, path }: Place,
+  { id, path }: RuleTarget,
   { allow }: OwnershipRules,
 ): AllowRule | undefined {
   return allow.find(
@@ -113,7 +114,7 @@ export function findUnconditionalRule(
       rule.addsOnly !== true &&
       (rule.operation ?? rule.annotation ?? rule.marker) === undefined &&
       matchesManager(rule.manager, manager) &&
-      coversPlace(rule, { id, path }),
+      coversTarget(rule, { id, path }),
   );
 }
 
@@ -140,7 +141,7 @@ function isAlwaysReverted(path: string, { revertPaths = [] }: OwnershipRules): b
   return revertPaths.some((pattern) => matchesPattern(pattern, path));
 }
 
-interface Place {
+interface RuleTarget {
   readonly id: ObjectId;
   /** From `formatPath`. */
   readonly path: string;
@@ -149,22 +150,22 @@ interface Place {
   readonly git?: JsonObject | undefined;
 }
 
-function covers(rule: AllowRule, entry: ManagerEntry, where: Place): boolean {
+function covers(rule: AllowRule, entry: ManagerEntry, target: RuleTarget): boolean {
   return (
-    (rule.addsOnly !== true || where.isSetByGit !== true) &&
+    (rule.addsOnly !== true || target.isSetByGit !== true) &&
     matchesManager(rule.manager, entry.manager) &&
     (rule.operation === undefined || rule.operation === entry.operation) &&
     (rule.annotation === undefined ||
-      annotationOf(where.git ?? {}, rule.annotation) !== undefined) &&
+      annotationOf(target.git ?? {}, rule.annotation) !== undefined) &&
     (rule.marker === undefined || ownsAnnotation(entry, rule.marker)) &&
-    coversPlace(rule, where)
+    coversTarget(rule, target)
   );
 }
 
-function coversPlace(rule: AllowRule, where: Place): boolean {
+function coversTarget(rule: AllowRule, target: RuleTarget): boolean {
   return (
-    (rule.kinds.length === 0 || rule.kinds.includes(kindKey(where.id))) &&
-    (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, where.path)))
+    (rule.kinds.length === 0 || rule.kinds.includes(kindKey(target.id))) &&
+    (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, target.path)))
   );
 }
 

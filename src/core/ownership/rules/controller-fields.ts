@@ -36,8 +36,8 @@ export function explainAddition(
 ): string | undefined {
   const pointer = formatPath(path);
   if (isDataKind(object.git) && isFilledData(entry, pointer)) {
-    if (givesNoData(object.git)) return "Git gives it no data, and a program filled it";
-    if ([object.git, object.live].flatMap(readFillers).includes(entry.manager)) {
+    if (declaresNoData(object.git)) return "Git gives it no data, and a program filled it";
+    if ([object.git, object.live].flatMap(readDataWriters).includes(entry.manager)) {
       return "this program filled it before Git gave it data";
     }
   }
@@ -62,13 +62,13 @@ export function ownsData({ fields }: ManagerEntry): boolean {
 }
 
 /** The field managers in the `filled-by` annotation. */
-export function readFillers(body: JsonObject | undefined): readonly string[] {
+export function readDataWriters(body: JsonObject | undefined): readonly string[] {
   const text = body && annotationOf(body, CONTROL_KEYS.filledBy);
   return text === undefined ? [] : textsAt(parseJsonText(text)?.value);
 }
 
 /** Whether it is a Secret or ConfigMap without data. A TLS Secret must list its keys, so placeholders do not count. */
-export function givesNoData(manifest: JsonObject): boolean {
+export function declaresNoData(manifest: JsonObject): boolean {
   if (!isDataKind(manifest)) return false;
   const { kind } = idOf(manifest);
   return DATA_FIELDS.every((field) =>
@@ -93,9 +93,10 @@ export function isPlaceholder(value: Json): boolean {
  * are removed.
  */
 function isFilledData(entry: ManagerEntry, pointer: string): boolean {
-  const isNote = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
+  const isBookkeeping = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
   return (
-    DATA_FIELDS.some((name) => matchesPattern(`/${name}`, pointer)) || (isNote && ownsData(entry))
+    DATA_FIELDS.some((name) => matchesPattern(`/${name}`, pointer)) ||
+    (isBookkeeping && ownsData(entry))
   );
 }
 

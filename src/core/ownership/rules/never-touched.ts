@@ -38,7 +38,7 @@ interface NeverTouched {
 }
 
 /** The path of the CA bundle, by kind. */
-export const BUNDLES: ReadonlyMap<string, string> = new Map([
+export const CA_BUNDLE_PATHS: ReadonlyMap<string, string> = new Map([
   ["APIService.apiregistration.k8s.io", "/spec/caBundle"],
   [
     "CustomResourceDefinition.apiextensions.k8s.io",
@@ -215,13 +215,13 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
     kinds: ["Job.batch"],
     paths: [
       "/spec/selector",
-      ...["", "/spec/template"].flatMap((place) =>
+      ...["", "/spec/template"].flatMap((prefix) =>
         [
           "controller-uid",
           "job-name",
           "batch.kubernetes.io~1controller-uid",
           "batch.kubernetes.io~1job-name",
-        ].map((label) => `${place}/metadata/labels/${label}`),
+        ].map((label) => `${prefix}/metadata/labels/${label}`),
       ),
     ],
   },
@@ -229,7 +229,7 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   // API is unreachable. They are matched by path, because the injector's manager name varies and
   // can be forged.
   // https://cert-manager.io/docs/concepts/ca-injector/
-  ...[...BUNDLES].map(([kind, path]) => ({ kinds: [kind], paths: [path] })),
+  ...[...CA_BUNDLE_PATHS].map(([kind, path]) => ({ kinds: [kind], paths: [path] })),
 ];
 
 function inTemplates(path: string): readonly string[] {

@@ -1,41 +1,41 @@
 import type { ObjectKey } from "../../object/object-id.ts";
-import { findParty, isAdmissionKind, type World } from "../context/world.ts";
-import type { IntendedWrite } from "../desired/intent.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { bodyToTry } from "../desired/request-body.ts";
+import { isAdmissionKind, type PlanContext, resolveEndpoint } from "../context/world.ts";
+import type { CandidateWrite } from "../desired/intent.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { dryRunBody } from "../desired/request-body.ts";
 import type { DriftDecision } from "../drift/detection.ts";
-import { withoutLetBe } from "../drift/revert.ts";
+import { withoutAllowedPaths } from "../drift/revert.ts";
 import { findChangeBlockers } from "../gates/stacks.ts";
 import {
-  type DryRunAnswer,
-  type ObjectMemory,
+  type DryRunResult,
+  type ObjectHistory,
   preflightKey,
-  type WriteRefusal,
+  type WriteError,
 } from "../model/look.ts";
-import type { Question } from "../model/plan.ts";
+import type { Query } from "../model/plan.ts";
 import { planStep } from "./step.ts";
 
 /** What the dry run of a change says. `later`: it cannot be asked before something else was written. */
 export type PreflightDecision = {
-  readonly learned: ObjectMemory["preflight"];
+  readonly nextHistory: ObjectHistory["preflight"];
 } & (
   | { readonly kind: "passed" | "later" }
-  | { readonly kind: "asking"; readonly queries: readonly Question[] }
-  | { readonly kind: "refused"; readonly refusal: WriteRefusal }
+  | { readonly kind: "asking"; readonly queries: readonly Query[] }
+  | { readonly kind: "refused"; readonly refusal: WriteError }
 );
 
 /** Edges to what makes an object possible at all. */
-const FOUNDATIONS: ReadonlySet<string> = new Set([
+const PREREQUISITE_ORIGINS: ReadonlySet<string> = new Set([
   "structure:Namespace",
   "structure:CustomResourceDefinition",
 ]);
 
-export interface PreflightQuestion {
-  readonly item: ObjectCase;
-  readonly write: IntendedWrite;
+export interface PreflightInput {
+  readonly item: ObjectState;
+  readonly write: CandidateWrite;
   readonly drift: DriftDecision;
   /** No gate stands against the write any more. */
-  readonly isReleased: boolean;
+  readonly areGatesOpen: boolean;
   /** Where the server does not let it be changed, it is deleted and made anew. */
   readonly isRecreatable: boolean;
 }
@@ -45,51 +45,52 @@ export interface PreflightQuestion {
  * rests on something of the same revision when it is released. What may be made anew is always asked about when it is released:
  * a delete rests on nothing that was heard before.
  */
-export function decidePreflight(question: PreflightQuestion, world: World): PreflightDecision {
-  const { item, write } = question;
-  if (question.isRecreatable && question.isReleased) return findDryRunOutcome(question, world);
-  if (write.kind === "revert" || !world.look.rules.isPreflighted) return UNASKED.passed;
-  const known = passedBefore(item, write);
-  if (known !== undefined) return { kind: "passed", learned: known };
-  if (question.isRecreatable && isKnownImmutable(item, write)) return UNASKED.later;
-  return decideFirst(question, world);
+export function decidePreflight(input: PreflightInput, context: PlanContext): PreflightDecision {
+  const { item, write } = input;
+  if (input.isRecreatable && input.areGatesOpen) return findDryRunOutcome(input, context);
+  if (write.kind === "revert" || !context.snapshot.rules.isPreflighted)
+    return WITHOUT_DRY_RUN.passed;
+  const known = findPassedDryRun(item, write);
+  if (known !== undefined) return { kind: "passed", nextHistory: known };
+  if (input.isRecreatable && isKnownImmutable(item, write)) return WITHOUT_DRY_RUN.later;
+  return decideFirstDryRun(input, context);
 }
 
-const UNASKED = {
-  passed: { kind: "passed", learned: undefined },
-  later: { kind: "later", learned: undefined },
+const WITHOUT_DRY_RUN = {
+  passed: { kind: "passed", nextHistory: undefined },
+  later: { kind: "later", nextHistory: undefined },
 } as const;
 
-function decideFirst(question: PreflightQuestion, world: World): PreflightDecision {
-  const { item, isReleased } = question;
+function decideFirstDryRun(input: PreflightInput, context: PlanContext): PreflightDecision {
+  const { item, areGatesOpen } = input;
   // Another stack may still bring its Namespace, a new schema or an admission webhook.
-  const stacks = findChangeBlockers(item, world);
-  if (stacks.value.length + stacks.queries.length > 0) return UNASKED.later;
-  const isFoundedNow = isFounded(item, world);
+  const stacks = findChangeBlockers(item, context);
+  if (stacks.value.length + stacks.queries.length > 0) return WITHOUT_DRY_RUN.later;
+  const isPrepared = hasPrerequisites(item, context);
   // Its Namespace is created just before it in this very plan: its own apply is the first thing that can be asked.
-  if (isReleased && !isFoundedNow) return UNASKED.passed;
-  const isLater = !isFoundedNow || (!isReleased && isAdmissionChanging(item, world));
-  return isLater ? UNASKED.later : findDryRunOutcome(question, world);
+  if (areGatesOpen && !isPrepared) return WITHOUT_DRY_RUN.passed;
+  const isLater = !isPrepared || (!areGatesOpen && isAdmissionChanging(item, context));
+  return isLater ? WITHOUT_DRY_RUN.later : findDryRunOutcome(input, context);
 }
 
-function findDryRunOutcome(question: PreflightQuestion, world: World): PreflightDecision {
-  const { item, write, drift } = question;
-  const key = preflightKey(item.key, write.intent.hash);
-  const answer = world.look.dryRuns.get(key);
+function findDryRunOutcome(input: PreflightInput, context: PlanContext): PreflightDecision {
+  const { item, write, drift } = input;
+  const key = preflightKey(item.key, write.desired.hash);
+  const answer = context.snapshot.dryRuns.get(key);
   if (answer === undefined) {
-    const intent = { ...write.intent, ...withoutLetBe(write.intent, item, drift) };
-    const body = bodyToTry(item, intent);
+    const desired = { ...write.desired, ...withoutAllowedPaths(write.desired, item, drift) };
+    const body = dryRunBody(item, desired);
     return {
       kind: "asking",
       queries: [{ ask: "dry-run", ref: item.ref, key, body }],
-      learned: undefined,
+      nextHistory: undefined,
     };
   }
-  const outcome = outcomeOf(answer, () => hasTransfer(question, world));
-  const learned = { intentHash: write.intent.hash, outcome };
+  const outcome = outcomeOf(answer, () => hasTransfer(input, context));
+  const learned = { desiredHash: write.desired.hash, outcome };
   return typeof outcome === "string"
-    ? { kind: "passed", learned }
-    : { kind: "refused", refusal: outcome, learned };
+    ? { kind: "passed", nextHistory: learned }
+    : { kind: "refused", refusal: outcome, nextHistory: learned };
 }
 
 /**
@@ -98,57 +99,57 @@ function findDryRunOutcome(question: PreflightQuestion, world: World): Preflight
  * no fault of theirs.
  */
 function outcomeOf(
-  answer: DryRunAnswer,
+  answer: DryRunResult,
   hasMoves: () => boolean,
-): "passed" | "unverified" | WriteRefusal {
+): "passed" | "unverified" | WriteError {
   if (answer.kind === "accepted") return "passed";
   const { code } = answer.refusal;
   const isInconclusive = code === "webhook-failed" || (code !== "immutable" && hasMoves());
   return isInconclusive ? "unverified" : answer.refusal;
 }
 
-function hasTransfer({ item, write, drift }: PreflightQuestion, { look }: World): boolean {
+function hasTransfer({ item, write, drift }: PreflightInput, { snapshot }: PlanContext): boolean {
   return (
     drift.moves.length > 0 ||
-    planStep(item, { ...write, drift, after: [] }, look).transfer.length > 0
+    planStep(item, { ...write, drift, after: [] }, snapshot).transfer.length > 0
   );
 }
 
 /** Once passed it is not asked again for this intent. */
-function passedBefore(item: ObjectCase, write: IntendedWrite): ObjectMemory["preflight"] {
+function findPassedDryRun(item: ObjectState, write: CandidateWrite): ObjectHistory["preflight"] {
   const known = item.memory.preflight;
-  const isPassed = known?.intentHash === write.intent.hash && typeof known.outcome === "string";
+  const isPassed = known?.desiredHash === write.desired.hash && typeof known.outcome === "string";
   return isPassed ? known : undefined;
 }
 
 /** The server does not let it be changed: as long as it is held that is no news. */
-export function isKnownImmutable(item: ObjectCase, write: IntendedWrite): boolean {
+export function isKnownImmutable(item: ObjectState, write: CandidateWrite): boolean {
   const known = item.memory.preflight;
-  const outcome = known?.intentHash === write.intent.hash ? known.outcome : undefined;
+  const outcome = known?.desiredHash === write.desired.hash ? known.outcome : undefined;
   return typeof outcome === "object" && outcome.code === "immutable";
 }
 
 /** Whether everything that admission of the object rests on is as Git wants it. */
-function isFounded(item: ObjectCase, world: World): boolean {
-  const foundations = (world.edgesFrom.get(item.key) ?? []).filter(({ origin }) =>
-    FOUNDATIONS.has(origin),
+function hasPrerequisites(item: ObjectState, context: PlanContext): boolean {
+  const prerequisites = (context.edgesFrom.get(item.key) ?? []).filter(({ origin }) =>
+    PREREQUISITE_ORIGINS.has(origin),
   );
-  return foundations.every(({ target }) => {
-    const party = findParty(world, target);
-    return party.sighting === "present" && party.change === "none";
+  return prerequisites.every(({ target }) => {
+    const endpoint = resolveEndpoint(context, target);
+    return endpoint.observation === "present" && endpoint.change === "none";
   });
 }
 
-function isAdmissionChanging(item: ObjectCase, world: World): boolean {
-  return !isAdmissionKind(item.manifest.id) && world.shared(changesAdmission);
+function isAdmissionChanging(item: ObjectState, context: PlanContext): boolean {
+  return !isAdmissionKind(item.manifest.id) && context.shared(hasPendingAdmissionChange);
 }
 
 /** Whether a webhook or policy of this revision is not applied yet. */
-function changesAdmission(world: World): boolean {
-  return world.select(selectPendingAdmission).size > 0;
+function hasPendingAdmissionChange(context: PlanContext): boolean {
+  return context.select(selectPendingAdmission).size > 0;
 }
 
-function selectPendingAdmission(key: ObjectKey, { cases }: World): true | undefined {
-  const item = cases.get(key);
+function selectPendingAdmission(key: ObjectKey, { states }: PlanContext): true | undefined {
+  const item = states.get(key);
   return item?.isPending === true && isAdmissionKind(item.manifest.id) ? true : undefined;
 }

@@ -1,4 +1,4 @@
-import { describeStays } from "../../drift/ownership-faults.ts";
+import { describeRetainedPaths } from "../../drift/ownership-faults.ts";
 import { ownEntryOf } from "../../inventory/membership.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
@@ -6,9 +6,9 @@ import { idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../object/object-id.ts";
 import { findCoOwners } from "../../ownership/co-owners.ts";
 import {
-  findHusks,
+  findEmptiedContainers,
+  findPathsOwnedByOthers,
   findRemovedPaths,
-  findTakenPaths,
   isInDroppedSection,
 } from "../../ownership/dropped-paths.ts";
 import {
@@ -31,12 +31,12 @@ import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts"
 import { isDeployTool } from "../../ownership/rules/field-managers.ts";
 import { isNeverTouched } from "../../ownership/rules/never-touched.ts";
 import { type Move, planTransfer } from "../../ownership/transfer.ts";
-import { findOwnedReleases } from "../../released/released-path.ts";
-import type { IntendedWrite } from "../desired/intent.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import { filterUnmanaged } from "../../released/released-path.ts";
+import type { CandidateWrite } from "../desired/intent.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 import type { DriftDecision } from "../drift/detection.ts";
-import { withoutLetBe } from "../drift/revert.ts";
-import type { Look } from "../model/look.ts";
+import { withoutAllowedPaths } from "../drift/revert.ts";
+import type { Snapshot } from "../model/look.ts";
 import type { WriteStep } from "../model/plan.ts";
 
 /**
@@ -44,21 +44,21 @@ import type { WriteStep } from "../model/plan.ts";
  * drops (A2); then the apply takes it away.
  */
 export function planStep(
-  item: ObjectCase,
-  write: IntendedWrite & { readonly drift: DriftDecision; readonly after: readonly ObjectKey[] },
-  look: Look,
+  item: ObjectState,
+  write: CandidateWrite & { readonly drift: DriftDecision; readonly after: readonly ObjectKey[] },
+  snapshot: Snapshot,
 ): WriteStep {
   const { ref, live } = item;
-  const { body, expected } = withoutLetBe(write.intent, item, write.drift);
+  const { body, expected } = withoutAllowedPaths(write.desired, item, write.drift);
   return {
     ref,
     why: live === undefined ? "create" : (write.why ?? write.kind),
-    intent: live === undefined ? write.intent.created : body,
+    desired: live === undefined ? write.desired.created : body,
     expected,
-    intentHash: write.intent.hash,
-    revision: write.intent.revision,
+    desiredHash: write.desired.hash,
+    revision: write.desired.revision,
     live,
-    ...(live === undefined ? NO_MOVES : planMoves(item, { ...write, live }, look)),
+    ...(live === undefined ? NO_MOVES : planOwnershipMoves(item, { ...write, live }, snapshot)),
     after: write.after,
     restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changed : [],
     ...(write.isPartial === true ? { isPartial: true } : {}),
@@ -66,19 +66,24 @@ export function planStep(
 }
 
 /** The step that only gives up what we own of released paths. Values stay, nothing is applied. */
-export function planRelease(item: ObjectCase, live: JsonObject, look: Look): WriteStep {
-  const { intent } = item.lastApplied.kind === "known" ? item.lastApplied : { intent: item.wanted };
-  const own = ownEntryOf(live, look.rules.manager);
-  const releases = findOwnedReleases(own?.fields ?? EMPTY_SET, item.released.paths);
+export function planOwnershipRelease(
+  item: ObjectState,
+  live: JsonObject,
+  snapshot: Snapshot,
+): WriteStep {
+  const { desired } =
+    item.lastApplied.kind === "known" ? item.lastApplied : { desired: item.wanted };
+  const own = ownEntryOf(live, snapshot.rules.manager);
+  const releases = filterUnmanaged(own?.fields ?? EMPTY_SET, item.released.paths);
   const { apiVersion } = item.ref;
-  const { manager } = look.rules;
+  const { manager } = snapshot.rules;
   return {
     ref: item.ref,
     why: "release",
-    intent: intent.body,
-    expected: intent.expected,
-    intentHash: intent.hash,
-    revision: intent.revision,
+    desired: desired.body,
+    expected: desired.expected,
+    desiredHash: desired.hash,
+    revision: desired.revision,
     live,
     transfer: planTransfer({ live, manager, apiVersion, moves: [], releases }).patch,
     releases: leavesOf(releases).map(formatPath),
@@ -90,30 +95,40 @@ export function planRelease(item: ObjectCase, live: JsonObject, look: Look): Wri
 
 const NO_MOVES = { transfer: [], stays: [], releases: [] } as const;
 
-function planMoves(
-  item: ObjectCase,
-  write: IntendedWrite & { readonly drift: DriftDecision; readonly live: JsonObject },
-  look: Look,
+function planOwnershipMoves(
+  item: ObjectState,
+  write: CandidateWrite & { readonly drift: DriftDecision; readonly live: JsonObject },
+  snapshot: Snapshot,
 ): Pick<WriteStep, "transfer" | "stays" | "releases"> {
-  const { live, drift, intent } = write;
-  const { manager } = look.rules;
+  const { live, drift, desired } = write;
+  const { manager } = snapshot.rules;
   const { entries } = readManagerEntries(live);
   const own = ownEntryOf(live, manager);
   const released = item.released.paths;
-  const givenUp = findOwnedReleases(own?.fields ?? EMPTY_SET, released);
-  const taken = write.kind === "revert" ? EMPTY_SET : findTaken(item, live, look);
-  const ours = [own?.fields ?? drift.formerly, ...drift.moves.map(({ paths }) => paths)];
-  const owned = unionAll([...ours, taken]);
-  const dropped = findRemovedPaths(owned, intent.body);
-  const removed = differenceSets(dropped, findOwnedReleases(owned, released));
-  const husks = findHusks(owned, intent.body);
+  const unmanaged = filterUnmanaged(own?.fields ?? EMPTY_SET, released);
+  const foreignOwned =
+    write.kind === "revert" ? EMPTY_SET : findForeignOwnedPaths(item, live, snapshot);
+  const ours = [own?.fields ?? drift.formerlyOwned, ...drift.moves.map(({ paths }) => paths)];
+  const owned = unionAll([...ours, foreignOwned]);
+  const dropped = findRemovedPaths(owned, desired.body);
+  const removed = differenceSets(dropped, filterUnmanaged(owned, released));
+  const emptyContainers = findEmptiedContainers(owned, desired.body);
   const { id } = item.manifest;
-  const object = { live, git: intent.created };
-  const coOwners = findCoOwners({ id, entries, removed, husks, rules: look.rules, object });
+  const object = { live, git: desired.created };
+  const coOwners = findCoOwners({
+    id,
+    entries,
+    removed,
+    emptyContainers,
+    rules: snapshot.rules,
+    object,
+  });
   const inherited =
-    own === undefined && write.kind === "change" ? findInherited(item, entries, look) : [];
+    own === undefined && write.kind === "change"
+      ? findMovesFromPreviousTool(item, entries, snapshot)
+      : [];
   const blocking = differenceSets(
-    findBlockingDefaults(live, intent.expected, removed),
+    findBlockingDefaults(live, desired.expected, removed),
     own?.fields ?? EMPTY_SET,
   );
   // A client that updates whole objects owns the defaults that it was given.
@@ -124,37 +139,37 @@ function planMoves(
   const moves = [...drift.moves, ...coOwners.moves, ...inherited, ...defaultMoves].map(
     ({ entry, paths }): Move => ({
       entry,
-      paths: differenceSets(paths, findOwnedReleases(paths, released)),
+      paths: differenceSets(paths, filterUnmanaged(paths, released)),
     }),
   );
   // What we owned and nobody owns now stays for ever unless it is ours when the intent is applied without it.
-  const lost = own === undefined ? differenceSets(removed, taken) : EMPTY_SET;
+  const lost = own === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
   const claims = unionAll([
     drift.claims,
     lost,
-    differenceSets(blocking, findOwnedReleases(blocking, released)),
+    differenceSets(blocking, filterUnmanaged(blocking, released)),
   ]);
   const { apiVersion } = item.ref;
   const { readings } = drift;
-  const releases = unionSets(coOwners.releases, givenUp);
+  const releases = unionSets(coOwners.releases, unmanaged);
   return {
     transfer: planTransfer({ live, manager, apiVersion, moves, claims, readings, releases }).patch,
-    stays: describeStays(id, live, coOwners.stays),
-    releases: leavesOf(givenUp).map(formatPath),
+    stays: describeRetainedPaths(id, live, coOwners.stays),
+    releases: leavesOf(unmanaged).map(formatPath),
   };
 }
 
 /** Of what we applied last, that Git may drop now. A revert drops nothing: what it leaves out is to stay with whom it is. */
-function findTaken(
-  { lastApplied, wanted, manifest: { id } }: ObjectCase,
+function findForeignOwnedPaths(
+  { lastApplied, wanted, manifest: { id } }: ObjectState,
   live: JsonObject,
-  { rules }: Look,
+  { rules }: Snapshot,
 ): FieldSet {
   if (lastApplied.kind !== "known") return EMPTY_SET;
   const { entries } = readManagerEntries(live);
-  const git = lastApplied.intent.body;
+  const git = lastApplied.desired.body;
   const options = { revert: rules.revertPaths, labels: rules.skipLabels };
-  function isLeftAlone(path: FieldPath): boolean {
+  function isExempt(path: FieldPath): boolean {
     return isNeverTouched(id, formatPath(path), options);
   }
   const leftovers = entries.map((entry) =>
@@ -162,18 +177,18 @@ function findTaken(
       entry.fields,
       (path) =>
         isInDroppedSection(path, git, wanted.created) &&
-        !isLeftAlone(path) &&
+        !isExempt(path) &&
         inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined,
     ),
   );
-  return unionAll([findTakenPaths(entries, git, isLeftAlone), ...leftovers]);
+  return unionAll([findPathsOwnedByOthers(entries, git, isExempt), ...leftovers]);
 }
 
 /** A take-over moves Git's fields out of the previous agent's entry, which is dropped if no value remains in it. */
-function findInherited(
-  { wanted, manifest: { id } }: ObjectCase,
+function findMovesFromPreviousTool(
+  { wanted, manifest: { id } }: ObjectState,
   entries: readonly ManagerEntry[],
-  { rules }: Look,
+  { rules }: Snapshot,
 ): readonly Move[] {
   return entries.filter(isDeployTool).map((entry) => ({
     entry,

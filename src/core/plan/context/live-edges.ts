@@ -3,7 +3,7 @@ import { uniqueBy } from "../../base/collections.ts";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { findAfterEdges } from "../../graph/annotations/after.ts";
 import { isOrderKey } from "../../graph/annotations/user-edges.ts";
-import { type Catalogue, resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { type AssociationIndex, indexAssociations } from "../../graph/associations/catalogue.ts";
 import { findLiveEdges } from "../../graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../graph/input.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
@@ -14,10 +14,10 @@ import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { hasPath } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry } from "../../ownership/fields/manager-entry.ts";
-import { findLive, isOfSibling } from "../model/look.ts";
-import type { World } from "./world.ts";
+import { belongsToStack, findLive } from "../model/look.ts";
+import type { PlanContext } from "./world.ts";
 
-interface Written {
+interface ObjectBody {
   readonly id: ObjectId;
   readonly body: JsonObject;
 }
@@ -26,65 +26,68 @@ interface Written {
  * Edges that Git does not have any more: references of live objects, and the annotations of last applied intents and of
  * orphans. One commit may remove an edge and lower its target's version at once.
  */
-export function findLiveOnlyEdges(world: World): readonly Edge[] {
-  const { desired, members, rules } = world.look;
+export function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
+  const { desired, members, rules } = context.snapshot;
   const input = { manifests: desired.manifests, associations: rules.associations };
-  const live = [...world.select(selectReferring).values()];
-  const lastApplied = world.select(selectAppliedOrder).values();
+  const live = [...context.select(selectReferring).values()];
+  const lastApplied = context.select(selectAppliedOrder).values();
   const orphans = live.flatMap(({ id, body }) => {
     const key = objectKey(id);
-    const isOrphan = members.has(key) && !world.cases.has(key);
+    const isOrphan = members.has(key) && !context.states.has(key);
     return isOrphan ? [{ id, body: withoutForeignOrder(body, rules) }] : [];
   });
   const dropped = findDroppedEdges([...lastApplied, ...orphans], input);
   const found = [
     ...findLiveEdges(live, input),
     ...dropped,
-    ...findSiblingEdges(world),
-    ...findOutsiderEdges(world),
-  ].filter((edge) => !edge.informational && !isInGit(edge, world));
+    ...findOtherStackEdges(context),
+    ...findUnmanagedEdges(context),
+  ].filter((edge) => !edge.informational && !isInGit(edge, context));
   // An object of another stack that this pass has read is found both ways.
   return uniqueBy(found, pairOf);
 }
 
-function isInGit({ dependent, target }: Edge, { edgesFrom }: World): boolean {
+function isInGit({ dependent, target }: Edge, { edgesFrom }: PlanContext): boolean {
   return (edgesFrom.get(objectKey(dependent)) ?? []).some((edge) => dequal(edge.target, target));
 }
 
-export function mayRefer(object: JsonObject, catalogue: Catalogue): boolean {
+export function mayRefer(object: JsonObject, catalogue: AssociationIndex): boolean {
   return (
     annotationOf(object, CONTROL_KEYS.after) !== undefined || catalogue.has(kindKey(idOf(object)))
   );
 }
 
-function selectReferring(key: ObjectKey, { look }: World): Written | undefined {
-  const body = findLive(key, look);
-  const catalogue = look.memos.call(resolveCatalogue, look.rules.associations);
+function selectReferring(key: ObjectKey, { snapshot }: PlanContext): ObjectBody | undefined {
+  const body = findLive(key, snapshot);
+  const catalogue = snapshot.memos.call(indexAssociations, snapshot.rules.associations);
   return body && mayRefer(body, catalogue) ? { id: idOf(body), body } : undefined;
 }
 
-function selectAppliedOrder(key: ObjectKey, { cases }: World): Written | undefined {
-  const item = cases.get(key);
+function selectAppliedOrder(key: ObjectKey, { states }: PlanContext): ObjectBody | undefined {
+  const item = states.get(key);
   if (item?.isPending !== true || item.lastApplied.kind !== "known") return undefined;
-  const { body } = item.lastApplied.intent;
+  const { body } = item.lastApplied.desired;
   return annotationOf(body, CONTROL_KEYS.after) === undefined
     ? undefined
     : { id: item.manifest.id, body };
 }
 
-function selectUnmanaged(key: ObjectKey, { cases, look }: World): JsonObject | undefined {
-  return cases.has(key) || look.members.has(key) ? undefined : findLive(key, look);
+function selectUnmanaged(
+  key: ObjectKey,
+  { states, snapshot }: PlanContext,
+): JsonObject | undefined {
+  return states.has(key) || snapshot.members.has(key) ? undefined : findLive(key, snapshot);
 }
 
 /** Those of live objects of the other stacks of this process: what depends on an object of ours may be anybody's. */
-function findSiblingEdges({ cases, look }: World): readonly Edge[] {
-  const { desired, rules, siblings } = look;
-  return siblings.flatMap((sibling) => {
-    const { associations, readings, referring } = sibling;
-    const live: Written[] = [];
+function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[] {
+  const { desired, rules, siblings: otherStacks } = snapshot;
+  return otherStacks.flatMap((otherStack) => {
+    const { associations, readings, referring } = otherStack;
+    const live: ObjectBody[] = [];
     for (const key of referring ?? readings?.keys() ?? []) {
       const object = readings?.get(key)?.object;
-      if (object === undefined || cases.has(key) || !isOfSibling(object, sibling)) continue;
+      if (object === undefined || states.has(key) || !belongsToStack(object, otherStack)) continue;
       live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
     }
     if (live.length === 0) return [];
@@ -94,8 +97,8 @@ function findSiblingEdges({ cases, look }: World): readonly Edge[] {
 }
 
 /** The edges of annotations that Git may not have any more. */
-function findDroppedEdges(written: readonly Written[], input: GraphInput): readonly Edge[] {
-  const annotated = written.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
+function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): readonly Edge[] {
+  const annotated = bodies.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
   if (annotated.length === 0) return [];
   const set = indexManifests(input);
   return annotated.flatMap(
@@ -107,31 +110,31 @@ function findDroppedEdges(written: readonly Written[], input: GraphInput): reado
  * Edges of live objects that are nobody's whom this process knows: made by hand, by another agent, or by another replica of this one.
  * Their references count whoever wrote them, their `lockstep.dev/after` where it came from somebody's Git.
  */
-function findOutsiderEdges(world: World): readonly Edge[] {
-  const { cases, look } = world;
-  const { dependents, desired, rules, siblings } = look;
-  const seen = world.select(selectUnmanaged).values();
+function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
+  const { states, snapshot } = context;
+  const { dependents, desired, rules, siblings: otherStacks } = snapshot;
+  const seen = context.select(selectUnmanaged).values();
   const found = [...dependents.values()]
     .flatMap(({ objects }) => objects)
     .filter((object) => {
-      const item = cases.get(objectKey(idOf(object)));
+      const item = states.get(objectKey(idOf(object)));
       // This list is the only source for the live references of an unreadable object.
-      return item === undefined || item.sighting?.kind === "unreadable";
+      return item === undefined || item.observation?.kind === "unreadable";
     });
-  const outsiders = [...seen, ...found];
-  if (outsiders.length === 0) return [];
+  const unmanaged = [...seen, ...found];
+  if (unmanaged.length === 0) return [];
   const { manifests } = desired;
-  const ofSiblings = siblings.flatMap((sibling) => {
-    const theirs = outsiders.filter((object) => isOfSibling(object, sibling));
-    return edgesOf(theirs, { manifests, associations: sibling.associations });
+  const ofOtherStacks = otherStacks.flatMap((otherStack) => {
+    const theirs = unmanaged.filter((object) => belongsToStack(object, otherStack));
+    return edgesOf(theirs, { manifests, associations: otherStack.associations });
   });
-  return [...edgesOf(outsiders, { manifests, associations: rules.associations }), ...ofSiblings];
+  return [...edgesOf(unmanaged, { manifests, associations: rules.associations }), ...ofOtherStacks];
 }
 
 function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Edge[] {
-  const written = objects.map((body) => ({ id: idOf(body), body }));
-  const references = findLiveEdges(written, input);
-  const ordered = written.filter(({ body }) => isOrderApplied(body));
+  const bodies = objects.map((body) => ({ id: idOf(body), body }));
+  const references = findLiveEdges(bodies, input);
+  const ordered = bodies.filter(({ body }) => isOrderApplied(body));
   if (ordered.length === 0) return references;
   const set = indexManifests(input);
   const orders = ordered.map(({ id, body }) =>

@@ -1,12 +1,12 @@
 import type { Blocker } from "../../rollout/verdict.ts";
-import type { UnseenKind } from "../model/look.ts";
+import type { UnlistedKind } from "../model/look.ts";
 
 /** The origin of a blocker that names a kind of which nobody knows the objects: its `to` has the name `*`. */
-const UNSEEN_ORIGIN = "structure:dependents";
+const UNLISTED_KIND_ORIGIN = "structure:dependents";
 
 /** The shut gate of a write that lowers a version to `want`, while a kind that may depend on the object cannot be listed. */
-export function unseenBlocker(
-  { group, kind, reason, isForbidden }: UnseenKind,
+export function unlistedKindBlocker(
+  { group, kind, reason, isForbidden }: UnlistedKind,
   want: string,
 ): Blocker {
   const help = isForbidden
@@ -15,7 +15,7 @@ export function unseenBlocker(
   return {
     to: { group, kind, namespace: "", name: "*" },
     gate: "lockstep",
-    origin: UNSEEN_ORIGIN,
+    origin: UNLISTED_KIND_ORIGIN,
     reason: "Unreadable",
     want,
     have: `its objects cannot be listed (${reason}), so a dependent may still run a version above ${want}${help}`,
@@ -23,6 +23,6 @@ export function unseenBlocker(
 }
 
 /** Whether the write waits for such a kind. */
-export function isUnseen({ origin }: Pick<Blocker, "origin">): boolean {
-  return origin === UNSEEN_ORIGIN;
+export function isUnlistedKind({ origin }: Pick<Blocker, "origin">): boolean {
+  return origin === UNLISTED_KIND_ORIGIN;
 }

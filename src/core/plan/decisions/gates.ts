@@ -2,8 +2,8 @@ import { explainSkip } from "../../messages/outcomes.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { GateOverride } from "../../rollout/gates/finding.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import { requestQueries, type World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import { type PlanContext, requestQueries } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 import { evaluateEdges, type GatedWrite } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
 import { originText } from "../model/mode.ts";
@@ -17,12 +17,12 @@ export interface GateDecision {
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
   /** Open by what the cache says, but a fresh read was asked for: nothing may be written yet. */
-  readonly isAsking: boolean;
+  readonly hasQueries: boolean;
   /**
    * What nothing but the order holds: the target of a revert is made again in this pass and has to be seen first, or a source of
    * a change is written and nobody knows yet what it will hold.
    */
-  readonly waitsForLook: boolean;
+  readonly waitsForNextPass: boolean;
   /** Targets with a write in this plan that must succeed first. */
   readonly after: readonly ObjectKey[];
   /** When the first timed blocker ends. */
@@ -32,38 +32,42 @@ export interface GateDecision {
 const STACKS_UNREAD: GateDecision = {
   blockers: [],
   overrides: [],
-  isAsking: true,
-  waitsForLook: true,
+  hasQueries: true,
+  waitsForNextPass: true,
   after: [],
   untilMs: undefined,
 };
 
 /** Runs `GATE_RULES` for one write, and `CONFIRMATION_RULES` if no gate blocks it. */
-export function decideGates(item: ObjectCase, world: World, write: GatedWrite): GateDecision {
+export function decideGates(
+  item: ObjectState,
+  context: PlanContext,
+  write: GatedWrite,
+): GateDecision {
   // The stacks of `dependsOn` are read in a round of their own, before any target.
-  const stacks = checkStackDependencies({ item, write, world });
+  const stacks = checkStackDependencies({ item, write, context });
   if (stacks.kind === "needs") {
-    requestQueries(world, stacks.queries);
+    requestQueries(context, stacks.queries);
     return STACKS_UNREAD;
   }
-  const edges = evaluateEdges(item, world, write);
-  requestExternals(world, edges.externals);
-  const subject = { item, write, edges, world };
+  const edges = evaluateEdges(item, context, write);
+  requestExternals(context, edges.externals);
+  const subject = { item, write, edges, context };
   const gates = runRules(GATE_RULES, subject);
   const isHeld = gates.holds.some(({ blockers }) => blockers !== undefined);
   const results = isHeld ? [gates] : [gates, runRules(CONFIRMATION_RULES, subject)];
   const holds = results.flatMap((each) => each.holds);
   const found = holds.flatMap((each) => each.blockers ?? []);
   const blockers =
-    write.kind === "change" ? found : found.filter(({ to }) => !isBeingRestored(to, world));
+    write.kind === "change" ? found : found.filter(({ to }) => !isBeingRestored(to, context));
   const waitsForCreate = found.length > 0 && blockers.length === 0;
   return {
-    blockers: blockers.map((each) => withNote(each, world)),
+    blockers: blockers.map((each) => withNote(each, context)),
     overrides: [...edges.gates, edges.skew].flatMap((each) => each.overrides),
-    isAsking: results.some(({ hasQueries }) => hasQueries),
-    waitsForLook: waitsForCreate || holds.some((each) => each.waitsForLook === true),
-    after: edges.targets.flatMap(({ party }) =>
-      party.change === "sent" ? [objectKey(party.id)] : [],
+    hasQueries: results.some(({ hasQueries }) => hasQueries),
+    waitsForNextPass: waitsForCreate || holds.some((each) => each.waitsForNextPass === true),
+    after: edges.targets.flatMap(({ endpoint }) =>
+      endpoint.change === "sent" ? [objectKey(endpoint.id)] : [],
     ),
     untilMs: earliest(results.map(({ untilMs }) => untilMs)),
   };
@@ -73,22 +77,22 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
  * Whether the object is gone and comes back now: in this very pass, or in one that follows at once because its own target
  * comes back in this one. What it runs then is not known before it was seen.
  */
-function isBeingRestored(id: ObjectId, world: World): boolean {
+function isBeingRestored(id: ObjectId, context: PlanContext): boolean {
   const key = objectKey(id);
-  const plan = world.decided.get(key);
-  if (plan === undefined || world.cases.get(key)?.live !== undefined) return false;
-  return plan.waitsForLook || plan.step !== undefined;
+  const plan = context.decided.get(key);
+  if (plan === undefined || context.states.get(key)?.live !== undefined) return false;
+  return plan.waitsForNextPass || plan.step !== undefined;
 }
 
 /** What nobody changes never opens a gate by itself: that is to be seen where somebody waits for it. */
-function withNote(blocker: Blocker, world: World): Blocker {
-  const item = world.cases.get(objectKey(blocker.to));
+function withNote(blocker: Blocker, context: PlanContext): Blocker {
+  const item = context.states.get(objectKey(blocker.to));
   const note = item === undefined ? undefined : explainNotUpdated(item);
   return note === undefined ? blocker : { ...blocker, note };
 }
 
 /** Why we do not change an object whatever Git says, in words about it; `undefined`: we do. */
-function explainNotUpdated({ live, mode, skipping }: ObjectCase): string | undefined {
+function explainNotUpdated({ live, mode, skipping }: ObjectState): string | undefined {
   if (mode.mode === "off") return `its mode is off${originText(mode)}`;
   if (skipping.skip !== undefined) return explainSkip(skipping.skip);
   if (mode.mode === "observe") return `it is not updated in mode observe${originText(mode)}`;

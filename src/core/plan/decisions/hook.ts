@@ -3,12 +3,12 @@ import { RETRY_KEY } from "../../hooks/state.ts";
 import type { Hook } from "../../manifest/hook-annotations.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { planStep } from "../apply/step.ts";
-import type { World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import type { PlanContext } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
-import { findBackOff } from "../rules/apply/backoff.ts";
+import { findBackoff } from "../rules/apply/backoff.ts";
 import { HOOK_RULES } from "../rules/apply/order.ts";
 import { runRules } from "../rules/rule.ts";
 import { decideGates } from "./gates.ts";
@@ -18,8 +18,8 @@ import { decideObject } from "./object.ts";
 const BLOCKERS_MAX = 20;
 
 /** Plans one hook. A task is only ever created or deleted: it is never updated, and it has no drift. */
-export function decideHook(item: ObjectCase, hook: Hook, world: World): ObjectPlan {
-  const plan = planHook(item, world);
+export function decideHook(item: ObjectState, hook: Hook, context: PlanContext): ObjectPlan {
+  const plan = planHook(item, context);
   const deleteAtMs = item.hook?.deleteAtMs ?? 0;
   const message = `${hook.phase} phase, on ${hook.occasions.join(" and ")}`;
   const isSettled = plan.phase === "Done" || plan.phase === "Ready";
@@ -27,51 +27,51 @@ export function decideHook(item: ObjectCase, hook: Hook, world: World): ObjectPl
     ...plan,
     blockers: plan.blockers.slice(0, BLOCKERS_MAX),
     conditions: isSettled ? plan.conditions : [{ type: "Hook", message }, ...plan.conditions],
-    lookAgainAtMs: deleteAtMs > world.look.nowMs ? deleteAtMs : plan.lookAgainAtMs,
+    requeueAtMs: deleteAtMs > context.snapshot.nowMs ? deleteAtMs : plan.requeueAtMs,
   };
 }
 
-function planHook(item: ObjectCase, world: World): ObjectPlan {
+function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   const status = item.hook?.status;
-  if (status === "managed" || item.mode.mode === "off") return decideObject(item, world);
-  if (status === "pending") return planRun(item, world);
-  const plan = describePlan(item, world, NOTHING_DECIDED);
+  if (status === "managed" || item.mode.mode === "off") return decideObject(item, context);
+  if (status === "pending") return planRun(item, context);
+  const plan = describePlan(item, context, NOTHING_DECIDED);
   if (item.ended !== "failed") return { ...plan, conditions: [] };
-  const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(world.look.rules.name)} to a new value`;
-  const message = `${describeFailure(item, world)}; ${retry}`;
+  const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
+  const message = `${describeFailure(item, context)}; ${retry}`;
   return { ...plan, conditions: [], cause: { pod: "", reason: "Failed", message } };
 }
 
-function describeFailure({ hook, key }: ObjectCase, { look }: World): string {
+function describeFailure({ hook, key }: ObjectState, { snapshot }: PlanContext): string {
   if (hook?.status === "lost") return "the hook was deleted before its outcome was recorded";
-  const reading = look.readings.get(key);
-  const health = reading && assessHealth(reading);
+  const rollout = snapshot.readings.get(key);
+  const health = rollout && assessHealth(rollout);
   return health?.kind === "failed" ? `the hook failed (${health.message})` : "the hook failed";
 }
 
-function planRun(item: ObjectCase, world: World): ObjectPlan {
+function planRun(item: ObjectState, context: PlanContext): ObjectPlan {
   const {
     holds: [hold],
     untilMs,
-  } = runRules(HOOK_RULES, { item, world });
-  const decision = hold === undefined ? decideReplacement(item, world) : { ...hold, untilMs };
+  } = runRules(HOOK_RULES, { item, context });
+  const decision = hold === undefined ? decideReplacement(item, context) : { ...hold, untilMs };
   return decision === undefined
-    ? decideObject(item, world)
-    : describePlan(item, world, { ...NOTHING_DECIDED, ...decision });
+    ? decideObject(item, context)
+    : describePlan(item, context, { ...NOTHING_DECIDED, ...decision });
 }
 
 /** The previous run and its logs stay until the next run may start. A later pass creates that one. */
-function decideReplacement(item: ObjectCase, world: World): Partial<Decision> | undefined {
+function decideReplacement(item: ObjectState, context: PlanContext): Partial<Decision> | undefined {
   if (item.live === undefined) return undefined;
-  const write = { kind: "change", intent: item.wanted } as const;
-  const refusal = findBackOff(item, write, world);
+  const write = { kind: "change", desired: item.wanted } as const;
+  const refusal = findBackoff(item, write, context);
   if (refusal !== undefined) return { refusal };
-  const { blockers, isAsking, after, untilMs } = decideGates(item, world, {
+  const { blockers, hasQueries, after, untilMs } = decideGates(item, context, {
     kind: "change",
     body: item.wanted.body,
-    isMadeAnew: true,
+    isRecreate: true,
   });
   if (blockers.length > 0) return { blockers, untilMs };
-  const step = planStep(item, { ...write, drift: NOTHING_DECIDED.drift, after }, world.look);
-  return { isAsking, step: { ...step, why: "recreate", transfer: [], stays: [], releases: [] } };
+  const step = planStep(item, { ...write, drift: NOTHING_DECIDED.drift, after }, context.snapshot);
+  return { hasQueries, step: { ...step, why: "recreate", transfer: [], stays: [], releases: [] } };
 }

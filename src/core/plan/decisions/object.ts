@@ -2,23 +2,28 @@ import {
   decidePreflight,
   isKnownImmutable,
   type PreflightDecision,
-  type PreflightQuestion,
+  type PreflightInput,
 } from "../apply/preflight.ts";
-import { explainImmutable, explainKept, mayRecreate, probeRecreation } from "../apply/recreate.ts";
-import { planRelease, planStep } from "../apply/step.ts";
-import { requestQueries, type World } from "../context/world.ts";
-import type { IntendedWrite, Intent } from "../desired/intent.ts";
-import { carriesWanted } from "../desired/live-match.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { type DriftDecision, decideDrift, isToRevert, NO_DRIFT } from "../drift/detection.ts";
+import {
+  explainImmutable,
+  explainRejectedReplacement,
+  mayRecreate,
+  probeRecreation,
+} from "../apply/recreate.ts";
+import { planOwnershipRelease, planStep } from "../apply/step.ts";
+import { type PlanContext, requestQueries } from "../context/world.ts";
+import type { CandidateWrite, DesiredObject } from "../desired/intent.ts";
+import { isDesiredApplied } from "../desired/live-match.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { type DriftDecision, decideDrift, NO_DRIFT, needsRevert } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
-import { findReverted, isRevertAsked, planRevert, scopeOf } from "../drift/revert.ts";
+import { findReverted, isRevertRequested, planRevert, revertScopeOf } from "../drift/revert.ts";
 import { findOverrides } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
-import type { WriteRefusal } from "../model/look.ts";
-import { earliest, isOfNoChange, type ObjectPlan, type Question } from "../model/plan.ts";
+import type { WriteError } from "../model/look.ts";
+import { earliest, keepsDesiredState, type ObjectPlan, type Query } from "../model/plan.ts";
 import { findSourceQueries } from "../restart/sources.ts";
-import { answerRequest } from "../result/conditions.ts";
+import { acknowledgeRevertRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
 import { OBJECT_RULES, WRITE_RULES } from "../rules/apply/order.ts";
@@ -30,51 +35,62 @@ import { decideGates, type GateDecision } from "./gates.ts";
  * Decides one object: what it would write (Git's change first, else the last applied intent against drift), and what stands
  * against it. A shut gate holds the whole pending change; drift against the last applied intent is still reverted.
  */
-export function decideObject(item: ObjectCase, world: World): ObjectPlan {
-  if (item.ended !== undefined) return describePlan(item, world, NOTHING_DECIDED);
+export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
+  if (item.ended !== undefined) return describePlan(item, context, NOTHING_DECIDED);
   const {
     holds: [hold],
     untilMs,
-  } = runRules(OBJECT_RULES, { item, world });
+  } = runRules(OBJECT_RULES, { item, context });
   if (hold !== undefined) {
     const held = { ...NOTHING_DECIDED, ...hold, untilMs };
-    return describePlan(item, world, withHeldStep(item, held, world));
+    return describePlan(item, context, withHeldStep(item, held, context));
   }
-  const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, world);
-  requestQueries(world, drift.queries);
+  const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, context);
+  requestQueries(context, drift.queries);
   if (item.skipping.skip !== undefined) {
-    const skipped = { ...NOTHING_DECIDED, drift, isAsking: drift.isAsking, isSkipped: true };
-    return describePlan(item, world, skipped);
+    const skipped = { ...NOTHING_DECIDED, drift, hasQueries: drift.hasQueries, isSkipped: true };
+    return describePlan(item, context, skipped);
   }
-  const decision = withRelease(item, decideWrites(item, drift, world), world);
-  return describePlan(item, world, withHeldStep(item, answerRequest(item, decision), world));
+  const decision = withOwnershipRelease(item, decideWrites(item, drift, context), context);
+  return describePlan(
+    item,
+    context,
+    withHeldStep(item, acknowledgeRevertRequest(item, decision), context),
+  );
 }
 
-function withHeldStep(item: ObjectCase, decision: Decision, { look }: World): Decision {
-  const { step, drift, isAsking } = decision;
-  const isHeld = item.isPending && (step === undefined || isOfNoChange(step));
-  if (look.isOnlyLook !== true || isAsking || !isHeld) return decision;
-  return { ...decision, heldStep: planStep(item, { ...changeOf(item), drift, after: [] }, look) };
+function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanContext): Decision {
+  const { step, drift, hasQueries } = decision;
+  const isHeld = item.isPending && (step === undefined || keepsDesiredState(step));
+  if (snapshot.isSinglePass !== true || hasQueries || !isHeld) return decision;
+  return {
+    ...decision,
+    heldStep: planStep(item, { ...changeOf(item), drift, after: [] }, snapshot),
+  };
 }
 
 /** A write takes along what is to be released; without one it is given up by itself. No gate holds that: no value changes. */
-function withRelease(item: ObjectCase, decision: Decision, { look }: World): Decision {
+function withOwnershipRelease(
+  item: ObjectState,
+  decision: Decision,
+  { snapshot }: PlanContext,
+): Decision {
   const { live } = item;
-  const isReady = live !== undefined && item.owner.kind === "ours" && !isSettled(decision);
-  if (!isReady || !item.hasOwnedReleases || isRevertAsked(item)) return decision;
-  return { ...decision, step: planRelease(item, live, look) };
+  const isReady = live !== undefined && item.owner.kind === "ours" && !isDecided(decision);
+  if (!isReady || !item.hasOwnedReleases || isRevertRequested(item)) return decision;
+  return { ...decision, step: planOwnershipRelease(item, live, snapshot) };
 }
 
 /** The first of the intended writes that may go, or what stands against them. */
-function decideWrites(item: ObjectCase, drift: DriftDecision, world: World): Decision {
-  const { overrides = [], externals = [] } = item.isPending ? {} : findOverrides(item, world);
-  requestExternals(world, externals);
-  const fight = decideFights(item, drift, world.look);
-  const start = { drift, fight, overrides, scope: scopeOf(item), refusal: drift.refusal };
-  return intendedWrites(item, { drift, fight }).reduce<Decision>(
-    (before, intended) =>
-      isSettled(before) ? before : decideWrite({ item, ...intended, before }, world),
-    { ...NOTHING_DECIDED, ...start, isAsking: drift.isAsking },
+function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanContext): Decision {
+  const { overrides = [], externals = [] } = item.isPending ? {} : findOverrides(item, context);
+  requestExternals(context, externals);
+  const fight = decideFights(item, drift, context.snapshot);
+  const start = { drift, fight, overrides, scope: revertScopeOf(item), refusal: drift.refusal };
+  return listCandidateWrites(item, { drift, fight }).reduce<Decision>(
+    (before, candidate) =>
+      isDecided(before) ? before : decideWrite({ item, ...candidate, before }, context),
+    { ...NOTHING_DECIDED, ...start, hasQueries: drift.hasQueries },
   );
 }
 
@@ -83,114 +99,114 @@ function decideWrites(item: ObjectCase, drift: DriftDecision, world: World): Dec
  * changes is written, and takes back what others hold. Whoever asks for a revert under another mode than `enforce` asks for no
  * change.
  */
-function intendedWrites(
-  item: ObjectCase,
+function listCandidateWrites(
+  item: ObjectState,
   { drift, fight }: Pick<Decision, "drift" | "fight">,
-): readonly Pick<WriteQuestion, "write" | "drift">[] {
+): readonly Pick<WriteAttempt, "write" | "drift">[] {
   const { lastApplied, live, mode } = item;
-  if (mode.mode === "create-only" && live !== undefined && !isRevertAsked(item)) return [];
+  if (mode.mode === "create-only" && live !== undefined && !isRevertRequested(item)) return [];
   const changes = isChangeWanted(item) ? [{ write: changeOf(item), drift }] : [];
-  if (lastApplied.kind !== "known" || fight?.isHeldOff === true) return changes;
-  return [...changes, ...writesBack(item, drift, lastApplied.intent)];
+  if (lastApplied.kind !== "known" || fight?.isDeferred === true) return changes;
+  return [...changes, ...listReverts(item, drift, lastApplied.desired)];
 }
 
 /** Back to the last applied intent, with what is to be noted about the sources; that is noted alone where nothing differs. */
-function writesBack(
-  item: ObjectCase,
+function listReverts(
+  item: ObjectState,
   drift: DriftDecision,
-  intent: Intent,
-): readonly Pick<WriteQuestion, "write" | "drift">[] {
-  const scope = scopeOf(item);
+  desired: DesiredObject,
+): readonly Pick<WriteAttempt, "write" | "drift">[] {
+  const scope = revertScopeOf(item);
   const { record } = item.restart;
-  const noted = scope === "all" && record !== undefined ? record : intent;
+  const target = scope === "all" && record !== undefined ? record : desired;
   const isDrifted = item.live === undefined || findReverted(drift, scope).length > 0;
-  if (isDrifted) return [planRevert(noted, drift, scope)];
-  if (record === undefined || isRevertAsked(item)) return [];
-  return [{ write: { kind: "revert", intent: record, why: "record" }, drift }];
+  if (isDrifted) return [planRevert(target, drift, scope)];
+  if (record === undefined || isRevertRequested(item)) return [];
+  return [{ write: { kind: "revert", desired: record, why: "record" }, drift }];
 }
 
-function changeOf({ restart, wanted }: ObjectCase): IntendedWrite {
+function changeOf({ restart, wanted }: ObjectState): CandidateWrite {
   const isForSources = restart.isDue && restart.isAlone;
-  return { kind: "change", intent: wanted, ...(isForSources ? { why: "restart" } : {}) };
+  return { kind: "change", desired: wanted, ...(isForSources ? { why: "restart" } : {}) };
 }
 
-function isChangeWanted(item: ObjectCase): boolean {
-  return !carriesWanted(item) && !isRevertAsked(item);
+function isChangeWanted(item: ObjectState): boolean {
+  return !isDesiredApplied(item) && !isRevertRequested(item);
 }
 
 /** Nothing more can be decided: a step is planned, or an answer is missing. */
-function isSettled(decision: Decision): boolean {
-  return decision.isAsking || decision.step !== undefined;
+function isDecided(decision: Decision): boolean {
+  return decision.hasQueries || decision.step !== undefined;
 }
 
-interface WriteQuestion extends Pick<PreflightQuestion, "item" | "write" | "drift"> {
+interface WriteAttempt extends Pick<PreflightInput, "item" | "write" | "drift"> {
   /** What was decided on the write that was tried before. */
   readonly before: Decision;
 }
 
-function decideWrite(question: WriteQuestion, world: World): Decision {
-  const { item, write, before } = question;
+function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {
+  const { item, write, before } = attempt;
   const {
     holds: [hold],
     untilMs,
-  } = runRules(WRITE_RULES, { item, write, earlierError: before.refusal, world });
-  if (hold === undefined) return decideAttempt(question, world);
+  } = runRules(WRITE_RULES, { item, write, earlierError: before.refusal, context });
+  if (hold === undefined) return decideAttempt(attempt, context);
   return { ...before, ...hold, untilMs: earliest([before.untilMs, untilMs]) };
 }
 
-function decideAttempt(question: WriteQuestion, world: World): Decision {
-  const { item, write } = question;
-  const isRecreatable = mayRecreate(item, write, world.look.rules);
+function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
+  const { item, write } = attempt;
+  const isRecreatable = mayRecreate(item, write, context.snapshot.rules);
   // Where it can only be made anew, the server is asked again once that may be done.
-  const isMadeAnew = isRecreatable && isKnownImmutable(item, write);
-  const body = write.intent.expected;
-  const gates = decideGates(item, world, { kind: write.kind, body, isMadeAnew });
-  const isReleased = isOpen(gates);
-  const preflight = decidePreflight({ ...question, isReleased, isRecreatable }, world);
-  if (preflight.kind === "asking") requestQueries(world, preflight.queries);
-  const refusal = refusalOf(preflight);
+  const isRecreate = isRecreatable && isKnownImmutable(item, write);
+  const body = write.desired.expected;
+  const gates = decideGates(item, context, { kind: write.kind, body, isRecreate });
+  const areGatesOpen = isOpen(gates);
+  const preflight = decidePreflight({ ...attempt, areGatesOpen, isRecreatable }, context);
+  if (preflight.kind === "asking") requestQueries(context, preflight.queries);
+  const refusal = errorOf(preflight);
   if (isRecreatable && refusal?.code === "immutable") {
-    return decideRecreation(question, { preflight, refusal }, world);
+    return decideRecreation(attempt, { preflight, refusal }, context);
   }
-  const seen = addFindings(question, gates, preflight, world);
-  return isFree(gates, preflight) ? takeWrite(question, { seen, gates }, world) : seen;
+  const seen = addFindings(attempt, gates, preflight, context);
+  return mayProceed(gates, preflight) ? acceptWrite(attempt, { seen, gates }, context) : seen;
 }
 
 /** What was decided before, with what gates and preflight say of this write. */
 function addFindings(
-  { item, write, before }: WriteQuestion,
+  { item, write, before }: WriteAttempt,
   gates: GateDecision,
   preflight: PreflightDecision,
-  world: World,
+  context: PlanContext,
 ): Decision {
-  const refusal = refusalOf(preflight);
+  const refusal = errorOf(preflight);
   return {
     ...before,
     blockers: before.blockers.length > 0 ? before.blockers : gates.blockers,
     untilMs:
       before.blockers.length > 0 ? before.untilMs : earliest([before.untilMs, gates.untilMs]),
     overrides: before.overrides.length > 0 ? before.overrides : gates.overrides,
-    preflight: preflight.learned ?? before.preflight,
-    isAsking: gates.isAsking || preflight.kind === "asking",
-    waitsForLook: gates.waitsForLook,
+    preflight: preflight.nextHistory ?? before.preflight,
+    hasQueries: gates.hasQueries || preflight.kind === "asking",
+    waitsForNextPass: gates.waitsForNextPass,
     refusal:
       refusal === undefined
         ? before.refusal
-        : explainImmutable(item, write, refusal, world.look.rules),
+        : explainImmutable(item, write, refusal, context.snapshot.rules),
   };
 }
 
-function refusalOf(preflight: PreflightDecision): WriteRefusal | undefined {
+function errorOf(preflight: PreflightDecision): WriteError | undefined {
   return preflight.kind === "refused" ? preflight.refusal : undefined;
 }
 
 /** Whether it may go by all that is known. What is still asked counts as answered well. */
-function isFree(gates: GateDecision, preflight: PreflightDecision): boolean {
+function mayProceed(gates: GateDecision, preflight: PreflightDecision): boolean {
   return isOpen(gates) && (preflight.kind === "passed" || preflight.kind === "asking");
 }
 
-function isOpen({ blockers, waitsForLook }: GateDecision): boolean {
-  return blockers.length === 0 && !waitsForLook;
+function isOpen({ blockers, waitsForNextPass: waitsForSnapshot }: GateDecision): boolean {
+  return blockers.length === 0 && !waitsForSnapshot;
 }
 
 /**
@@ -198,23 +214,23 @@ function isOpen({ blockers, waitsForLook }: GateDecision): boolean {
  * is asked the step is a sketch that nobody acts on; it counts for the objects that come after, so that a chain of them
  * asks all its questions in one round.
  */
-function takeWrite(
-  { item, write, drift }: WriteQuestion,
+function acceptWrite(
+  { item, write, drift }: WriteAttempt,
   free: { readonly seen: Decision; readonly gates: GateDecision },
-  world: World,
+  context: PlanContext,
 ): Decision {
-  const isAbsenceCached = item.live === undefined && !world.look.freshlySeen.has(item.key);
-  const queries: readonly Question[] = [
+  const isAbsenceCached = item.live === undefined && !context.snapshot.freshlyRead.has(item.key);
+  const queries: readonly Query[] = [
     ...(isAbsenceCached ? [{ ask: "object", ref: item.ref } as const] : []),
-    ...(write.kind === "change" ? findSourceQueries(item, world) : []),
+    ...(write.kind === "change" ? findSourceQueries(item, context) : []),
   ];
-  requestQueries(world, queries);
+  requestQueries(context, queries);
   return {
     ...free.seen,
     // What the server says of the last applied intent is no news once the next one goes.
     refusal: write.kind === "change" ? undefined : free.seen.refusal,
-    isAsking: free.seen.isAsking || queries.length > 0,
-    step: planStep(item, { ...write, drift, after: free.gates.after }, world.look),
+    hasQueries: free.seen.hasQueries || queries.length > 0,
+    step: planStep(item, { ...write, drift, after: free.gates.after }, context.snapshot),
   };
 }
 
@@ -224,20 +240,21 @@ function takeWrite(
  * the new one.
  */
 function decideRecreation(
-  question: WriteQuestion,
-  seen: { readonly preflight: PreflightDecision; readonly refusal: WriteRefusal },
-  world: World,
+  attempt: WriteAttempt,
+  seen: { readonly preflight: PreflightDecision; readonly refusal: WriteError },
+  context: PlanContext,
 ): Decision {
-  const { item, write, drift, before } = question;
-  const { kind, intent } = write;
-  const gates = decideGates(item, world, { kind, body: intent.body, isMadeAnew: true });
-  const held = { ...addFindings(question, gates, seen.preflight, world), refusal: before.refusal };
-  if (!isOpen(gates) || isToGoBackFirst(question)) return held;
-  const { value: probe, queries } = probeRecreation(item, intent, world);
-  requestQueries(world, queries);
-  if (probe === undefined) return { ...held, isAsking: true };
-  if (probe.kind === "impossible") return { ...held, refusal: explainKept(seen.refusal, probe) };
-  const step = planStep(item, { ...write, drift, after: gates.after }, world.look);
+  const { item, write, drift, before } = attempt;
+  const { kind, desired } = write;
+  const gates = decideGates(item, context, { kind, body: desired.body, isRecreate: true });
+  const held = { ...addFindings(attempt, gates, seen.preflight, context), refusal: before.refusal };
+  if (!isOpen(gates) || mustRevertFirst(attempt)) return held;
+  const { value: probe, queries } = probeRecreation(item, desired, context);
+  requestQueries(context, queries);
+  if (probe === undefined) return { ...held, hasQueries: true };
+  if (probe.kind === "impossible")
+    return { ...held, refusal: explainRejectedReplacement(seen.refusal, probe) };
+  const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
   const pods = canKeepPods(item) ? { keepsPods: true } : {};
   return { ...held, refusal: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };
 }
@@ -246,7 +263,7 @@ function decideRecreation(
  * What others did is never a reason to delete: while the server lets it be taken back, that comes first, and whether Git's change
  * is still refused is seen afterwards.
  */
-function isToGoBackFirst({ item, drift }: WriteQuestion): boolean {
-  const isForeign = drift.moves.length > 0 && drift.found.some(isToRevert);
-  return isForeign && item.lastApplied.kind === "known" && !drift.isUnchangeable;
+function mustRevertFirst({ item, drift }: WriteAttempt): boolean {
+  const isForeign = drift.moves.length > 0 && drift.found.some(needsRevert);
+  return isForeign && item.lastApplied.kind === "known" && !drift.isImmutable;
 }

@@ -3,10 +3,10 @@ import { BEING_DELETED } from "../../base/stored-phrases.ts";
 import { type JsonObject, listAt } from "../../object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../object/object-id.ts";
-import { requestQueries, type World } from "../context/world.ts";
+import { type PlanContext, requestQueries } from "../context/world.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
-import type { OrphanKnot } from "../prune/cycles.ts";
+import type { OrphanCycle } from "../prune/cycles.ts";
 import type { Orphan } from "../prune/dependents.ts";
 import { buildPruneInputs, type PruneInputs } from "../prune/inputs.ts";
 import { findOrphans, selectUnreadable } from "../prune/orphans.ts";
@@ -18,10 +18,10 @@ import { runRules } from "../rules/rule.ts";
  * Decides what becomes of the members that Git no longer has: deleted, dependents before their targets, unless something
  * protects them. Nothing is deleted while anything that may depend on it is not known.
  */
-export function decidePrune(world: World): readonly OrphanPlan[] {
-  const { value: orphans, queries } = findOrphans(world);
-  requestQueries(world, queries);
-  const plans = decideOrphans(orphans, new Set(), world);
+export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
+  const { value: orphans, queries } = findOrphans(context);
+  requestQueries(context, queries);
+  const plans = decideOrphans(orphans, new Set(), context);
   // A claim keeps its place in the order, because deleting it may need a storage driver that goes after it.
   const inUse = new Set(
     plans.flatMap(({ ref: { id }, user }) =>
@@ -31,30 +31,33 @@ export function decidePrune(world: World): readonly OrphanPlan[] {
   const isAwaited = plans.some(
     ({ waits, step }) => (waits ?? step?.after)?.some((key) => inUse.has(key)) === true,
   );
-  return [...(isAwaited ? decideOrphans(orphans, inUse, world) : plans), ...holdUnreadable(world)];
+  return [
+    ...(isAwaited ? decideOrphans(orphans, inUse, context) : plans),
+    ...holdUnreadable(context),
+  ];
 }
 
 /** @param inUse Orphans that pods hold. */
 function decideOrphans(
   orphans: readonly Orphan[],
   inUse: ReadonlySet<ObjectKey>,
-  world: World,
+  context: PlanContext,
 ): readonly OrphanPlan[] {
   // Graphs of all that lives are not made for claims that stay for years.
   const inputs = once(() => {
-    const built = buildPruneInputs(orphans, inUse, world);
-    requestQueries(world, built.queries);
+    const built = buildPruneInputs(orphans, inUse, context);
+    requestQueries(context, built.queries);
     return built;
   });
   return orphans.map(
-    (orphan) => decideKeptOrTerminating(orphan, world) ?? decideDelete(orphan, inputs()),
+    (orphan) => decideKeptOrTerminating(orphan, context) ?? decideDelete(orphan, inputs()),
   );
 }
 
 /** What goes already, or stays whatever happens; `undefined`: it is free to go, if nobody needs it. */
-function decideKeptOrTerminating(orphan: Orphan, world: World): OrphanPlan | undefined {
+function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPlan | undefined {
   const { ref, object, keep } = orphan;
-  const plan = { ref, behind: [], step: undefined, ...carryOverHistory(orphan, world) };
+  const plan = { ref, behind: [], step: undefined, ...carryOverHistory(orphan, context) };
   if (isTerminating(object)) {
     return { ...plan, action: "prune", reason: describeTerminating(object) };
   }
@@ -63,15 +66,15 @@ function decideKeptOrTerminating(orphan: Orphan, world: World): OrphanPlan | und
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const { key, ref, object } = orphan;
-  const plan = { ref, behind: [], ...carryOverHistory(orphan, inputs.world) };
+  const plan = { ref, behind: [], ...carryOverHistory(orphan, inputs.context) };
   const {
     holds: [hold],
     untilMs,
-  } = runRules(PRUNE_RULES, { orphan, inputs, world: inputs.world });
+  } = runRules(PRUNE_RULES, { orphan, inputs, context: inputs.context });
   if (hold !== undefined) {
-    return { ...plan, action: "hold", step: undefined, lookAgainAtMs: untilMs, ...hold };
+    return { ...plan, action: "hold", step: undefined, requeueAtMs: untilMs, ...hold };
   }
-  const knot = inputs.knots.get(key);
+  const cycle = inputs.cyclicComponents.get(key);
   return {
     ...plan,
     action: "prune",
@@ -80,28 +83,28 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
       ref,
       uid: uidOf(object),
       resourceVersion: resourceVersionOf(object),
-      after: knot === undefined ? [] : findEarlierInCycle(key, knot, inputs),
+      after: cycle === undefined ? [] : findEarlierInCycle(key, cycle, inputs),
     },
   };
 }
 
 function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] {
-  const knot = inputs.knots.get(key);
-  const needing = findOrphanWaits(key, inputs)?.waits ?? [];
+  const cycle = inputs.cyclicComponents.get(key);
+  const blockers = findOrphanWaits(key, inputs)?.waits ?? [];
   return [
-    ...(knot === undefined
+    ...(cycle === undefined
       ? []
-      : [`it is pruned with the rest of the dependency cycle ${knot.text}`]),
-    ...(needing.length === 0
+      : [`it is pruned with the rest of the dependency cycle ${cycle.text}`]),
+    ...(blockers.length === 0
       ? []
-      : [`it is pruned before ${needing.join(", ")}, which wait for it`]),
+      : [`it is pruned before ${blockers.join(", ")}, which wait for it`]),
   ];
 }
 
 /** In a knot one goes after the other, in text order. */
 function findEarlierInCycle(
   key: ObjectKey,
-  { keys }: OrphanKnot,
+  { keys }: OrphanCycle,
   inputs: PruneInputs,
 ): readonly ObjectKey[] {
   return keys.slice(0, keys.indexOf(key)).filter((each) => {
@@ -112,13 +115,13 @@ function findEarlierInCycle(
 
 function carryOverHistory(
   { key, object }: Orphan,
-  { look }: World,
-): Pick<OrphanPlan, "lookAgainAtMs" | "ownMode" | "unappliedMark"> {
-  const { ownMode, unappliedMark } = look.memory.get(key) ?? {};
+  { snapshot }: PlanContext,
+): Pick<OrphanPlan, "requeueAtMs" | "ownMode" | "unappliedMark"> {
+  const { ownMode, unappliedMark } = snapshot.memory.get(key) ?? {};
   return {
     ...(unappliedMark === undefined ? {} : { unappliedMark }),
     ...(ownMode === undefined ? {} : { ownMode }),
-    lookAgainAtMs: findSkip(object, look.rules, look.nowMs).skip?.endsAtMs,
+    requeueAtMs: findSkip(object, snapshot.rules, snapshot.nowMs).skip?.endsAtMs,
   };
 }
 
@@ -130,11 +133,11 @@ function describeTerminating(object: JsonObject): string {
 }
 
 /** An orphan that cannot be read is not gone: it keeps its place in the status, and what is remembered about it. */
-function holdUnreadable(world: World): readonly OrphanPlan[] {
-  return [...world.select(selectUnreadable)].flatMap(([key, cause]): OrphanPlan[] => {
-    const id = world.cases.has(key) ? undefined : parseObjectId(key);
+function holdUnreadable(context: PlanContext): readonly OrphanPlan[] {
+  return [...context.select(selectUnreadable)].flatMap(([key, cause]): OrphanPlan[] => {
+    const id = context.states.has(key) ? undefined : parseObjectId(key);
     if (id === undefined) return [];
-    const ownMode = world.look.memory.get(key)?.ownMode;
+    const ownMode = context.snapshot.memory.get(key)?.ownMode;
     return [
       {
         // The API version is unknown, and only a step would need it.
@@ -143,7 +146,7 @@ function holdUnreadable(world: World): readonly OrphanPlan[] {
         reason: `it cannot be read (${cause})`,
         ...(ownMode === undefined ? {} : { ownMode }),
         behind: [],
-        lookAgainAtMs: undefined,
+        requeueAtMs: undefined,
         step: undefined,
       },
     ];

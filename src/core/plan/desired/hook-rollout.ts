@@ -7,15 +7,15 @@ import {
 } from "../../graph/model/edge.ts";
 import { findHookEdges } from "../../hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";
-import { isOfRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
+import { belongsToRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
 import type { Hook } from "../../manifest/hook-annotations.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { failed, type Verdict, waiting } from "../../rollout/verdict.ts";
-import type { Look } from "../model/look.ts";
-import { advanceRuns, type Cases, hasChange, isReadOnly } from "./hook-runs.ts";
-import type { ObjectCase } from "./object-case.ts";
+import type { Snapshot } from "../model/look.ts";
+import { advanceRuns, hasChange, isReadOnly, type ObjectStates } from "./hook-runs.ts";
+import type { ObjectState } from "./object-case.ts";
 
 /** Where a hook stands in the current rollout. */
 export interface HookProgress {
@@ -29,7 +29,7 @@ export interface HookProgress {
 
 interface HookRollout {
   /** Replacements for the cases of the hooks. */
-  readonly cases: readonly ObjectCase[];
+  readonly states: readonly ObjectState[];
   /** The hooks that other objects wait for. */
   readonly unfinished: ReadonlySet<ObjectKey>;
   /** The text to record before any step is executed; `undefined` keeps the recorded one. */
@@ -47,19 +47,19 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Tells the planner which hooks are still to be applied, and what waits for them. */
-export function describeRollout(look: Look, cases: Cases): HookRollout {
-  const { graph } = look.desired;
+export function describeRollout(snapshot: Snapshot, states: ObjectStates): HookRollout {
+  const { graph } = snapshot.desired;
   const order = graph.hooks;
-  if (order === undefined) return { cases: cases.hooks, unfinished: new Set(), state: "" };
-  const state = advanceRuns(look, cases);
-  const { hooks } = cases;
+  if (order === undefined) return { states: states.hooks, unfinished: new Set(), state: "" };
+  const state = advanceRuns(snapshot, states);
+  const { hooks } = states;
   const described =
-    state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, look, state, order);
+    state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, snapshot, state, order);
   const unfinished = new Set(
-    described.filter((item) => isUnfinished(item, look)).map(({ key }) => key),
+    described.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
   );
   const isRecorded = state !== undefined && !hooks.every(isReadOnly);
-  return { cases: described, unfinished, state: isRecorded ? renderHookState(state) : undefined };
+  return { states: described, unfinished, state: isRecorded ? renderHookState(state) : undefined };
 }
 
 /** The edges to enforce while these hooks are unfinished. */
@@ -90,14 +90,14 @@ function findUsedByMain({ stages, edges }: HookOrder): ReadonlySet<ObjectKey> {
 }
 
 function describeHooks(
-  hooks: readonly ObjectCase[],
-  look: Look,
+  hooks: readonly ObjectState[],
+  snapshot: Snapshot,
   state: HookState,
   order: HookOrder,
-): readonly ObjectCase[] {
+): readonly ObjectState[] {
   const tasks = hooks
     .filter(({ manifest }) => manifest.hook?.isTask === true)
-    .map((item) => describeTask(item, state.runs.get(item.key), look));
+    .map((item) => describeTask(item, state.runs.get(item.key), snapshot));
   const open = tasks.filter(({ ended }) => ended !== "complete");
   const context = {
     state,
@@ -105,7 +105,7 @@ function describeHooks(
     isInstalling: open.some(
       ({ manifest }) => manifest.hook?.occasions.includes("upgrade") === false,
     ),
-    used: look.memos.call(findUsedByMain, order),
+    used: snapshot.memos.call(findUsedByMain, order),
   };
   const supports = hooks.flatMap((item) =>
     item.manifest.hook?.isTask === false
@@ -115,7 +115,7 @@ function describeHooks(
   return [...tasks, ...supports];
 }
 
-function describeTask(item: ObjectCase, run: Run | undefined, look: Look): ObjectCase {
+function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapshot): ObjectState {
   if (run === undefined) return asDone(item, { status: "idle" });
   const { status } = run;
   switch (status) {
@@ -126,11 +126,11 @@ function describeTask(item: ObjectCase, run: Run | undefined, look: Look): Objec
       return { ...asNew(item), wanted, hook: { status, verdict } };
     }
     case "running": {
-      const isSeen = isOfRun(item.live, run) || look.freshlySeen.has(item.key);
+      const isSeen = belongsToRun(item.live, run) || snapshot.freshlyRead.has(item.key);
       return {
         ...asNew(item),
         isPending: false,
-        questions: isSeen ? item.questions : [{ ask: "object", ref: item.ref }],
+        queries: isSeen ? item.queries : [{ ask: "object", ref: item.ref }],
         hook: { status, verdict: waiting("NotReady", "the hook has not completed") },
       };
     }
@@ -148,8 +148,8 @@ function describeTask(item: ObjectCase, run: Run | undefined, look: Look): Objec
   }
 }
 
-function findDeleteTime({ manifest, live }: ObjectCase, run: Run): number | undefined {
-  if (!isOfRun(live, run)) return undefined;
+function findDeleteTime({ manifest, live }: ObjectState, run: Run): number | undefined {
+  if (!belongsToRun(live, run)) return undefined;
   if (manifest.hook?.deleteWhen[run.status === "complete" ? "complete" : "failed"] === true) {
     return 0;
   }
@@ -166,7 +166,7 @@ interface SupportContext {
   readonly used: ReadonlySet<ObjectKey>;
 }
 
-function describeSupport(item: ObjectCase, hook: Hook, context: SupportContext): ObjectCase {
+function describeSupport(item: ObjectState, hook: Hook, context: SupportContext): ObjectState {
   const isUsed = context.used.has(item.key);
   const isDisposable =
     hook.deleteWhen.complete && DISPOSABLE_KINDS.has(kindKey(item.ref.id)) && !isUsed;
@@ -179,7 +179,7 @@ function describeSupport(item: ObjectCase, hook: Hook, context: SupportContext):
 }
 
 function isSupportDue(
-  { key }: ObjectCase,
+  { key }: ObjectState,
   { occasions }: Hook,
   { state, isInstalling }: SupportContext,
 ): boolean {
@@ -187,21 +187,21 @@ function isSupportDue(
   return isInstalling && occasions.includes("install");
 }
 
-function isUnfinished(item: ObjectCase, { readings, memos }: Look): boolean {
+function isUnfinished(item: ObjectState, { readings, memos }: Snapshot): boolean {
   if (item.hook?.status !== "managed") return item.ended !== "complete";
   if (hasChange(item, memos)) return true;
-  const reading = readings.get(item.key);
+  const rollout = readings.get(item.key);
   const isAwaited =
     item.manifest.hook?.tool === "argo" && kindKey(item.ref.id) !== "PersistentVolumeClaim";
-  return isAwaited && reading !== undefined && memos.call(assessHealth, reading).kind !== "ok";
+  return isAwaited && rollout !== undefined && memos.call(assessHealth, rollout).kind !== "ok";
 }
 
-function asDone(item: ObjectCase, hook: HookProgress): ObjectCase {
+function asDone(item: ObjectState, hook: HookProgress): ObjectState {
   return { ...item, ended: "complete", isPending: false, hook };
 }
 
 /** Forgets the previous run, so that creating the object is a change that obeys gates, not a revert. */
-function asNew(item: ObjectCase): ObjectCase {
+function asNew(item: ObjectState): ObjectState {
   const lastApplied =
     item.lastApplied.kind === "unreachable" ? item.lastApplied : ({ kind: "none" } as const);
   return {
@@ -214,7 +214,7 @@ function asNew(item: ObjectCase): ObjectCase {
   };
 }
 
-function asUnknown(item: ObjectCase): ObjectCase {
+function asUnknown(item: ObjectState): ObjectState {
   const verdict = waiting(
     "Unreadable",
     "cannot tell an install from an upgrade while objects of the stack are unreadable",

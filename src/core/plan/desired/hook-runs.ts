@@ -1,31 +1,31 @@
 import type { Digest } from "../../base/digest.ts";
 import type { Memos } from "../../base/memoize.ts";
 import { type HookState, hasFailed, parseHookState, type Run } from "../../hooks/state.ts";
-import { isOfRun, statusOf } from "../../hooks/task.ts";
-import { eventsOf, type Hook, type Occasion } from "../../manifest/hook-annotations.ts";
+import { belongsToRun, statusOf } from "../../hooks/task.ts";
+import { eventsOf, type Hook, type HookOperation } from "../../manifest/hook-annotations.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { canonicalText } from "../../object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../object/object-id.ts";
-import { findLive, type Look } from "../model/look.ts";
+import { findLive, type Snapshot } from "../model/look.ts";
 import { isProtectedKind } from "../policy/keep.ts";
-import { carriesWanted, isSettledByOthers } from "./live-match.ts";
-import type { ObjectCase } from "./object-case.ts";
+import { isDesiredApplied, isSyncedExternally } from "./live-match.ts";
+import type { ObjectState } from "./object-case.ts";
 
 /** The objects in Git, before the progress of hooks is added. */
-export interface Cases {
-  readonly hooks: readonly ObjectCase[];
+export interface ObjectStates {
+  readonly hooks: readonly ObjectState[];
   /** An object that is not a hook has a change to apply. */
   readonly hasMainChange: boolean;
-  get(key: ObjectKey): ObjectCase | undefined;
-  some(test: (item: ObjectCase) => boolean): boolean;
+  get(key: ObjectKey): ObjectState | undefined;
+  some(test: (item: ObjectState) => boolean): boolean;
 }
 
-interface Context {
-  readonly look: Look;
-  readonly cases: Cases;
+interface RunInputs {
+  readonly snapshot: Snapshot;
+  readonly states: ObjectStates;
   readonly before: HookState | undefined;
-  readonly occasion: Occasion;
+  readonly occasion: HookOperation;
   readonly isRetry: boolean;
 }
 
@@ -36,18 +36,18 @@ const PREREQUISITES: ReadonlySet<string> = new Set(["Secret", "ConfigMap", "Serv
  * Brings the recorded state up to date with the desired content and the live tasks. A hook without a run is not due.
  * Returns `undefined` while unreadable objects hide whether this is an install or an upgrade.
  */
-export function advanceRuns(look: Look, cases: Cases): HookState | undefined {
-  const before = parseHookState(look.hooks?.state ?? "");
-  const content = digestsOf(look).all;
+export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState | undefined {
+  const before = parseHookState(snapshot.hooks?.state ?? "");
+  const content = digestsOf(snapshot).all;
   const isSameContent = before?.content === content;
-  const occasion = isSameContent ? before.occasion : findOccasion(look, cases, before);
+  const occasion = isSameContent ? before.occasion : findOccasion(snapshot, states, before);
   if (occasion === undefined) return undefined;
-  const request = look.hooks?.retry;
-  const retry = request === undefined ? (before?.retry ?? "-") : shortDigest(look, request);
+  const request = snapshot.hooks?.retry;
+  const retry = request === undefined ? (before?.retry ?? "-") : shortDigest(snapshot, request);
   const isRetry = !isSameContent || before.retry !== retry;
-  const context = { look, cases, before, occasion, isRetry };
+  const context = { snapshot, states, before, occasion, isRetry };
   const runs = new Map<string, Run>();
-  for (const item of cases.hooks) {
+  for (const item of states.hooks) {
     const { hook } = item.manifest;
     const run = hook && findRun(item, hook, context);
     if (run !== undefined) runs.set(item.key, run);
@@ -56,100 +56,107 @@ export function advanceRuns(look: Look, cases: Cases): HookState | undefined {
 }
 
 /** Whether the object has a desired change to apply, as opposed to drift. */
-export function hasChange(item: ObjectCase, memos: Memos): boolean {
-  return item.isPending && !carriesWanted(item) && !isSettledByOthers(item, memos);
+export function hasChange(item: ObjectState, memos: Memos): boolean {
+  return item.isPending && !isDesiredApplied(item) && !isSyncedExternally(item, memos);
 }
 
-export function isReadOnly({ mode }: ObjectCase): boolean {
+export function isReadOnly({ mode }: ObjectState): boolean {
   return mode.mode === "observe" || mode.mode === "off";
 }
 
 function findOccasion(
-  look: Look,
-  cases: Cases,
+  snapshot: Snapshot,
+  states: ObjectStates,
   before: HookState | undefined,
-): Occasion | undefined {
+): HookOperation | undefined {
   const runs = [...(before?.runs.values() ?? [])];
   const isInstalled =
     before?.occasion === "upgrade" ||
     (runs.length > 0 && runs.every(({ status }) => status === "complete")) ||
-    cases.some(({ key }) => provesInstall(key, look)) ||
-    [...look.members].some((key) => provesInstall(key, look));
+    states.some(({ key }) => provesInstall(key, snapshot)) ||
+    [...snapshot.members].some((key) => provesInstall(key, snapshot));
   if (isInstalled) return "upgrade";
-  return cases.some(({ sighting }) => sighting?.kind === "unreadable") ? undefined : "install";
+  return states.some(({ observation }) => observation?.kind === "unreadable")
+    ? undefined
+    : "install";
 }
 
 /** Namespaces, CRDs and volumes outlive an uninstall, and early objects precede the install hooks: neither proves anything. */
-function provesInstall(key: ObjectKey, look: Look): boolean {
-  const object = findLive(key, look);
+function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
+  const object = findLive(key, snapshot);
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || eventsOf(object).length > 0) return false;
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined) return true;
-  if (look.desired.graph.hooks?.early.has(key) === true) return false;
-  return look.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
+  if (snapshot.desired.graph.hooks?.early.has(key) === true) return false;
+  return snapshot.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
 }
 
-function findRun(item: ObjectCase, hook: Hook, context: Context): Run | undefined {
+function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
   const recorded = context.before?.runs.get(item.key);
-  const last = recorded && observeRun(recorded, item, context.look);
+  const last = recorded && observeRun(recorded, item, context.snapshot);
   // An install hook that never completed is still owed after the next commit.
-  const isOwed =
+  const isOutstanding =
     last !== undefined && last.status !== "complete" && hook.occasions.includes("install");
-  if (!hook.occasions.includes(context.occasion) && !isOwed) {
+  if (!hook.occasions.includes(context.occasion) && !isOutstanding) {
     return last?.status === "complete" ? last : undefined;
   }
   return findDueRun(item, last, context);
 }
 
-function findDueRun(item: ObjectCase, last: Run | undefined, context: Context): Run | undefined {
-  const { look } = context;
-  const content = contentFor(item.manifest, look);
+function findDueRun(item: ObjectState, last: Run | undefined, context: RunInputs): Run | undefined {
+  const { snapshot } = context;
+  const content = contentFor(item.manifest, snapshot);
   if (last?.content === content && !(context.isRetry && hasFailed(last))) return last;
-  if (isReadOnly(item) && !context.cases.hasMainChange) return undefined;
+  if (isReadOnly(item) && !context.states.hasMainChange) return undefined;
   // Chaining the ids tells runs apart when Git returns to earlier content.
-  const id = shortDigest(look, `${last?.id} ${content}`);
+  const id = shortDigest(snapshot, `${last?.id} ${content}`);
   const run: Run = { status: "pending", id, content, endedAtMs: 0 };
-  return observeRun(context.before === undefined ? adoptRun(run, item, context) : run, item, look);
+  return observeRun(
+    context.before === undefined ? adoptRun(run, item, context) : run,
+    item,
+    snapshot,
+  );
 }
 
 /** Without recorded state, a task that was already applied for this content counts as its run. */
-function adoptRun(run: Run, item: ObjectCase, { cases, look }: Context): Run {
-  const applied = cases.get(item.manifest.hook?.writtenAs ?? item.key) ?? item;
+function adoptRun(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
+  const applied = states.get(item.manifest.hook?.writtenAs ?? item.key) ?? item;
   const { lastApplied, live, ended } = applied;
   const isOfRevision =
-    lastApplied.kind === "known" && lastApplied.intent.revision === look.desired.revision;
-  if (applied.isPending || (cases.hasMainChange && !isOfRevision)) return run;
+    lastApplied.kind === "known" && lastApplied.desired.revision === snapshot.desired.revision;
+  if (applied.isPending || (states.hasMainChange && !isOfRevision)) return run;
   return live !== undefined && applied === item
     ? { ...run, id: uidOf(live) }
-    : { ...run, status: ended ?? "complete", endedAtMs: look.nowMs };
+    : { ...run, status: ended ?? "complete", endedAtMs: snapshot.nowMs };
 }
 
-function observeRun(run: Run, item: ObjectCase, look: Look): Run {
+function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
   if (run.status !== "pending" && run.status !== "running") return run;
-  const status = observeStatus(run, item, look);
+  const status = observeStatus(run, item, snapshot);
   return {
     ...run,
     status,
-    endedAtMs: status === "pending" || status === "running" ? 0 : look.nowMs,
+    endedAtMs: status === "pending" || status === "running" ? 0 : snapshot.nowMs,
   };
 }
 
-function observeStatus(run: Run, item: ObjectCase, look: Look): Run["status"] {
+function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["status"] {
   const { key, live, manifest } = item;
   if (manifest.hook?.isTask === false) return item.isPending ? "pending" : "complete";
-  if (live !== undefined && isOfRun(live, run)) return statusOf(live);
-  const gone = look.gone.get(key);
-  if (gone !== undefined && isOfRun(gone, run)) {
+  if (live !== undefined && belongsToRun(live, run)) return statusOf(live);
+  const gone = snapshot.gone.get(key);
+  if (gone !== undefined && belongsToRun(gone, run)) {
     return statusOf(gone) === "running" ? "lost" : statusOf(gone);
   }
-  const isCertain = look.freshlySeen.has(key) && item.sighting?.kind !== "unreadable";
+  const isCertain = snapshot.freshlyRead.has(key) && item.observation?.kind !== "unreadable";
   return run.status === "running" && isCertain ? "lost" : run.status;
 }
 
 /** An install-only hook runs once however often the main objects change during the install. */
-function contentFor(manifest: Manifest, look: Look): string {
-  const main = manifest.hook?.occasions.includes("upgrade") === true ? digestsOf(look).main : "";
-  return shortDigest(look, main + textOf(manifest));
+function contentFor(manifest: Manifest, snapshot: Snapshot): string {
+  const main =
+    manifest.hook?.occasions.includes("upgrade") === true ? digestsOf(snapshot).main : "";
+  return shortDigest(snapshot, main + textOf(manifest));
 }
 
 interface Digests {
@@ -158,7 +165,7 @@ interface Digests {
   readonly all: string;
 }
 
-function digestsOf({ desired, digest, memos }: Look): Digests {
+function digestsOf({ desired, digest, memos }: Snapshot): Digests {
   return memos.call(digestManifests, desired.manifests, digest, memos);
 }
 
@@ -177,6 +184,6 @@ function textOf(manifest: Manifest): string {
   return manifest.digest ?? canonicalText(manifest.body);
 }
 
-function shortDigest({ digest }: Pick<Look, "digest">, text: string): string {
+function shortDigest({ digest }: Pick<Snapshot, "digest">, text: string): string {
   return digest(text).slice(0, 16);
 }

@@ -6,16 +6,16 @@ import { canonicalText, type JsonObject, objectAt } from "../../object/json.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import { mayInfer, type OwnershipRules } from "../../ownership/rules/allow-rules.ts";
 import {
-  givesNoData,
+  declaresNoData,
   isDataKind,
   ownsData,
-  readFillers,
+  readDataWriters,
 } from "../../ownership/rules/controller-fields.ts";
-import { marksText, placeMarks, type RestartMarks } from "../../restart/marks.ts";
+import { marksText, type RestartMarks, withMarks } from "../../restart/marks.ts";
 import type { StackRules } from "../model/look.ts";
 
 /** A body that we apply, and the hash that tells whether two intents are the same. */
-export interface Intent {
+export interface DesiredObject {
   /** Without released paths: what is applied to an object that exists. */
   readonly body: JsonObject;
   /** With all that Git says: an object is created with it. */
@@ -30,7 +30,7 @@ export interface Intent {
   readonly revision: string;
 }
 
-export interface Stamp {
+export interface DesiredInputs {
   readonly rules: StackRules;
   readonly revision: string;
   readonly digest: Digest;
@@ -38,12 +38,15 @@ export interface Stamp {
 }
 
 /** The intent of a manifest at a commit, nothing of it released: its body with our labels and the revision annotation. */
-export function buildIntent(manifest: Manifest, { rules, revision, digest, memos }: Stamp): Intent {
+export function buildDesiredObject(
+  manifest: Manifest,
+  { rules, revision, digest, memos }: DesiredInputs,
+): DesiredObject {
   const hashes = memos.call(hashBody, manifest.body, manifest.digest, rules, digest);
-  return memos.call(stampIntent, manifest, rules, revision, hashes);
+  return memos.call(stampDesiredObject, manifest, rules, revision, hashes);
 }
 
-type Hashes = Pick<Intent, "hash" | "createdHash">;
+type Hashes = Pick<DesiredObject, "hash" | "createdHash">;
 
 function hashBody(
   body: JsonObject,
@@ -56,14 +59,19 @@ function hashBody(
   return { hash, createdHash: rendered === undefined ? hash : digest(rendered) };
 }
 
-function stampIntent(of: Manifest, rules: StackRules, revision: string, hashes: Hashes): Intent {
+function stampDesiredObject(
+  of: Manifest,
+  rules: StackRules,
+  revision: string,
+  hashes: Hashes,
+): DesiredObject {
   const body = stampBody(labelBody(of.body, rules), revision, of.digest);
   return { body, created: body, expected: body, ...hashes, revision };
 }
 
 /** A body with the labels by which an object is ours. */
 export function labelBody(body: JsonObject, rules: StackRules): JsonObject {
-  return withMetadata(withoutSteering(body, rules), "labels", {
+  return withMetadata(withoutControlKeys(body, rules), "labels", {
     [CONTROL_KEYS.stack]: rules.name,
     [CONTROL_KEYS.partOf]: rules.applySetId,
   });
@@ -79,7 +87,7 @@ export function stampBody(body: JsonObject, revision: string, digest?: string): 
  * Without what is not for the cluster: the mode, which is Git's word to us, so that another mode alone is nothing to apply; and
  * labels with which people speak to us on live objects.
  */
-function withoutSteering(body: JsonObject, { skipLabels }: StackRules): JsonObject {
+function withoutControlKeys(body: JsonObject, { skipLabels }: StackRules): JsonObject {
   const bare = withoutKeys(body, "annotations", [CONTROL_KEYS.mode]);
   return withoutKeys(bare, "labels", skipLabels);
 }
@@ -111,31 +119,31 @@ function withMetadata(
 }
 
 /** An intent with what its object carries about its sources. The same one when that is nothing. */
-export function markIntent(
-  intent: Intent,
+export function withRestartMarks(
+  desired: DesiredObject,
   marks: RestartMarks,
   { template, digest }: { readonly template: readonly string[]; readonly digest: Digest },
-): Intent {
+): DesiredObject {
   const text = marksText(marks);
-  if (text === "") return intent;
-  const body = placeMarks(intent.body, marks, template);
+  if (text === "") return desired;
+  const body = withMarks(desired.body, marks, template);
   function place(other: JsonObject): JsonObject {
-    return other === intent.body ? body : placeMarks(other, marks, template);
+    return other === desired.body ? body : withMarks(other, marks, template);
   }
   return {
-    ...intent,
+    ...desired,
     body,
-    created: place(intent.created),
-    expected: place(intent.expected),
-    hash: digest(`${intent.hash}\n${text}`),
+    created: place(desired.created),
+    expected: place(desired.expected),
+    hash: digest(`${desired.hash}\n${text}`),
   };
 }
 
 /** A write that would be right if nothing stood against it. */
-export interface IntendedWrite {
+export interface CandidateWrite {
   /** `change`: what Git wants now; `revert`: back to what was last applied. */
   readonly kind: "change" | "revert";
-  readonly intent: Intent;
+  readonly desired: DesiredObject;
   /** Nothing of Git is changed or taken back: a source changed (`restart`), or is noted (`record`). */
   readonly why?: "restart" | "record";
   /** The revert of one manager's changes: the intent leaves out what others changed. */
@@ -153,28 +161,31 @@ interface DataObject {
  * The programs that filled a Secret or ConfigMap before Git gave it data. Afterwards their keys would look like any other
  * addition, so the apply that brings Git's first key records their names on the object.
  */
-export function findFillers(
+export function findDataWriters(
   { live, git, applied }: DataObject,
   rules: OwnershipRules,
 ): readonly string[] {
-  if (live === undefined || !isDataKind(git) || givesNoData(git)) return [];
+  if (live === undefined || !isDataKind(git) || declaresNoData(git)) return [];
   const { entries } = readManagerEntries(live);
   const wasEmpty =
     applied === undefined
       ? entries.some((each) => isOwnEntry(each, rules.manager) && !ownsData(each))
-      : givesNoData(applied);
-  if (!wasEmpty) return readFillers(live);
+      : declaresNoData(applied);
+  if (!wasEmpty) return readDataWriters(live);
   const programs = entries.filter((each) => ownsData(each) && mayInfer(each, "/data", rules));
   return [...new Set(programs.map(({ manager }) => manager))].toSorted();
 }
 
 /** The hash stays the same, because the record alone is no reason to apply. */
-export function withFillers(intent: Intent, fillers: readonly string[]): Intent {
-  if (fillers.length === 0) return intent;
-  const record = { [CONTROL_KEYS.filledBy]: JSON.stringify(fillers) };
+export function withDataWriters(
+  desired: DesiredObject,
+  dataWriters: readonly string[],
+): DesiredObject {
+  if (dataWriters.length === 0) return desired;
+  const record = { [CONTROL_KEYS.filledBy]: JSON.stringify(dataWriters) };
   return {
-    ...intent,
-    body: withMetadata(intent.body, "annotations", record),
-    expected: withMetadata(intent.expected, "annotations", record),
+    ...desired,
+    body: withMetadata(desired.body, "annotations", record),
+    expected: withMetadata(desired.expected, "annotations", record),
   };
 }

@@ -3,8 +3,8 @@ import type { JsonObject } from "../../object/json.ts";
 import { uidOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { conditionStatus } from "../../rollout/status.ts";
-import type { ObjectMemory } from "../model/look.ts";
-import type { ObjectCase } from "./object-case.ts";
+import type { ObjectHistory } from "../model/look.ts";
+import type { ObjectState } from "./object-case.ts";
 
 /** Enough of an intent's hash to tell intents of one Job apart. */
 const HASH_LENGTH = 16;
@@ -15,12 +15,12 @@ const JOB = "Job.batch";
  * How the Job that is gone ended at the intent that Git wants now. Such a Job is not run again, whoever took it away: its TTL, or
  * a person who tidied up.
  */
-export function endOfGoneJob(
-  intentHash: string,
-  seen: { readonly isGone: boolean; readonly memory: ObjectMemory },
+export function findDeletedJobOutcome(
+  desiredHash: string,
+  seen: { readonly isGone: boolean; readonly memory: ObjectHistory },
 ): JobEnd["outcome"] | undefined {
   const { ended } = seen.memory;
-  const isSame = ended?.intentHash === intentHash.slice(0, HASH_LENGTH);
+  const isSame = ended?.desiredHash === desiredHash.slice(0, HASH_LENGTH);
   return seen.isGone && isSame ? ended.outcome : undefined;
 }
 
@@ -29,21 +29,21 @@ export function endOfGoneJob(
  *
  * @param seen `isSame`: it was last applied as Git wants it now; `last`: how it was when it was deleted.
  */
-export function rememberGoneJob(
-  memory: ObjectMemory,
+export function recordDeletedJob(
+  history: ObjectHistory,
   seen: {
     readonly isGone: boolean;
     readonly isSame: boolean;
     readonly last: JsonObject | undefined;
   },
-  intentHash: string,
-): ObjectMemory {
+  desiredHash: string,
+): ObjectHistory {
   const { isGone, isSame, last } = seen;
-  if (!isGone || !isSame || last === undefined || uidOf(last) !== memory.uid) return memory;
+  if (!isGone || !isSame || last === undefined || uidOf(last) !== history.uid) return history;
   const outcome = outcomeOf(last);
   return outcome === undefined
-    ? memory
-    : { ...memory, ended: { intentHash: intentHash.slice(0, HASH_LENGTH), outcome } };
+    ? history
+    : { ...history, ended: { desiredHash: desiredHash.slice(0, HASH_LENGTH), outcome } };
 }
 
 /**
@@ -51,18 +51,18 @@ export function rememberGoneJob(
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
-export function rememberEnd({
+export function recordJobEnd({
   manifest,
   live,
   isPending,
   wanted,
-  memory,
-}: ObjectCase): JobEnd | undefined {
+  memory: history,
+}: ObjectState): JobEnd | undefined {
   if (kindKey(manifest.id) !== JOB) return undefined;
   const outcome = live === undefined || isPending ? undefined : outcomeOf(live);
   return outcome === undefined
-    ? memory.ended
-    : { intentHash: wanted.createdHash.slice(0, HASH_LENGTH), outcome };
+    ? history.ended
+    : { desiredHash: wanted.createdHash.slice(0, HASH_LENGTH), outcome };
 }
 
 function outcomeOf(job: JsonObject): JobEnd["outcome"] | undefined {

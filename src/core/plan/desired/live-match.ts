@@ -9,24 +9,24 @@ import {
   objectAt,
   valueAt,
 } from "../../object/json.ts";
-import type { ObjectCase } from "./object-case.ts";
+import type { ObjectState } from "./object-case.ts";
 
 /**
  * Whether a live object has every value that its manifest sets, whoever gave it those. A value that the server writes in another
  * form counts as another one.
  */
-export function carriesManifest(live: JsonObject, manifest: JsonObject): boolean {
+export function matchesManifest(live: JsonObject, manifest: JsonObject): boolean {
   const { metadata, ...rest } = manifest;
   const marks = ["labels", "annotations"].flatMap((field) =>
     Object.entries(objectAt(metadata, field) ?? {})
-      .filter(([key]) => !OURS.has(key))
+      .filter(([key]) => !CONTROL_KEY_NAMES.has(key))
       .map(([key, value]) => ({ value, has: valueAt(live, "metadata", field, key) })),
   );
   return contains(live, rest) && marks.every(({ value, has }) => isJsonEqual(value, has));
 }
 
 /** What is said to us is no value of the object. */
-const OURS: ReadonlySet<string> = new Set(Object.values(CONTROL_KEYS));
+const CONTROL_KEY_NAMES: ReadonlySet<string> = new Set(Object.values(CONTROL_KEYS));
 
 function contains(live: Json | undefined, wanted: Json): boolean {
   if (isJsonList(wanted)) {
@@ -41,22 +41,22 @@ function contains(live: Json | undefined, wanted: Json): boolean {
 }
 
 /** Whether the last applied intent is what Git wants, whatever is still to be noted about its sources. */
-export function carriesWanted({
+export function isDesiredApplied({
   lastApplied,
   restart,
   wanted,
-}: Pick<ObjectCase, "lastApplied" | "restart" | "wanted">): boolean {
+}: Pick<ObjectState, "lastApplied" | "restart" | "wanted">): boolean {
   if (lastApplied.kind !== "known") return false;
-  return (restart.record ?? lastApplied.intent).hash === wanted.hash;
+  return (restart.record ?? lastApplied.desired).hash === wanted.hash;
 }
 
 /** We write nothing of it, and others have made it what Git wants: nothing is left to wait for but its own rollout. */
-export function isSettledByOthers(item: ObjectCase | undefined, memos: Memos): boolean {
-  if (item?.live === undefined || !isLeftAlone(item)) return false;
-  return memos.call(carriesManifest, item.live, item.wanted.expected);
+export function isSyncedExternally(item: ObjectState | undefined, memos: Memos): boolean {
+  if (item?.live === undefined || !isObservedOrSkipped(item)) return false;
+  return memos.call(matchesManifest, item.live, item.wanted.expected);
 }
 
 /** Nothing of it is written, whatever Git wants. */
-export function isLeftAlone({ mode, skipping }: ObjectCase): boolean {
+export function isObservedOrSkipped({ mode, skipping }: ObjectState): boolean {
   return mode.mode === "observe" || skipping.skip !== undefined;
 }

@@ -1,39 +1,45 @@
-import type { Lint, Manifest } from "../../manifest/manifest.ts";
+import type { Manifest, Warning } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject } from "../../object/json.ts";
 import { isEmptySet } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../../ownership/fields/merge-shape.ts";
 import { valueIn } from "../../ownership/fields/resolution.ts";
 import { indexAutoscalers } from "../../released/autoscalers.ts";
-import { describeRelease } from "../../released/lints.ts";
+import { warnOfUnmanagedPaths } from "../../released/lints.ts";
 import { withLiveValues, withoutCopiedValues } from "../../released/live-values.ts";
-import { findOwnedReleases } from "../../released/released-path.ts";
-import type { Released, ReleaseGrounds } from "../../released/releases.ts";
-import { replaceReleased } from "../../released/replacement.ts";
-import type { Desired, Look, StackRules } from "../model/look.ts";
-import { buildIntent, type Intent, labelBody, type Stamp, stampBody } from "./intent.ts";
+import { filterUnmanaged } from "../../released/released-path.ts";
+import type { UnmanagedPathInputs, UnmanagedPaths } from "../../released/releases.ts";
+import { replaceUnmanaged } from "../../released/replacement.ts";
+import type { DesiredState, Snapshot, StackRules } from "../model/look.ts";
+import {
+  buildDesiredObject,
+  type DesiredInputs,
+  type DesiredObject,
+  labelBody,
+  stampBody,
+} from "./intent.ts";
 
 /** An intent without its released paths, and what the author of the manifest should know of them. */
-export interface ReleasedIntent {
-  readonly intent: Intent;
-  readonly lints: readonly Lint[];
+export interface ManagedObject {
+  readonly desired: DesiredObject;
+  readonly lints: readonly Warning[];
   /** Our entry still owns released paths. */
   readonly hasOwnedReleases: boolean;
 }
 
 /** The intent of a manifest at a commit, minus the paths that are released on the live object. */
-export function releaseIntent(
+export function withoutUnmanagedPaths(
   manifest: Manifest,
-  stamp: Stamp,
-  { live, released }: { readonly live: JsonObject | undefined; readonly released: Released },
-): ReleasedIntent {
-  const whole = buildIntent(manifest, stamp);
+  stamp: DesiredInputs,
+  { live, released }: { readonly live: JsonObject | undefined; readonly released: UnmanagedPaths },
+): ManagedObject {
+  const whole = buildDesiredObject(manifest, stamp);
   if (
     released.paths.length === 0 &&
     released.atomic.length === 0 &&
     released.overruled === undefined
   ) {
-    return { intent: whole, lints: [], hasOwnedReleases: false };
+    return { desired: whole, lints: [], hasOwnedReleases: false };
   }
 
   const entries = live === undefined ? [] : readManagerEntries(live).entries;
@@ -42,18 +48,18 @@ export function releaseIntent(
     shape: shapeOf(entries.map(({ fields }) => fields)),
     choose: () => undefined,
   };
-  const { body } = replaceReleased(manifest.body, how);
-  const { places } = replaceReleased(manifest.body, { ...how, released: released.paths });
+  const { body } = replaceUnmanaged(manifest.body, how);
+  const { places } = replaceUnmanaged(manifest.body, { ...how, released: released.paths });
   const labelled = labelBody(body, stamp.rules);
   const applied = live === undefined ? labelled : withLiveValues(labelled, live, released.paths);
   function expectedOn(object: JsonObject): JsonObject {
-    const kept = replaceReleased(whole.created, {
+    const kept = replaceUnmanaged(whole.created, {
       ...how,
       choose: (path) => valueIn(object, path),
     });
     return withLiveValues(kept.body, object, released.paths);
   }
-  const intent: Intent = {
+  const desired: DesiredObject = {
     ...whole,
     body: stampBody(applied, whole.revision, manifest.digest),
     expected: live === undefined ? whole.created : expectedOn(live),
@@ -61,23 +67,22 @@ export function releaseIntent(
   };
   const own = entries.find((each) => isOwnEntry(each, stamp.rules.manager));
   return {
-    intent,
-    lints: describeRelease(manifest, released, places),
-    hasOwnedReleases:
-      own !== undefined && !isEmptySet(findOwnedReleases(own.fields, released.paths)),
+    desired,
+    lints: warnOfUnmanagedPaths(manifest, released, places),
+    hasOwnedReleases: own !== undefined && !isEmptySet(filterUnmanaged(own.fields, released.paths)),
   };
 }
 
 /** What decides which paths are released: autoscalers in Git and in the cluster; one that Git drops counts as long as it lives. */
-export function findReleaseGrounds({
+export function findUnmanagedPathInputs({
   autoscalers,
   desired,
   nowMs,
   rules,
-}: Pick<Look, "autoscalers" | "nowMs"> & {
-  readonly desired: Pick<Desired, "manifests">;
+}: Pick<Snapshot, "autoscalers" | "nowMs"> & {
+  readonly desired: Pick<DesiredState, "manifests">;
   readonly rules: StackRules;
-}): ReleaseGrounds {
+}): UnmanagedPathInputs {
   const inGit = desired.manifests.map(({ body }) => body);
   return {
     autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),

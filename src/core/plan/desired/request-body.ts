@@ -10,29 +10,29 @@ import { idOf, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
 import { resolvePath } from "../../ownership/fields/resolution.ts";
-import type { Intent } from "./intent.ts";
-import type { ObjectCase } from "./object-case.ts";
+import type { DesiredObject } from "./intent.ts";
+import type { ObjectState } from "./object-case.ts";
 
 /**
  * The body with which the server is asked what an apply would do now: all of the intent for an object that is not there; while
  * released paths are still ours, with what is live there, for leaving them out would take them away.
  */
-export function bodyToTry(
-  item: Pick<ObjectCase, "live" | "hasOwnedReleases">,
-  intent: Pick<Intent, "body" | "created" | "expected">,
+export function dryRunBody(
+  item: Pick<ObjectState, "live" | "hasOwnedReleases">,
+  desired: Pick<DesiredObject, "body" | "created" | "expected">,
 ): JsonObject {
-  if (item.live === undefined) return intent.created;
-  return item.hasOwnedReleases ? intent.expected : intent.body;
+  if (item.live === undefined) return desired.created;
+  return item.hasOwnedReleases ? desired.expected : desired.body;
 }
 
 /**
  * An intent with uid and resourceVersion of the live object that was read: a stale writer gets 409 instead of overwriting
  * what somebody wrote meanwhile, or recreating what somebody deleted.
  */
-export function guardBody(intent: JsonObject, live: JsonObject): JsonObject {
-  const metadata = objectAt(intent, "metadata") ?? {};
+export function withPreconditions(desired: JsonObject, live: JsonObject): JsonObject {
+  const metadata = objectAt(desired, "metadata") ?? {};
   return {
-    ...intent,
+    ...desired,
     metadata: { ...metadata, uid: uidOf(live), resourceVersion: resourceVersionOf(live) },
   };
 }
@@ -43,28 +43,28 @@ export function guardBody(intent: JsonObject, live: JsonObject): JsonObject {
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#generated-values
  */
-export function probeBody(intent: JsonObject): JsonObject {
-  const { name: _, ...metadata } = objectAt(intent, "metadata") ?? {};
-  return { ...intent, metadata: { ...metadata, generateName: "lockstep-probe-" } };
+export function probeBody(desired: JsonObject): JsonObject {
+  const { name: _, ...metadata } = objectAt(desired, "metadata") ?? {};
+  return { ...desired, metadata: { ...metadata, generateName: "lockstep-probe-" } };
 }
 
 /**
  * An intent without the addresses and ports that the live Service of that name holds: they are free once it is gone, but nobody
  * else can ask for them before. The server gives a trial object others.
  */
-export function withoutHeld(intent: JsonObject, live: JsonObject): JsonObject {
-  const spec = objectAt(intent, "spec");
-  if (spec === undefined || kindKey(idOf(live)) !== "Service") return intent;
+export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject): JsonObject {
+  const spec = objectAt(desired, "spec");
+  if (spec === undefined || kindKey(idOf(live)) !== "Service") return desired;
   const held = new Set(ADDRESSES.flatMap((name) => textsIn(objectAt(live, "spec")?.[name])));
   const taken = new Set(portsOf(live).flatMap(({ nodePort = null }) => nodePort));
   function isFree(name: string, value: Json): boolean {
     return !ADDRESSES.includes(name) || textsIn(value).every((text) => !held.has(text));
   }
   const rest = Object.entries(spec).filter(([name, value]) => isFree(name, value));
-  const ports = portsOf(intent).map(({ nodePort = null, ...port }) =>
+  const ports = portsOf(desired).map(({ nodePort = null, ...port }) =>
     nodePort === null || taken.has(nodePort) ? port : { ...port, nodePort },
   );
-  return { ...intent, spec: { ...Object.fromEntries(rest), ...(ports.length > 0 && { ports }) } };
+  return { ...desired, spec: { ...Object.fromEntries(rest), ...(ports.length > 0 && { ports }) } };
 }
 
 const ADDRESSES: readonly string[] = ["clusterIP", "clusterIPs", "healthCheckNodePort"];
@@ -80,9 +80,9 @@ function portsOf(service: JsonObject): readonly JsonObject[] {
 }
 
 /** The body without what stands at these places. A map or list that becomes empty goes, too: as an empty one it would be set. */
-export function withoutPlaces(body: JsonObject, places: readonly FieldPath[]): JsonObject {
-  return places.reduce<JsonObject>((rest, place) => {
-    const left = without(rest, place);
+export function withoutPaths(body: JsonObject, paths: readonly FieldPath[]): JsonObject {
+  return paths.reduce<JsonObject>((rest, path) => {
+    const left = without(rest, path);
     return isJsonObject(left) ? left : {};
   }, body);
 }
@@ -93,9 +93,9 @@ function without(value: Json, [element, ...below]: FieldPath): Json | undefined 
   const found = resolvePath(value, [element]);
   if (found.kind === "missing") return value;
   const left = without(found.value, below);
-  if (isJsonList(value)) return filled(replaceItem(value, found.value, left));
+  if (isJsonList(value)) return unlessEmpty(replaceItem(value, found.value, left));
   return isJsonObject(value) && element.kind === "field"
-    ? filled(replaceMember(value, element.name, left))
+    ? unlessEmpty(replaceMember(value, element.name, left))
     : value;
 }
 
@@ -115,7 +115,7 @@ function replaceMember(map: JsonObject, name: string, left: Json | undefined): J
   return Object.fromEntries(members);
 }
 
-function filled<Container extends readonly Json[] | JsonObject>(
+function unlessEmpty<Container extends readonly Json[] | JsonObject>(
   container: Container,
 ): Container | undefined {
   return Object.keys(container).length === 0 ? undefined : container;

@@ -13,19 +13,25 @@ import { isJsonEqual, type JsonObject, textAt } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
-import type { Sighting } from "../../object/sighting.ts";
+import type { Observation } from "../../object/sighting.ts";
 import { EMPTY_SET, type FieldSet, leavesOf, unionAll } from "../../ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
 import { resolvePath } from "../../ownership/fields/resolution.ts";
 import { isOfMainResource } from "../../ownership/rules/allow-rules.ts";
-import type { Move, VersionReadings } from "../../ownership/transfer.ts";
-import type { World } from "../context/world.ts";
-import type { Intent } from "../desired/intent.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { bodyToTry, guardBody, probeBody } from "../desired/request-body.ts";
-import type { DryRunAnswer, Look, ObjectMemory, ProbeAnswer, WriteRefusal } from "../model/look.ts";
-import type { Question } from "../model/plan.ts";
+import type { Move, ObjectByVersion } from "../../ownership/transfer.ts";
+import type { PlanContext } from "../context/world.ts";
+import type { DesiredObject } from "../desired/intent.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { dryRunBody, probeBody, withPreconditions } from "../desired/request-body.ts";
+import type {
+  DryRunResult,
+  ObjectHistory,
+  ProbeResult,
+  Snapshot,
+  WriteError,
+} from "../model/look.ts";
+import type { Query } from "../model/plan.ts";
 
 /** What one look found out about the drift of one live object. */
 export interface DriftDecision {
@@ -33,41 +39,41 @@ export interface DriftDecision {
   /** What differs at paths that a rule ignores, or lets somebody change. */
   readonly ignored: readonly Drift[];
   /** Where a rule lets somebody hold another value than the last applied intent sets. */
-  readonly letBe: readonly FieldPath[];
+  readonly allowedPaths: readonly FieldPath[];
   /** An answer is missing: nothing about this object's drift can be said yet. */
-  readonly isAsking: boolean;
-  readonly queries: readonly Question[];
+  readonly hasQueries: boolean;
+  readonly queries: readonly Query[];
   readonly moves: readonly Move[];
   readonly claims: FieldSet;
   /** What our entry held, by the server's word, while it is lost: nobody needs to own it now. */
-  readonly formerly: FieldSet;
+  readonly formerlyOwned: FieldSet;
   /** What is moved between API versions is judged by these. */
-  readonly readings: VersionReadings;
+  readonly readings: ObjectByVersion;
   /** Why nobody can say what an apply of the last applied intent would change. */
-  readonly refusal: WriteRefusal | undefined;
+  readonly refusal: WriteError | undefined;
   /** The server does not let it be changed back: another object has its name. */
-  readonly isUnchangeable: boolean;
+  readonly isImmutable: boolean;
   /** Somebody writes it faster than it can be judged: it may differ, and nobody knows how. */
-  readonly isUnsettled: boolean;
+  readonly isDriftUnknown: boolean;
   /** The live object carries the intent: to be remembered, so that the next look asks nothing. */
-  readonly verified: ObjectMemory["verified"];
+  readonly verified: ObjectHistory["verified"];
 }
 
-const NO_READINGS: VersionReadings = new Map();
+const NO_READINGS: ObjectByVersion = new Map();
 
 export const NO_DRIFT: DriftDecision = {
   found: [],
   ignored: [],
-  letBe: [],
-  isAsking: false,
+  allowedPaths: [],
+  hasQueries: false,
   queries: [],
   moves: [],
   claims: EMPTY_SET,
-  formerly: EMPTY_SET,
+  formerlyOwned: EMPTY_SET,
   readings: NO_READINGS,
   refusal: undefined,
-  isUnchangeable: false,
-  isUnsettled: false,
+  isImmutable: false,
+  isDriftUnknown: false,
   verified: undefined,
 };
 
@@ -76,61 +82,72 @@ export const NO_DRIFT: DriftDecision = {
  * managers added is read off its ownership; what they changed or removed is the server's judgement: one dry-run apply,
  * asked for only when the values that we own are not those that were last verified.
  */
-export function decideDrift(item: ObjectCase, live: JsonObject, world: World): DriftDecision {
-  const base = item.lastApplied.kind === "known" ? item.lastApplied.intent : item.wanted;
-  const seen = { item, base, live, world };
-  const judgement = judge(seen);
-  if (isMissing(judgement)) return { ...NO_DRIFT, isAsking: true, queries: judgement.queries };
-  if (judgement === "stale") return { ...NO_DRIFT, isUnsettled: true };
+export function decideDrift(
+  item: ObjectState,
+  live: JsonObject,
+  context: PlanContext,
+): DriftDecision {
+  const base = item.lastApplied.kind === "known" ? item.lastApplied.desired : item.wanted;
+  const subject = { item, base, live, context };
+  const result = verifyLiveObject(subject);
+  if (isMissing(result)) return { ...NO_DRIFT, hasQueries: true, queries: result.queries };
+  if (result === "stale") return { ...NO_DRIFT, isDriftUnknown: true };
   const applied =
-    typeof judgement === "object" && judgement.kind === "applied" ? judgement.object : undefined;
-  const searched = findWithAnswers(driftInput(seen, applied), seen);
-  if (isMissing(searched)) return { ...NO_DRIFT, isAsking: true, queries: searched.queries };
-  const { found: differences, ignored, letBe, readings } = searched;
+    typeof result === "object" && result.kind === "applied" ? result.object : undefined;
+  const searched = findConfirmedDrift(driftInput(subject, applied), subject);
+  if (isMissing(searched)) return { ...NO_DRIFT, hasQueries: true, queries: searched.queries };
+  const { found: differences, ignored, allowedPaths, readings } = searched;
   const found = differences.filter((each) =>
-    counts(each, { isNew: item.lastApplied.kind === "none", isVerified: judgement === "verified" }),
+    isReportable(each, {
+      isNew: item.lastApplied.kind === "none",
+      isVerified: result === "verified",
+    }),
   );
-  const isJudged = judgement === "verified" || applied !== undefined;
-  const isSettled = isJudged && !found.some(isToRevert);
+  const isChecked = result === "verified" || applied !== undefined;
+  const isSettled = isChecked && !found.some(needsRevert);
   return {
     found,
     ignored,
-    letBe,
-    isAsking: false,
+    allowedPaths,
+    hasQueries: false,
     queries: [],
     moves: found.flatMap((each) => each.moves),
-    refusal: refusalOf(judgement, found),
-    isUnchangeable: refusalIn(judgement)?.code === "immutable",
-    isUnsettled: false,
+    refusal: findBlockingError(result, found),
+    isImmutable: errorOf(result)?.code === "immutable",
+    isDriftUnknown: false,
     claims: unionAll(found.map((each) => each.claims)),
-    formerly: formerlyOwned(seen, applied),
+    formerlyOwned: findFormerlyOwned(subject, applied),
     readings,
     verified: isSettled
-      ? { intentHash: base.hash, ownedDigest: ownedDigest(live, world.look) }
+      ? { desiredHash: base.hash, ownedDigest: ownedDigest(live, context.snapshot) }
       : undefined,
   };
 }
 
 /** The dry run of the last applied intent says what our entry would hold; empty unless we lost it. */
-function formerlyOwned({ live, world }: Base, applied: JsonObject | undefined): FieldSet {
-  const { manager } = world.look.rules;
+function findFormerlyOwned(
+  { live, context }: DriftSubject,
+  applied: JsonObject | undefined,
+): FieldSet {
+  const { manager } = context.snapshot.rules;
   if (applied === undefined || ownEntryOf(live, manager) !== undefined) return EMPTY_SET;
   return ownEntryOf(applied, manager)?.fields ?? EMPTY_SET;
 }
 
 /** The server no longer takes the last applied intent; unless what is to be taken back is in its way. */
-function refusalOf(judgement: Judgement, found: readonly FoundDrift[]): WriteRefusal | undefined {
-  return found.some(isToRevert) ? undefined : refusalIn(judgement);
+function findBlockingError(
+  result: VerificationResult,
+  found: readonly FoundDrift[],
+): WriteError | undefined {
+  return found.some(needsRevert) ? undefined : errorOf(result);
 }
 
-function refusalIn(judgement: Judgement): WriteRefusal | undefined {
-  return typeof judgement === "object" && judgement.kind === "refused"
-    ? judgement.refusal
-    : undefined;
+function errorOf(result: VerificationResult): WriteError | undefined {
+  return typeof result === "object" && result.kind === "refused" ? result.refusal : undefined;
 }
 
 /** A write can take the difference back, or our ownership. */
-export function isToRevert({ concerns, isRevertible }: FoundDrift): boolean {
+export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
   return concerns !== "ownership" && isRevertible;
 }
 
@@ -138,7 +155,7 @@ export function isToRevert({ concerns, isRevertible }: FoundDrift): boolean {
  * From an object that was never ours nothing of ours can have been removed: what it lacks is what Git brings. Where
  * ownership stays lost after our write (a proxy leaves it out), writing again would never end.
  */
-function counts(
+function isReportable(
   { concerns, drift }: FoundDrift,
   object: { readonly isNew: boolean; readonly isVerified: boolean },
 ): boolean {
@@ -151,54 +168,54 @@ function counts(
  * was when that was last asked. `unknown`: there is no such intent, or a webhook did not answer. `stale`: somebody wrote
  * meanwhile, and again after a fresh look.
  */
-function judge(seen: Base): Judgement | Missing {
-  const { item, base, live, world } = seen;
+function verifyLiveObject(subject: DriftSubject): VerificationResult | Missing {
+  const { item, base, live, context } = subject;
   if (item.lastApplied.kind !== "known") return "unknown";
-  const present = { intentHash: base.hash, ownedDigest: ownedDigest(live, world.look) };
+  const present = { desiredHash: base.hash, ownedDigest: ownedDigest(live, context.snapshot) };
   if (isJsonEqual(item.memory.verified ?? null, present)) return "verified";
   const verification = { uid: uidOf(live), verified: present, receipt: receiptKindOf(item) };
-  if (world.look.hasReceipt?.(verification) === true) return "verified";
+  if (context.snapshot.hasReceipt?.(verification) === true) return "verified";
   const freshRead: Missing = { queries: [{ ask: "object", ref: item.ref }] };
-  if (lacksOwnedField(seen) && !isFreshlySeen(seen)) return freshRead;
-  const answer = answerDryRun(seen);
+  if (lacksOwnedField(subject) && !isFreshlySeen(subject)) return freshRead;
+  const answer = findDryRun(subject);
   if (isMissing(answer)) return answer;
   if (answer.kind === "accepted") return { kind: "applied", object: answer.object };
   const { refusal } = answer;
-  if (refusal.code === "conflict") return isFreshlySeen(seen) ? "stale" : freshRead;
+  if (refusal.code === "conflict") return isFreshlySeen(subject) ? "stale" : freshRead;
   return refusal.code === "webhook-failed" ? "unknown" : { kind: "refused", refusal };
 }
 
 /** A real removal also ends our ownership. This is how an event looks that was sent under a CRD's previous schema. */
-function lacksOwnedField({ live, world }: Base): boolean {
-  const own = isBuiltInKind(live) ? undefined : ownEntryOf(live, world.look.rules.manager);
+function lacksOwnedField({ live, context }: DriftSubject): boolean {
+  const own = isBuiltInKind(live) ? undefined : ownEntryOf(live, context.snapshot.rules.manager);
   return (
     own !== undefined &&
     leavesOf(own.fields).some((path) => resolvePath(live, path).kind === "missing")
   );
 }
 
-function isFreshlySeen({ item, world }: Base): boolean {
-  return world.look.freshlySeen.has(item.key);
+function isFreshlySeen({ item, context }: DriftSubject): boolean {
+  return context.snapshot.freshlyRead.has(item.key);
 }
 
 /** Stands in for a result that these queries have yet to provide. */
 interface Missing {
-  readonly queries: readonly Question[];
+  readonly queries: readonly Query[];
 }
 
 function isMissing(result: object | string | undefined): result is Missing {
   return typeof result === "object" && "queries" in result;
 }
 
-type Judgement =
+type VerificationResult =
   | "verified"
   | "unknown"
   | "stale"
   | { readonly kind: "applied"; readonly object: JsonObject }
-  | { readonly kind: "refused"; readonly refusal: WriteRefusal };
+  | { readonly kind: "refused"; readonly refusal: WriteError };
 
 /** The digest of the values that our Apply entry owns in a live object; empty when we own nothing. */
-export function ownedDigest(live: JsonObject, { memos, rules, digest }: Look): string {
+export function ownedDigest(live: JsonObject, { memos, rules, digest }: Snapshot): string {
   return memos.call(digestOwned, live, rules.manager, digest);
 }
 
@@ -207,31 +224,31 @@ function digestOwned(live: JsonObject, manager: string, digest: Digest): string 
   return own === undefined ? "" : digest(ownedText(live, own));
 }
 
-interface Base {
-  readonly item: ObjectCase;
-  readonly base: Intent;
+interface DriftSubject {
+  readonly item: ObjectState;
+  readonly base: DesiredObject;
   readonly live: JsonObject;
-  readonly world: World;
+  readonly context: PlanContext;
 }
 
 /** One dry-run apply onto exactly this live object: another resourceVersion is another question. */
-function answerDryRun({ item, base, live, world }: Base): DryRunAnswer | Missing {
+function findDryRun({ item, base, live, context }: DriftSubject): DryRunResult | Missing {
   const key = [item.key, base.hash, uidOf(live), resourceVersionOf(live)].join("\n");
-  const answer = world.look.dryRuns.get(key);
+  const answer = context.snapshot.dryRuns.get(key);
   if (answer !== undefined) return answer;
-  const body = guardBody(bodyToTry(item, base), live);
+  const body = withPreconditions(dryRunBody(item, base), live);
   return { queries: [{ ask: "dry-run", ref: item.ref, key, body }] };
 }
 
 function driftInput(
-  { item, base, live, world }: Base,
+  { item, base, live, context }: DriftSubject,
   applied: JsonObject | undefined,
 ): DriftInput {
-  const { rules } = world.look;
+  const { rules } = context.snapshot;
   return {
     id: item.manifest.id,
     live,
-    intent: item.lastApplied.kind === "lost" ? "unknown" : base.body,
+    desired: item.lastApplied.kind === "lost" ? "unknown" : base.body,
     applied,
     pending: item.wanted.body,
     rules,
@@ -246,36 +263,36 @@ function driftInput(
  * Foreign fields that a clean object has, too, are defaults: a dry-run create tells, once for each intent. What is owned at
  * another API version can be moved once it is known how the object reads there.
  */
-function findWithAnswers(
+function findConfirmedDrift(
   input: DriftInput,
-  seen: Base,
-): Pick<DriftDecision, "found" | "ignored" | "letBe" | "readings"> | Missing {
-  const { item, live } = seen;
+  subject: DriftSubject,
+): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "readings"> | Missing {
+  const { item, live } = subject;
   const first = findDrift(input);
   const reported = first.allowed.filter(({ by }) => by !== "serialization");
   const ignored = [...first.ignored, ...reported.map(({ drift }) => drift)];
   // The first sync applies all of Git, except values that a known operator manages.
-  const letBe = first.allowed
+  const allowedPaths = first.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
-    .map(({ place }) => place);
-  const readings = readVersions(seen, first.found);
-  const probe = first.needsProbe ? findProbe(seen) : undefined;
+    .map(({ location: place }) => place);
+  const readings = readVersions(subject, first.found);
+  const probe = first.needsProbe ? findProbe(subject) : undefined;
   if (isMissing(readings) || isMissing(probe)) {
     return { queries: [readings, probe].filter(isMissing).flatMap(({ queries }) => queries) };
   }
   const clean = probe?.kind === "clean" ? probe.object : undefined;
   const isKnownAsIs = readings.size === 0 && clean === undefined;
   const { found } = isKnownAsIs ? first : findDrift({ ...input, clean, readings });
-  if (probe?.kind !== "impossible") return { found, ignored, letBe, readings };
+  if (probe?.kind !== "impossible") return { found, ignored, allowedPaths, readings };
   const certain = found.filter(
     (each) => each.drift.class !== "added" || isCertainlyAdded(each, live),
   );
-  return { found: certain, ignored, letBe, readings };
+  return { found: certain, ignored, allowedPaths, readings };
 }
 
-function findProbe({ item, base, world }: Base): ProbeAnswer | Missing {
+function findProbe({ item, base, context }: DriftSubject): ProbeResult | Missing {
   const key = `${item.key}\n${base.hash}`;
-  const probe = world.look.probes.get(key);
+  const probe = context.snapshot.probes.get(key);
   if (probe !== undefined) return probe;
   return { queries: [{ ask: "probe", ref: item.ref, key, body: probeBody(base.created) }] };
 }
@@ -285,29 +302,37 @@ function findProbe({ item, base, world }: Base): ProbeAnswer | Missing {
  * between versions: Git drops something, or an addition of another version is to be taken back. `undefined`: while it is
  * asked. A version that cannot be read, or shows another state of the object by now, is left out.
  */
-function readVersions(seen: Base, found: readonly FoundDrift[]): VersionReadings | Missing {
-  const { item, live } = seen;
-  const isNeeded = item.isPending || found.some(isLeftAddition);
+function readVersions(
+  subject: DriftSubject,
+  found: readonly FoundDrift[],
+): ObjectByVersion | Missing {
+  const { item, live } = subject;
+  const isNeeded = item.isPending || found.some(isUnrevertibleAddition);
   const wanted = isNeeded ? otherVersionsOf(live) : [];
   if (wanted.length === 0) return NO_READINGS;
-  const answers = wanted.map((apiVersion) => answerVersion(seen, apiVersion));
+  const answers = wanted.map((apiVersion) => findAtVersion(subject, apiVersion));
   const queries = answers.filter(isMissing).flatMap((each) => each.queries);
   if (queries.length > 0) return { queries };
-  const read = answers.flatMap((sighting, index): readonly (readonly [string, JsonObject])[] => {
+  const read = answers.flatMap((observation, index): readonly (readonly [string, JsonObject])[] => {
     const isUsable =
-      !isMissing(sighting) && sighting.kind === "present" && isSameState(sighting.object, live);
-    return isUsable ? [[wanted[index] ?? "", sighting.object]] : [];
+      !isMissing(observation) &&
+      observation.kind === "present" &&
+      isSameState(observation.object, live);
+    return isUsable ? [[wanted[index] ?? "", observation.object]] : [];
   });
   return new Map([[item.ref.apiVersion, live], ...read]);
 }
 
-function answerVersion({ item, live, world }: Base, apiVersion: string): Sighting | Missing {
+function findAtVersion(
+  { item, live, context }: DriftSubject,
+  apiVersion: string,
+): Observation | Missing {
   const ref = { id: item.ref.id, apiVersion };
   const key = [item.key, apiVersion, uidOf(live), resourceVersionOf(live)].join("\n");
-  return world.look.versions.get(key) ?? { queries: [{ ask: "at-version", ref, key }] };
+  return context.snapshot.versions.get(key) ?? { queries: [{ ask: "at-version", ref, key }] };
 }
 
-function isLeftAddition({ drift, isRevertible }: FoundDrift): boolean {
+function isUnrevertibleAddition({ drift, isRevertible }: FoundDrift): boolean {
   return drift.class === "added" && !isRevertible;
 }
 
@@ -324,12 +349,12 @@ function isSameState(object: JsonObject, live: JsonObject): boolean {
 }
 
 /** `keyed` if the object may hold secret or generated values. An earlier render is not at hand, so it counts as one that does. */
-function receiptKindOf({ manifest, live, memory }: ObjectCase): Verification["receipt"] {
+function receiptKindOf({ manifest, live, memory: history }: ObjectState): Verification["receipt"] {
   const isSecret =
     kindKey(manifest.id) === "Secret" ||
     isSensitive(manifest.digest) ||
     (manifest.rendering?.generated.length ?? 0) > 0 ||
-    (appliedDigestOf(live) ?? memory.appliedDigest ?? manifest.digest) !== manifest.digest;
+    (appliedDigestOf(live) ?? history.appliedDigest ?? manifest.digest) !== manifest.digest;
   return isSecret ? "keyed" : undefined;
 }
 
@@ -337,11 +362,14 @@ function receiptKindOf({ manifest, live, memory }: ObjectCase): Verification["re
  * An object gets no receipt while others hold some of its desired fields: their removal would not change the owned values. That
  * lasts until it is verified with other values.
  */
-export function learnReceiptKind(item: ObjectCase, drift: DriftDecision): Verification["receipt"] {
-  const { memory } = item;
+export function chooseReceiptKind(
+  item: ObjectState,
+  drift: DriftDecision,
+): Verification["receipt"] {
+  const { memory: history } = item;
   const isPartlyOwned =
-    drift.letBe.length > 0 ||
+    drift.allowedPaths.length > 0 ||
     drift.found.some(({ concerns, isRevertible }) => concerns !== "ownership" && !isRevertible) ||
-    (memory.receipt === "none" && dequal(memory.verified, drift.verified));
+    (history.receipt === "none" && dequal(history.verified, drift.verified));
   return isPartlyOwned ? "none" : receiptKindOf(item);
 }

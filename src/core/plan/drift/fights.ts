@@ -4,61 +4,61 @@ import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
 import {
   chooseRevertTime,
+  type ForeignChange,
   type ObjectFights,
   type RevertTime,
-  type Taking,
 } from "../../drift/fights/fight.ts";
-import { noteTaken } from "../../drift/fights/history.ts";
+import { recordForeignChanges } from "../../drift/fights/history.ts";
 import { isNeverStopped } from "../../drift/fights/security-fields.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
-import { attributeSeen } from "../../drift/seen-edits.ts";
+import { attributeFromWatch } from "../../drift/seen-edits.ts";
 import type { ObjectId } from "../../object/object-id.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import type { Look } from "../model/look.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import type { Snapshot } from "../model/look.ts";
 import { isInScope } from "../policy/revert-request.ts";
-import { type DriftDecision, isToRevert } from "./detection.ts";
-import { isWritable, scopeOf } from "./revert.ts";
+import { type DriftDecision, needsRevert } from "./detection.ts";
+import { isWritable, revertScopeOf } from "./revert.ts";
 
 /** What one look says of the fights for one object. */
 export interface FightDecision {
   /** With what this look saw. */
   readonly fights: ObjectFights;
-  readonly takings: readonly Taking[];
+  readonly foreignChanges: readonly ForeignChange[];
   readonly time: RevertTime;
   /** There is something to take back, and it is not the time for it. */
-  readonly isHeldOff: boolean;
+  readonly isDeferred: boolean;
 }
 
 /** Decides when what others took of an object may be taken back; `undefined`: nobody knows now what they took. */
 export function decideFights(
-  item: ObjectCase,
+  item: ObjectState,
   drift: DriftDecision,
-  { rules, nowMs }: Pick<Look, "rules" | "nowMs">,
+  { rules, nowMs }: Pick<Snapshot, "rules" | "nowMs">,
 ): FightDecision | undefined {
-  if (drift.isAsking || drift.isUnsettled) return undefined;
+  if (drift.hasQueries || drift.isDriftUnknown) return undefined;
   const at = { rules: rules.fights, nowMs };
-  const takings = isWritable(item) ? findTakings(item, drift) : [];
-  const fights = noteTaken(item.memory.fights, takings, at);
-  const time = chooseRevertTime(fights, takings, at);
+  const foreignChanges = isWritable(item) ? findForeignChanges(item, drift) : [];
+  const fights = recordForeignChanges(item.memory.fights, foreignChanges, at);
+  const time = chooseRevertTime(fights, foreignChanges, at);
   const isDue = time.atMs !== undefined && time.atMs <= nowMs;
   // A person's word does not wait.
-  const isPutOff = !isDue && item.request?.scope === undefined;
-  return { fights, takings, time, isHeldOff: takings.length > 0 && isPutOff };
+  const isDeferred = !isDue && item.request?.scope === undefined;
+  return { fights, foreignChanges, time, isDeferred: foreignChanges.length > 0 && isDeferred };
 }
 
-function findTakings(item: ObjectCase, { found }: DriftDecision): readonly Taking[] {
+function findForeignChanges(item: ObjectState, { found }: DriftDecision): readonly ForeignChange[] {
   const isGone = item.live === undefined && item.lastApplied.kind !== "none";
-  if (isGone) return [takingOf(missingDrift(item.manifest.id))];
-  const scope = scopeOf(item);
+  if (isGone) return [foreignChangeOf(missingDrift(item.manifest.id))];
+  const scope = revertScopeOf(item);
   // Removing kubectl's annotation counts only once the object is ours: then a client keeps applying it.
   const drifts = found
-    .filter((each) => isToRevert(each) && isInScope(each, scope))
+    .filter((each) => needsRevert(each) && isInScope(each, scope))
     .filter((each) => item.lastApplied.kind !== "none" || !isLastApplied(each.drift.path))
-    .map((each) => nameDrift(each, item));
+    .map((each) => attributeDrift(each, item));
   const reported = drifts.filter((drift) => !isOwnAnnotation(drift));
-  if (reported.length > 0) return reported.map(takingOf);
+  if (reported.length > 0) return reported.map(foreignChangeOf);
   // A client that keeps rewriting only Lockstep's annotations must still be rate-limited, so that counts for the whole object.
-  return drifts.slice(0, 1).map((drift) => takingOf({ ...drift, path: "" }));
+  return drifts.slice(0, 1).map((drift) => foreignChangeOf({ ...drift, path: "" }));
 }
 
 /** The drift of an object that is gone. */
@@ -77,12 +77,12 @@ export function missingDrift(id: ObjectId): Drift {
   };
 }
 
-function takingOf(drift: Drift): Taking {
+function foreignChangeOf(drift: Drift): ForeignChange {
   const managers = [drift.manager, ...drift.sharedWith].filter((each) => each !== "");
   return { path: drift.path, managers, isNeverStopped: isNeverStopped(drift) };
 }
 
 /** A drift with the name of who made it: as the entries tell, else as the agent saw it or took it over before. */
-export function nameDrift(found: FoundDrift, { memory, seen }: ObjectCase): Drift {
-  return attributeSeen(attributeTransferred(found, memory.transferred), seen);
+export function attributeDrift(found: FoundDrift, { memory: history, seen }: ObjectState): Drift {
+  return attributeFromWatch(attributeTransferred(found, history.transferred), seen);
 }

@@ -1,18 +1,18 @@
 import type { Edge } from "../../graph/model/edge.ts";
 import { resourceVersionOf } from "../../object/live-object.ts";
 import { objectKey } from "../../object/object-id.ts";
-import type { Sighting } from "../../object/sighting.ts";
+import type { Observation } from "../../object/sighting.ts";
 import {
-  type ExternalAnswer,
-  type ExternalReading,
+  type ExternalResult,
+  type ExternalStatus,
   type ExternalTarget,
   externalKey,
 } from "../../rollout/versions/external.ts";
-import { type Queried, requestQueries, type World } from "../context/world.ts";
-import type { Question } from "../model/plan.ts";
+import { type PlanContext, type Queried, requestQueries } from "../context/world.ts";
+import type { Query } from "../model/plan.ts";
 
 /** The cached result of a target outside the cluster, with the query that refreshes it. */
-export interface ExternalLookup extends Queried<ExternalAnswer | undefined> {
+export interface ExternalLookup extends Queried<ExternalResult | undefined> {
   readonly target: ExternalTarget;
 }
 
@@ -22,36 +22,36 @@ export interface ExternalLookup extends Queried<ExternalAnswer | undefined> {
  *
  * @returns `undefined` if the edge has no external target, or its Secret does not exist.
  */
-export function findExternal(world: World, edge: Edge): ExternalLookup | undefined {
+export function findExternal(context: PlanContext, edge: Edge): ExternalLookup | undefined {
   const target = targetOf(edge);
-  const sighting = world.look.sightings.get(objectKey(edge.target));
-  if (target === undefined || sighting === undefined) return undefined;
-  if (sighting.kind === "absent" || sighting.kind === "not-served") return undefined;
-  const reading = world.look.external.get(externalKey(target));
-  const isMissing = reading === undefined || isOutdated(reading, sighting);
+  const observation = context.snapshot.observations.get(objectKey(edge.target));
+  if (target === undefined || observation === undefined) return undefined;
+  if (observation.kind === "absent" || observation.kind === "not-served") return undefined;
+  const rollout = context.snapshot.external.get(externalKey(target));
+  const isMissing = rollout === undefined || isOutdated(rollout, observation);
   return {
     target,
-    value: reading?.answer,
+    value: rollout?.answer,
     queries: isMissing ? [{ ask: "external", ...target }] : [],
   };
 }
 
 /** Records that the plan depends on these targets, so that the agent polls them, and requests their queries. */
-export function requestExternals(world: World, lookups: readonly ExternalLookup[]): void {
+export function requestExternals(context: PlanContext, lookups: readonly ExternalLookup[]): void {
   for (const { target, queries } of lookups) {
-    world.outside.set(externalKey(target), target);
-    requestQueries(world, queries);
+    context.outside.set(externalKey(target), target);
+    requestQueries(context, queries);
   }
 }
 
 /** Queries for the external targets of these edges whose results come from the cache. */
 export function findFreshExternalQueries(
-  world: World,
+  context: PlanContext,
   edges: readonly Edge[],
-): readonly Question[] {
+): readonly Query[] {
   return edges
     .flatMap((edge) => targetOf(edge) ?? [])
-    .filter((target) => world.look.external.get(externalKey(target))?.source === "cache")
+    .filter((target) => context.snapshot.external.get(externalKey(target))?.source === "cache")
     .map((target) => ({ ask: "external", ...target }));
 }
 
@@ -60,7 +60,7 @@ function targetOf({ target, external }: Edge): ExternalTarget | undefined {
   return { ref: { id: target, apiVersion: "v1" }, kind: external };
 }
 
-function isOutdated(reading: ExternalReading, secret: Sighting): boolean {
-  if (reading.source === "fresh" || secret.kind !== "present") return false;
-  return reading.secretVersion !== resourceVersionOf(secret.object);
+function isOutdated(rollout: ExternalStatus, secret: Observation): boolean {
+  if (rollout.source === "fresh" || secret.kind !== "present") return false;
+  return rollout.secretVersion !== resourceVersionOf(secret.object);
 }

@@ -1,13 +1,16 @@
 import { type ObjectRef, objectKey } from "../../object/object-id.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import type { Queried, World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import type { PlanContext, Queried } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 
 const NONE: Queried<readonly Blocker[]> = { value: [], queries: [] };
 
 /** The stacks of `dependsOn` that hold an object's change or prune. They are read only once something is to be written. */
-export function findStackBlockers(ref: ObjectRef, world: World): Queried<readonly Blocker[]> {
-  const { stackWaits = [] } = world.look;
+export function findStackBlockers(
+  ref: ObjectRef,
+  context: PlanContext,
+): Queried<readonly Blocker[]> {
+  const { stackWaits = [] } = context.snapshot;
   if (stackWaits === "unread") return { value: [], queries: [{ ask: "stacks", ref }] };
   const waits = stackWaits.filter(({ exempt }) => exempt?.has(objectKey(ref.id)) !== true);
   return { value: waits.map(({ blocker }) => blocker), queries: [] };
@@ -15,8 +18,8 @@ export function findStackBlockers(ref: ObjectRef, world: World): Queried<readonl
 
 /** A restart is not a change from Git, and does not wait for other stacks. */
 export function findChangeBlockers(
-  { ref, restart }: ObjectCase,
-  world: World,
+  { ref, restart }: ObjectState,
+  context: PlanContext,
 ): Queried<readonly Blocker[]> {
-  return restart.isDue && restart.isAlone ? NONE : findStackBlockers(ref, world);
+  return restart.isDue && restart.isAlone ? NONE : findStackBlockers(ref, context);
 }

@@ -3,28 +3,28 @@ import { type Hook, isHookTask } from "../../manifest/hook-annotations.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../object/object-id.ts";
-import { findFreshQueries, type Queried, type World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import { findFreshQueries, type PlanContext, type Queried } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 import { findLive } from "../model/look.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
-import { findKeepingMark } from "../policy/keep.ts";
+import { findDeleteProtection } from "../policy/keep.ts";
 
 /** The deletes that delete policies and TTLs ask for. They bypass the prune limit, because Git still has the objects. */
-export function planHookDeletes(world: World): readonly OrphanPlan[] {
-  const { nowMs } = world.look;
-  return listHooks(world).flatMap((item): OrphanPlan[] => {
+export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
+  const { nowMs } = context.snapshot;
+  return listHooks(context).flatMap((item): OrphanPlan[] => {
     const { ref, live, hook } = item;
     const { refused } = item.memory;
     if (live === undefined || (hook?.deleteAtMs ?? Infinity) > nowMs) return [];
-    if (!isDeletable(item) || findKeepingMark(live) !== undefined) return [];
+    if (!isDeletable(item) || findDeleteProtection(live) !== undefined) return [];
     const plan = {
       ref,
       hook: true,
       behind: [],
-      lookAgainAtMs: undefined,
+      requeueAtMs: undefined,
       step: undefined,
     } as const;
-    if (refused?.intentHash === DELETE_HASH && nowMs < refused.retryAtMs) {
+    if (refused?.desiredHash === DELETE_HASH && nowMs < refused.retryAtMs) {
       return [{ ...plan, action: "hold", reason: refused.refusal.message }];
     }
     const step = { ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live), after: [] };
@@ -33,37 +33,40 @@ export function planHookDeletes(world: World): readonly OrphanPlan[] {
   });
 }
 
-function isDeletable({ isMember, mode, skipping }: ObjectCase): boolean {
+function isDeletable({ isMember, mode, skipping }: ObjectState): boolean {
   return isMember && mode.mode === "enforce" && skipping.skip === undefined;
 }
 
 /** Why no orphan may be pruned yet: the previous version is in use until the hooks before the rollout have completed. */
-export function findHookHold(world: World): string | undefined {
-  const open = listHooks(world).find(
+export function findHookHold(context: PlanContext): string | undefined {
+  const unfinished = listHooks(context).find(
     ({ manifest: { hook }, ended }) =>
       hook?.isTask === true && hook.phase !== "post" && ended !== "complete",
   );
-  return open && `waits for the hook ${open.key} to complete`;
+  return unfinished && `waits for the hook ${unfinished.key} to complete`;
 }
 
-function listHooks(world: World): readonly ObjectCase[] {
-  return [...world.select(selectHook).keys()].flatMap((key) => world.cases.get(key) ?? []);
+function listHooks(context: PlanContext): readonly ObjectState[] {
+  return [...context.select(selectHook).keys()].flatMap((key) => context.states.get(key) ?? []);
 }
 
-function selectHook(key: ObjectKey, { cases }: World): Hook | undefined {
-  return cases.get(key)?.manifest.hook;
+function selectHook(key: ObjectKey, { states }: PlanContext): Hook | undefined {
+  return states.get(key)?.manifest.hook;
 }
 
 /** The id of a live task that must not be deleted yet. Only a fresh read can show that its pods are unable to start. */
-export function findActiveTask(key: ObjectKey, world: World): Queried<ObjectId> | undefined {
-  const object = findLive(key, world.look);
+export function findActiveTask(
+  key: ObjectKey,
+  context: PlanContext,
+): Queried<ObjectId> | undefined {
+  const object = findLive(key, context.snapshot);
   if (object === undefined) return undefined;
-  if ((!world.cases.has(key) && !isHookTask(object)) || statusOf(object) !== "running") {
+  if ((!context.states.has(key) && !isHookTask(object)) || statusOf(object) !== "running") {
     return undefined;
   }
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
-  const pods = ref.id.kind === "Pod" ? [object] : (world.look.readings.get(key)?.pods ?? []);
+  const pods = ref.id.kind === "Pod" ? [object] : (context.snapshot.readings.get(key)?.pods ?? []);
   if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };
-  const queries = findFreshQueries(world, [ref]);
+  const queries = findFreshQueries(context, [ref]);
   return queries.length === 0 ? undefined : { value: ref.id, queries };
 }

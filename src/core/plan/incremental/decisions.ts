@@ -2,27 +2,27 @@ import { dequal } from "dequal";
 import { put, toggle } from "../../base/collections.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isQuiet } from "../../drift/fights/fight.ts";
-import { paceRules } from "../../restart/rate-limit.ts";
-import type { World } from "../context/world.ts";
+import { rateLimitRules } from "../../restart/rate-limit.ts";
+import type { PlanContext } from "../context/world.ts";
 import { decideHook } from "../decisions/hook.ts";
 import { decideObject } from "../decisions/object.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { isSameMemory, type Look } from "../model/look.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { isSameHistory, type Snapshot } from "../model/look.ts";
 import { isActive, type ObjectPlan, type Plan } from "../model/plan.ts";
-import { markCase } from "../restart/marks.ts";
-import type { CaseTable } from "./cases.ts";
-import { isSameCase } from "./cases.ts";
+import { withRestartState } from "../restart/marks.ts";
+import type { StateTable } from "./cases.ts";
+import { isSameState } from "./cases.ts";
 import type { Entries } from "./entries.ts";
 import { byRank, type Entry } from "./entries.ts";
 import { type Input, Readers } from "./reads.ts";
-import type { TrackedWorld } from "./tracked-world.ts";
+import type { TrackedContext } from "./tracked-world.ts";
 import { type Requests } from "./tracked-world.ts";
 
 /** The second stage of a plan: the decision for each object, in order. A changed decision invalidates the later ones that read it. */
 export class DecisionTable {
-  readonly #world: TrackedWorld;
+  readonly #context: TrackedContext;
   readonly #entries: Entries;
-  readonly #cases: CaseTable;
+  readonly #states: StateTable;
   readonly #readers = new Readers<Entry>();
   readonly #dirty = new Set<Entry>();
   readonly #active = new Set<Entry>();
@@ -34,10 +34,10 @@ export class DecisionTable {
   #queue = new Uint8Array(0);
   #objects: readonly ObjectPlan[] = [];
 
-  constructor(world: TrackedWorld, entries: Entries, cases: CaseTable) {
-    this.#world = world;
+  constructor(context: TrackedContext, entries: Entries, states: StateTable) {
+    this.#context = context;
     this.#entries = entries;
-    this.#cases = cases;
+    this.#states = states;
   }
 
   get active(): ReadonlySet<Entry> {
@@ -67,7 +67,7 @@ export class DecisionTable {
   }
 
   *update(): Generator<void, void> {
-    const shared = this.#world.refreshShared((input) => this.#readers.of(input).size > 0);
+    const shared = this.#context.refreshShared((input) => this.#readers.of(input).size > 0);
     for (const input of shared) this.invalidateReaders(input);
     const { ordered } = this.#entries;
     const changed = yield* this.#decideDirty(ordered);
@@ -79,7 +79,7 @@ export class DecisionTable {
   /** Also repeats the requests of all objects to the running computation. */
   read(): Pick<Plan, "objects" | "active"> {
     for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b))) {
-      this.#world.request(requests);
+      this.#context.request(requests);
     }
     return { objects: this.#objects, active: plansOf([...this.#active].toSorted(byRank)) };
   }
@@ -102,80 +102,83 @@ export class DecisionTable {
   /** @returns Whether its plan changed. */
   #decide(entry: Entry): boolean {
     const { key, rank, marked, plan: before } = entry;
-    this.#cases.restamp(entry);
+    this.#states.restamp(entry);
     const {
       value: { item, plan },
       inputs,
       requests,
-    } = this.#world.run(rank, key, () => decideEntry(entry, this.#world));
+    } = this.#context.run(rank, key, () => decideEntry(entry, this.#context));
     this.#readers.set(entry, inputs);
     put(this.#requests, entry, requests);
     this.#classify(entry, plan);
     const hasChanged = !isSamePlan(before, plan);
     if (hasChanged) {
       entry.plan = plan;
-      this.#world.notePlanChange(entry, before);
+      this.#context.notePlanChange(entry, before);
     }
     const readers = this.#readers.of(key);
-    if (readers.size > 0 && (hasChanged || !isSameCase(marked, item))) {
+    if (readers.size > 0 && (hasChanged || !isSameState(marked, item))) {
       for (const reader of readers) if (reader.rank > rank) this.#queue[reader.rank] = 1;
     }
     return hasChanged;
   }
 
   #classify(entry: Entry, plan: ObjectPlan): void {
-    const { look } = this.#world;
-    const hasLearned = !isSameMemory(look.memory.get(entry.key), plan.learned);
-    toggle(this.#active, entry, hasLearned || this.#requests.has(entry) || isActive(plan));
+    const { snapshot } = this.#context;
+    const hasNewHistory = !isSameHistory(snapshot.memory.get(entry.key), plan.nextHistory);
+    toggle(this.#active, entry, hasNewHistory || this.#requests.has(entry) || isActive(plan));
     // What is learned may contain the current time, and the timer of a hook hides its other timers.
     const isTimed =
-      hasLearned ||
+      hasNewHistory ||
       entry.manifest.hook !== undefined ||
       hasTimedHold(plan) ||
-      isRateLimited(plan, look);
-    const expiryMs = isTimed ? look.nowMs : findExpiry(plan, look);
+      isRateLimited(plan, snapshot);
+    const expiryMs = isTimed ? snapshot.nowMs : findExpiry(plan, snapshot);
     put(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
   }
 }
 
 function decideEntry(
   entry: Entry,
-  world: World,
-): { readonly item: ObjectCase; readonly plan: ObjectPlan } {
+  context: PlanContext,
+): { readonly item: ObjectState; readonly plan: ObjectPlan } {
   invariant(entry.base !== undefined, "objects are described before they are decided");
   entry.marked = entry.base;
-  const item = markCase(entry.base, world);
+  const item = withRestartState(entry.base, context);
   entry.marked = item;
   const { hook } = item.manifest;
   return {
     item,
-    plan: hook === undefined ? decideObject(item, world) : decideHook(item, hook, world),
+    plan: hook === undefined ? decideObject(item, context) : decideHook(item, hook, context),
   };
 }
 
 function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {
-  return a?.phase === b.phase && isSameMemory(a.learned, b.learned) && dequal(a, b);
+  return a?.phase === b.phase && isSameHistory(a.nextHistory, b.nextHistory) && dequal(a, b);
 }
 
 /** A rule may compute the end of its hold from the current time. */
-function hasTimedHold({ blockers, refusal, lookAgainAtMs }: ObjectPlan): boolean {
-  return lookAgainAtMs !== undefined && (blockers.length > 0 || refusal !== undefined);
+function hasTimedHold({ blockers, refusal, requeueAtMs }: ObjectPlan): boolean {
+  return requeueAtMs !== undefined && (blockers.length > 0 || refusal !== undefined);
 }
 
-function findExpiry({ lookAgainAtMs = Infinity, learned }: ObjectPlan, { nowMs }: Look): number {
+function findExpiry(
+  { requeueAtMs = Infinity, nextHistory: learned }: ObjectPlan,
+  { nowMs }: Snapshot,
+): number {
   const retryAtMs = learned.refused?.retryAtMs ?? 0;
-  return retryAtMs > nowMs ? Math.min(lookAgainAtMs, retryAtMs) : lookAgainAtMs;
+  return retryAtMs > nowMs ? Math.min(requeueAtMs, retryAtMs) : requeueAtMs;
 }
 
 /** Budgets for reverts and restarts change continuously until their window has passed. */
 function isRateLimited(
-  { learned: { fights, restarts } }: ObjectPlan,
-  { rules, nowMs }: Look,
+  { nextHistory: { fights, restarts } }: ObjectPlan,
+  { rules, nowMs }: Snapshot,
 ): boolean {
   return (
     (fights.whole !== undefined && !isQuiet(fights.whole, { rules: rules.fights, nowMs })) ||
     (restarts.whole !== undefined &&
-      !isQuiet(restarts.whole, { rules: paceRules(rules.restarts, rules.fights), nowMs }))
+      !isQuiet(restarts.whole, { rules: rateLimitRules(rules.restarts, rules.fights), nowMs }))
   );
 }
 

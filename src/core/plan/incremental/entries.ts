@@ -5,8 +5,8 @@ import { compareText } from "../../base/text.ts";
 import type { Graph } from "../../graph/model/edge.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { type Desired, type Look, manifestAtKey } from "../model/look.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { type DesiredState, manifestAtKey, type Snapshot } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { subjectOf } from "./reads.ts";
 
@@ -19,11 +19,11 @@ export interface Entry {
   rank: number;
   /** The manifest at the revision that the live object was applied from, kept when a newer revision became active. */
   applied: { readonly revision: string; readonly manifest: Manifest } | undefined;
-  described: ObjectCase | undefined;
+  described: ObjectState | undefined;
   /** `described`, plus the progress of a hook. */
-  base: ObjectCase | undefined;
+  base: ObjectState | undefined;
   /** `base`, plus restarts. Only objects later in the order see it. */
-  marked: ObjectCase | undefined;
+  marked: ObjectState | undefined;
   plan: ObjectPlan | undefined;
 }
 
@@ -56,7 +56,7 @@ export class Entries {
   }
 
   /** @param described `undefined` for an object that leaves. */
-  describe(entry: Entry, described: ObjectCase | undefined): void {
+  describe(entry: Entry, described: ObjectState | undefined): void {
     const [before, applied] = [appliedRevisionOf(entry.described), appliedRevisionOf(described)];
     if (before !== undefined && before !== applied) this.#byApplied.delete(before, entry);
     if (applied !== undefined) this.#byApplied.add(applied, entry);
@@ -79,11 +79,11 @@ export class Entries {
 
   /** Moves to the snapshot's revision. `changed` holds the keys to plan again, including those of `removed`. */
   activate(
-    look: Look,
-    before: Desired | undefined,
+    snapshot: Snapshot,
+    before: DesiredState | undefined,
   ): { readonly changed: readonly ObjectKey[]; readonly removed: readonly Entry[] } {
-    const { manifests, graph } = look.desired;
-    const changed = before === undefined ? [] : this.#leave(before, look);
+    const { manifests, graph } = snapshot.desired;
+    const changed = before === undefined ? [] : this.#leaveRevision(before, snapshot);
     let hasNewTier = false;
     const listed = this.#listed.slice(0, manifests.length);
     for (const index of graph === before?.graph
@@ -91,7 +91,7 @@ export class Entries {
       : manifests.keys()) {
       const [same, manifest] = [listed[index], manifests[index]];
       if (manifest === undefined) break;
-      const entry = same?.manifest === manifest ? same : this.#open(manifest);
+      const entry = same?.manifest === manifest ? same : this.#findOrCreate(manifest);
       const tier = graph.tiers.get(entry.key) ?? 0;
       if (tier !== entry.tier || !dequal(entry.manifest, manifest)) changed.push(entry.key);
       hasNewTier ||= tier !== entry.tier;
@@ -104,7 +104,7 @@ export class Entries {
     return { changed: [...changed, ...removed.map(({ key }) => key)], removed };
   }
 
-  #open(manifest: Manifest): Entry {
+  #findOrCreate(manifest: Manifest): Entry {
     const key = objectKey(manifest.id);
     const entry = this.#byKey.get(key) ?? {
       key,
@@ -135,9 +135,9 @@ export class Entries {
   }
 
   /** @returns The objects that the new revision affects even if their manifests are the same. */
-  #leave(before: Desired, look: Look): ObjectKey[] {
+  #leaveRevision(before: DesiredState, snapshot: Snapshot): ObjectKey[] {
     const { revision } = before;
-    const changed = [...findGraphChanges(before.graph, look.desired.graph)].flatMap(
+    const changed = [...findGraphChanges(before.graph, snapshot.desired.graph)].flatMap(
       (key) => this.get(String(key))?.key ?? [],
     );
     for (const entry of this.#byApplied.get(revision)) {
@@ -145,15 +145,15 @@ export class Entries {
         entry.applied = { revision, manifest: entry.manifest };
       }
     }
-    const next = look.desired.revision;
+    const next = snapshot.desired.revision;
     const returning = next === revision ? [] : this.#byApplied.get(next);
     return [...changed, ...[...this.#pending, ...returning].map(({ key }) => key)];
   }
 }
 
-function appliedRevisionOf(described: ObjectCase | undefined): string | undefined {
+function appliedRevisionOf(described: ObjectState | undefined): string | undefined {
   return described?.lastApplied.kind === "known"
-    ? described.lastApplied.intent.revision
+    ? described.lastApplied.desired.revision
     : undefined;
 }
 

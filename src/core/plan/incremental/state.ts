@@ -1,54 +1,54 @@
 import { dequal } from "dequal";
 import type { ObjectKey } from "../../object/object-id.ts";
-import type { World } from "../context/world.ts";
-import type { Desired, Look } from "../model/look.ts";
-import type { Plan, Question } from "../model/plan.ts";
-import { CaseTable } from "./cases.ts";
+import type { PlanContext } from "../context/world.ts";
+import type { DesiredState, Snapshot } from "../model/look.ts";
+import type { Plan, Query } from "../model/plan.ts";
+import { StateTable } from "./cases.ts";
 import { DecisionTable } from "./decisions.ts";
 import { Entries, type Entry } from "./entries.ts";
 import { type Input, ReadLog, UNTRACKED } from "./reads.ts";
-import { TrackedLook } from "./tracked-look.ts";
-import { TrackedWorld } from "./tracked-world.ts";
+import { TrackedSnapshot } from "./tracked-look.ts";
+import { TrackedContext } from "./tracked-world.ts";
 
 /** Everything that the planner retains between plans, and the rules that say what is out of date. */
 export class PlanState {
-  readonly world: TrackedWorld;
+  readonly context: TrackedContext;
   readonly #entries = new Entries();
-  readonly #look: TrackedLook;
-  readonly #cases: CaseTable;
+  readonly #snapshot: TrackedSnapshot;
+  readonly #states: StateTable;
   readonly #decisions: DecisionTable;
-  #desired: Desired | undefined;
+  #desired: DesiredState | undefined;
 
-  constructor(look: Look) {
+  constructor(snapshot: Snapshot) {
     const log = new ReadLog();
-    this.#look = new TrackedLook(look, log, (key) => this.#entries.recall(key));
-    this.world = new TrackedWorld(this.#look, this.#entries, log);
-    this.#cases = new CaseTable(this.world, this.#entries);
-    this.#decisions = new DecisionTable(this.world, this.#entries, this.#cases);
+    this.#snapshot = new TrackedSnapshot(snapshot, log, (key) => this.#entries.recall(key));
+    this.context = new TrackedContext(this.#snapshot, this.#entries, log);
+    this.#states = new StateTable(this.context, this.#entries);
+    this.#decisions = new DecisionTable(this.context, this.#entries, this.#states);
   }
 
   get hookState(): string | undefined {
-    return this.#cases.hookState;
+    return this.#states.hookState;
   }
 
-  isOutdatedBy(look: Look): boolean {
-    return this.#look.isOutdatedBy(look);
+  isOutdatedBy(snapshot: Snapshot): boolean {
+    return this.#snapshot.isOutdatedBy(snapshot);
   }
 
   /** Takes in a snapshot: describes the affected objects again, and marks their decisions as out of date. */
-  *observe(given: Look, changed: Iterable<ObjectKey>): Generator<void, void> {
+  *observe(given: Snapshot, changed: Iterable<ObjectKey>): Generator<void, void> {
     const known = this.#desired;
     const isSame = known?.revision === given.desired.revision && dequal(known, given.desired);
-    const look = { ...given, desired: isSame ? known : given.desired };
-    const hasTimePassed = look.nowMs !== this.#look.raw.nowMs;
-    const fields = this.#look.update(look);
-    if (!isSame) this.#activate(look);
+    const snapshot = { ...given, desired: isSame ? known : given.desired };
+    const hasTimePassed = snapshot.nowMs !== this.#snapshot.raw.nowMs;
+    const fields = this.#snapshot.update(snapshot);
+    if (!isSame) this.#activate(snapshot);
     if (hasTimePassed) {
-      for (const entry of this.#decisions.findExpired(look.nowMs)) this.#invalidate(entry);
+      for (const entry of this.#decisions.findExpired(snapshot.nowMs)) this.#invalidate(entry);
     }
     for (const input of [UNTRACKED, ...fields]) this.#invalidateReaders(input);
     for (const key of changed) this.#noteChange(key);
-    for (const input of yield* this.#cases.update(look)) {
+    for (const input of yield* this.#states.update(snapshot)) {
       const entry = typeof input === "string" ? this.#entries.get(input) : undefined;
       if (entry !== undefined) this.#decisions.invalidate(entry);
       this.#decisions.invalidateReaders(input);
@@ -56,9 +56,9 @@ export class PlanState {
   }
 
   /** What must be answered before any object can be decided. */
-  findCaseQuestions(): readonly Question[] {
-    if (this.world.select(selectAsking).size === 0) return [];
-    return this.#entries.listed.flatMap(({ base }) => base?.questions ?? []);
+  findStateQueries(): readonly Query[] {
+    if (this.context.select(selectWithQueries).size === 0) return [];
+    return this.#entries.listed.flatMap(({ base }) => base?.queries ?? []);
   }
 
   decide(): Generator<void, void> {
@@ -69,12 +69,14 @@ export class PlanState {
     return this.#decisions.read();
   }
 
-  #activate(look: Look): void {
-    const { changed, removed } = this.#entries.activate(look, this.#desired);
-    this.world.noteNewRevision(removed.length === 0 && look.desired.graph === this.#desired?.graph);
-    this.#desired = look.desired;
+  #activate(snapshot: Snapshot): void {
+    const { changed, removed } = this.#entries.activate(snapshot, this.#desired);
+    this.context.noteNewRevision(
+      removed.length === 0 && snapshot.desired.graph === this.#desired?.graph,
+    );
+    this.#desired = snapshot.desired;
     for (const entry of removed) {
-      this.#cases.remove(entry);
+      this.#states.remove(entry);
       this.#decisions.remove(entry);
     }
     for (const key of changed) this.#noteChange(key);
@@ -85,20 +87,20 @@ export class PlanState {
     const entry = this.#entries.get(key);
     if (entry !== undefined) this.#invalidate(entry);
     this.#invalidateReaders(key);
-    this.world.noteObjectChange(key);
+    this.context.noteObjectChange(key);
   }
 
   #invalidate(entry: Entry): void {
-    this.#cases.invalidate(entry);
+    this.#states.invalidate(entry);
     this.#decisions.invalidate(entry);
   }
 
   #invalidateReaders(input: Input): void {
-    this.#cases.invalidateReaders(input);
+    this.#states.invalidateReaders(input);
     this.#decisions.invalidateReaders(input);
   }
 }
 
-function selectAsking(key: ObjectKey, { cases }: World): true | undefined {
-  return cases.get(key)?.questions[0] === undefined ? undefined : true;
+function selectWithQueries(key: ObjectKey, { states }: PlanContext): true | undefined {
+  return states.get(key)?.queries[0] === undefined ? undefined : true;
 }

@@ -2,8 +2,8 @@ import { dequal } from "dequal";
 import { memoize } from "../../base/memoize.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { ObjectKey } from "../../object/object-id.ts";
-import type { Look, Sibling } from "../model/look.ts";
-import { findReadingWithRule } from "../model/look.ts";
+import type { OtherStack, Snapshot } from "../model/look.ts";
+import { findStatusWithHealthRule } from "../model/look.ts";
 import type { Input, ReadLog } from "./reads.ts";
 import { TrackedMap, UNTRACKED } from "./reads.ts";
 
@@ -11,20 +11,20 @@ import { TrackedMap, UNTRACKED } from "./reads.ts";
  * The snapshot as planning rules see it: every read is logged. A field that is not listed in `#keyedFields` or
  * `commonFields` is compared by value between plans, so a new field is handled correctly without a change here.
  */
-export class TrackedLook {
-  readonly view: Look;
-  #look: Look;
+export class TrackedSnapshot {
+  readonly view: Snapshot;
+  #snapshot: Snapshot;
   readonly #log: ReadLog;
   /** The values of the unkeyed fields when they were read. */
-  readonly #copies = new Map<keyof Look, unknown>();
+  readonly #copies = new Map<keyof Snapshot, unknown>();
 
   /** @param recall Answers for `earlier` that take precedence over the snapshot's. */
-  constructor(look: Look, log: ReadLog, recall: (key: string) => Manifest | undefined) {
-    this.#look = look;
+  constructor(snapshot: Snapshot, log: ReadLog, recall: (key: string) => Manifest | undefined) {
+    this.#snapshot = snapshot;
     this.#log = log;
-    const direct = { ...commonFields(look), ...this.#keyedFields(recall) };
-    this.view = { ...look, ...direct };
-    for (const field of fieldsOf(look)) {
+    const direct = { ...commonFields(snapshot), ...this.#keyedFields(recall) };
+    this.view = { ...snapshot, ...direct };
+    for (const field of fieldsOf(snapshot)) {
       if (!(field in direct)) {
         Object.defineProperty(this.view, field, { get: () => this.#read(field) });
       }
@@ -32,77 +32,77 @@ export class TrackedLook {
   }
 
   /** The snapshot itself, whose reads are not logged. */
-  get raw(): Look {
-    return this.#look;
+  get raw(): Snapshot {
+    return this.#snapshot;
   }
 
   /** Whether something changed that every object depends on. */
-  isOutdatedBy(next: Look): boolean {
-    const { nowMs, rules } = this.#look;
+  isOutdatedBy(next: Snapshot): boolean {
+    const { nowMs, rules } = this.#snapshot;
     return (
       next.nowMs < nowMs ||
       rules.ignore.some(({ untilMs = Infinity }) => nowMs < untilMs && untilMs <= next.nowMs) ||
-      !dequal(settingsOf(this.#look), settingsOf(next))
+      !dequal(settingsOf(this.#snapshot), settingsOf(next))
     );
   }
 
   /** @returns The unkeyed fields that changed since they were read. */
-  update(look: Look): readonly Input[] {
-    this.#look = look;
-    Object.assign(this.view, commonFields(look));
+  update(snapshot: Snapshot): readonly Input[] {
+    this.#snapshot = snapshot;
+    Object.assign(this.view, commonFields(snapshot));
     const changed = [...this.#copies.keys()].filter(
-      (field) => !isSameValue(this.#copies.get(field), unkeyedPart(look, field)),
+      (field) => !isSameValue(this.#copies.get(field), unkeyedPart(snapshot, field)),
     );
     for (const field of changed) this.#copies.delete(field);
     return changed;
   }
 
-  #keyedFields(recall: (key: string) => Manifest | undefined): Partial<Look> {
+  #keyedFields(recall: (key: string) => Manifest | undefined): Partial<Snapshot> {
     return {
-      sightings: this.#map((look) => look.sightings),
-      gone: this.#map((look) => look.gone),
-      edits: this.#map((look) => look.edits),
-      heard: this.#map((look) => look.heard),
-      dependents: this.#map((look) => look.dependents),
-      dryRuns: this.#map((look) => look.dryRuns),
-      probes: this.#map((look) => look.probes),
-      versions: this.#map((look) => look.versions),
-      memory: this.#map((look) => look.memory),
-      members: this.#set((look) => look.members),
-      freshlySeen: this.#set((look) => look.freshlySeen),
+      observations: this.#map((snapshot) => snapshot.observations),
+      gone: this.#map((snapshot) => snapshot.gone),
+      edits: this.#map((snapshot) => snapshot.edits),
+      heard: this.#map((snapshot) => snapshot.heard),
+      dependents: this.#map((snapshot) => snapshot.dependents),
+      dryRuns: this.#map((snapshot) => snapshot.dryRuns),
+      probes: this.#map((snapshot) => snapshot.probes),
+      versions: this.#map((snapshot) => snapshot.versions),
+      memory: this.#map((snapshot) => snapshot.memory),
+      members: this.#set((snapshot) => snapshot.members),
+      freshlyRead: this.#set((snapshot) => snapshot.freshlyRead),
       readings: new TrackedMap(
         this.#log,
-        (key) => findReadingWithRule(key, this.#look),
-        () => this.#look.readings.keys(),
+        (key) => findStatusWithHealthRule(key, this.#snapshot),
+        () => this.#snapshot.readings.keys(),
       ),
       earlier: new TrackedMap(
         this.#log,
-        (key) => recall(key) ?? this.#look.earlier.get(key),
-        () => this.#look.earlier.keys(),
+        (key) => recall(key) ?? this.#snapshot.earlier.get(key),
+        () => this.#snapshot.earlier.keys(),
       ),
     };
   }
 
   #map<Key extends string, Value>(
-    pick: (look: Look) => ReadonlyMap<Key, Value> | undefined,
+    pick: (snapshot: Snapshot) => ReadonlyMap<Key, Value> | undefined,
   ): ReadonlyMap<Key, Value> {
     return new TrackedMap(
       this.#log,
-      (key) => pick(this.#look)?.get(key),
-      () => pick(this.#look)?.keys() ?? [],
+      (key) => pick(this.#snapshot)?.get(key),
+      () => pick(this.#snapshot)?.keys() ?? [],
     );
   }
 
-  #set(pick: (look: Look) => ReadonlySet<ObjectKey>): ReadonlySet<ObjectKey> {
+  #set(pick: (snapshot: Snapshot) => ReadonlySet<ObjectKey>): ReadonlySet<ObjectKey> {
     const log = this.#log;
     const whole = (): ReadonlySet<ObjectKey> => {
       log.note(UNTRACKED);
-      return pick(this.#look);
+      return pick(this.#snapshot);
     };
     return {
       has: (key) => {
         log.note(key);
-        return pick(this.#look).has(key);
+        return pick(this.#snapshot).has(key);
       },
       get size(): number {
         return whole().size;
@@ -115,33 +115,34 @@ export class TrackedLook {
     };
   }
 
-  #read(field: keyof Look): unknown {
-    const look = this.#look;
-    if (!this.#log.isRecording) return look[field];
+  #read(field: keyof Snapshot): unknown {
+    const snapshot = this.#snapshot;
+    if (!this.#log.isRecording) return snapshot[field];
     this.#log.note(field);
-    if (!this.#copies.has(field)) this.#copies.set(field, copyContainers(unkeyedPart(look, field)));
-    if (field === "siblings") return this.#siblings(look);
-    return field === "sources" ? this.#sources(look) : look[field];
+    if (!this.#copies.has(field))
+      this.#copies.set(field, copyContainers(unkeyedPart(snapshot, field)));
+    if (field === "siblings") return this.#otherStacks(snapshot);
+    return field === "sources" ? this.#sources(snapshot) : snapshot[field];
   }
 
   readonly #sources = memoize(
-    ({ sources }: Look): Look["sources"] =>
+    ({ sources }: Snapshot): Snapshot["sources"] =>
       sources && {
         ...sources,
-        followed: this.#map((look) => look.sources?.followed),
-        read: this.#map((look) => look.sources?.read),
+        followed: this.#map((snapshot) => snapshot.sources?.followed),
+        read: this.#map((snapshot) => snapshot.sources?.read),
       },
   );
 
-  readonly #siblings = memoize(({ siblings }: Look): readonly Sibling[] => {
+  readonly #otherStacks = memoize(({ siblings: otherStacks }: Snapshot): readonly OtherStack[] => {
     const log = this.#log;
-    return siblings.map(({ readings, waiting, ...rest }) => ({
+    return otherStacks.map(({ readings, waiting, ...rest }) => ({
       ...rest,
-      get readings(): Sibling["readings"] {
+      get readings(): OtherStack["readings"] {
         log.note(UNTRACKED);
         return readings;
       },
-      get waiting(): Sibling["waiting"] {
+      get waiting(): OtherStack["waiting"] {
         log.note(UNTRACKED);
         return waiting;
       },
@@ -150,25 +151,25 @@ export class TrackedLook {
 }
 
 /** Every object reads these, so logging them would say nothing. Time has timers, and a new revision is compared by object. */
-function commonFields(look: Look): Partial<Look> {
-  const { nowMs, desired, rules, digest, memos, isSuspended = false } = look;
+function commonFields(snapshot: Snapshot): Partial<Snapshot> {
+  const { nowMs, desired, rules, digest, memos, isSuspended = false } = snapshot;
   return { nowMs, desired, rules, digest, memos, isSuspended };
 }
 
-function settingsOf(look: Look): readonly unknown[] {
-  return [look.rules, look.digest, look.isSuspended, new Set(fieldsOf(look))];
+function settingsOf(snapshot: Snapshot): readonly unknown[] {
+  return [snapshot.rules, snapshot.digest, snapshot.isSuspended, new Set(fieldsOf(snapshot))];
 }
 
-function fieldsOf(look: Look): readonly (keyof Look)[] {
-  return Object.keys(look).filter((field): field is keyof Look => field in look);
+function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {
+  return Object.keys(snapshot).filter((field): field is keyof Snapshot => field in snapshot);
 }
 
-function unkeyedPart(look: Look, field: keyof Look): unknown {
-  if (field === "sources") return { ...look.sources, followed: undefined, read: undefined };
-  if (field !== "siblings") return look[field];
+function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
+  if (field === "sources") return { ...snapshot.sources, followed: undefined, read: undefined };
+  if (field !== "siblings") return snapshot[field];
   // `referring` is only read together with `readings`.
   const untracked = { readings: undefined, referring: undefined, waiting: undefined };
-  return look.siblings.map((each) => ({ ...each, ...untracked }));
+  return snapshot.siblings.map((each) => ({ ...each, ...untracked }));
 }
 
 /** The caller may change containers in place, but not their items. */

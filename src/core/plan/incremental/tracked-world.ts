@@ -5,15 +5,15 @@ import { haveSameItems } from "../../base/memoize.ts";
 import { compareText } from "../../base/text.ts";
 import type { Edge } from "../../graph/model/edge.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { PlanClassifier, Selector, World } from "../context/world.ts";
-import type { Desired, Look } from "../model/look.ts";
+import type { PlanClassifier, PlanContext, Selector } from "../context/world.ts";
+import type { DesiredState, Snapshot } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { byRank, type Entries, type Entry, findDifferentKeys } from "./entries.ts";
 import { type Input, type ReadLog, TrackedMap, UNTRACKED } from "./reads.ts";
-import type { TrackedLook } from "./tracked-look.ts";
+import type { TrackedSnapshot } from "./tracked-look.ts";
 
 /** What a computation asked for, and the external targets that it looked at. */
-export type Requests = Pick<World, "questions" | "outside">;
+export type Requests = Pick<PlanContext, "queries" | "outside">;
 
 interface Result<Value> {
   readonly value: Value;
@@ -31,32 +31,32 @@ const STALE_KEYS_MAX = 1_000;
  * The plan context over the planner's retained state. It hides the plans at and after the current position, so an object sees
  * exactly what it would see in a full plan.
  */
-export class TrackedWorld implements World {
-  readonly look: Look;
-  readonly cases: World["cases"];
-  readonly decided: World["decided"];
-  readonly edgesFrom: World["edgesFrom"];
+export class TrackedContext implements PlanContext {
+  readonly snapshot: Snapshot;
+  readonly states: PlanContext["states"];
+  readonly decided: PlanContext["decided"];
+  readonly edgesFrom: PlanContext["edgesFrom"];
   readonly #log: ReadLog;
   readonly #entries: Entries;
-  readonly #snapshot: TrackedLook;
+  readonly #snapshot: TrackedSnapshot;
   #position = BEFORE_ALL;
   #requests: Requests | undefined;
   #gated: readonly Edge[] = [];
-  #edgesFrom: World["edgesFrom"] = new Map();
+  #edgesFrom: PlanContext["edgesFrom"] = new Map();
   readonly #selections = new Map<Selector<unknown>, Selection<unknown>>();
   readonly #groups = new Map<PlanClassifier, PlanGroups>();
   readonly #reused = new Map<
     object,
     { readonly inputs: readonly unknown[]; readonly value: unknown }
   >();
-  #shared = new Map<(world: World) => unknown, Result<unknown>>();
+  #shared = new Map<(context: PlanContext) => unknown, Result<unknown>>();
 
-  constructor(snapshot: TrackedLook, entries: Entries, log: ReadLog) {
-    this.look = snapshot.view;
+  constructor(snapshot: TrackedSnapshot, entries: Entries, log: ReadLog) {
+    this.snapshot = snapshot.view;
     this.#snapshot = snapshot;
     this.#entries = entries;
     this.#log = log;
-    this.cases = new TrackedMap(
+    this.states = new TrackedMap(
       log,
       (key) => {
         const entry = entries.get(key);
@@ -79,15 +79,15 @@ export class TrackedWorld implements World {
     );
   }
 
-  get questions(): World["questions"] {
-    return this.#openRequests().questions;
+  get queries(): PlanContext["queries"] {
+    return this.#openRequests().queries;
   }
 
-  get outside(): World["outside"] {
+  get outside(): PlanContext["outside"] {
     return this.#openRequests().outside;
   }
 
-  get gated(): readonly Edge[] {
+  get gatedEdges(): readonly Edge[] {
     this.#log.note(ALL_EDGES);
     return this.#gated;
   }
@@ -107,13 +107,13 @@ export class TrackedWorld implements World {
     this.#log.note(UNTRACKED);
     const groups =
       this.#groups.get(classify) ??
-      new PlanGroups(classify, { graph: this.look.desired.graph }, this.#entries.ordered);
+      new PlanGroups(classify, { graph: this.snapshot.desired.graph }, this.#entries.ordered);
     this.#groups.set(classify, groups);
     const visible = groups.find(below).filter(({ rank }) => rank < this.#position);
     return visible.toSorted(byRank).flatMap(({ plan }) => plan ?? []);
   }
 
-  shared<Value>(compute: (world: World) => Value): Value {
+  shared<Value>(compute: (context: PlanContext) => Value): Value {
     this.#log.note(compute);
     const { value, requests } = this.#share(compute);
     if (requests !== undefined) this.request(requests);
@@ -144,8 +144,8 @@ export class TrackedWorld implements World {
   }
 
   /** Adds earlier requests to those of the running computation. */
-  request({ questions, outside }: Requests): void {
-    for (const [key, question] of questions) this.questions.set(key, question);
+  request({ queries, outside }: Requests): void {
+    for (const [key, query] of queries) this.queries.set(key, query);
     for (const [key, target] of outside) this.outside.set(key, target);
   }
 
@@ -187,7 +187,7 @@ export class TrackedWorld implements World {
     this.#reused.clear();
   }
 
-  #share(compute: (world: World) => unknown): Result<unknown> {
+  #share(compute: (context: PlanContext) => unknown): Result<unknown> {
     const result =
       this.#shared.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
     this.#shared.set(compute, result);
@@ -195,17 +195,17 @@ export class TrackedWorld implements World {
   }
 
   #openRequests(): Requests {
-    this.#requests ??= { questions: new Map(), outside: new Map() };
+    this.#requests ??= { queries: new Map(), outside: new Map() };
     return this.#requests;
   }
 
   #allKeys(): Set<ObjectKey> {
-    const { sightings, members, memory } = this.#snapshot.raw;
+    const { observations, members, memory: history } = this.#snapshot.raw;
     return new Set([
       ...this.#entries.listed.map(({ key }) => key),
-      ...sightings.keys(),
+      ...observations.keys(),
       ...members,
-      ...memory.keys(),
+      ...history.keys(),
     ]);
   }
 }
@@ -251,11 +251,11 @@ class Selection<Value> {
 class PlanGroups {
   readonly #groups = new Map<number | true, Set<Entry>>();
   readonly #classify: PlanClassifier;
-  readonly #desired: Pick<Desired, "graph">;
+  readonly #desired: Pick<DesiredState, "graph">;
 
   constructor(
     classify: PlanClassifier,
-    desired: Pick<Desired, "graph">,
+    desired: Pick<DesiredState, "graph">,
     entries: readonly Entry[],
   ) {
     this.#classify = classify;

@@ -4,9 +4,9 @@ import type { Digest } from "../../base/digest.ts";
 import type { Memos } from "../../base/memoize.ts";
 import type { Mode } from "../../base/mode.ts";
 import type { AutoscalerEntry, RecreateEntry } from "../../catalogue/schema/integration.ts";
-import type { Transferred } from "../../drift/attribution.ts";
+import type { TransferredAddition } from "../../drift/attribution.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
-import type { SeenHistory } from "../../drift/seen-edits.ts";
+import type { WatchedHistory } from "../../drift/seen-edits.ts";
 import type { Association } from "../../graph/associations/catalogue.ts";
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import type { Graph } from "../../graph/model/edge.ts";
@@ -16,18 +16,18 @@ import type { JobEnd } from "../../object/job-end.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { idOf, labelOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Sighting } from "../../object/sighting.ts";
+import type { Observation } from "../../object/sighting.ts";
 import type { AllowRule, OwnershipRules } from "../../ownership/rules/allow-rules.ts";
 import type { IgnoreRule } from "../../released/released-path.ts";
 import type { RestartMarks } from "../../restart/marks.ts";
-import type { RestartPace } from "../../restart/rate-limit.ts";
+import type { RestartRateLimit } from "../../restart/rate-limit.ts";
 import type { RestartRules } from "../../restart/rules.ts";
-import type { SourceView } from "../../restart/source-view.ts";
+import type { ConfigSourceView } from "../../restart/source-view.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { AwaitedReaction } from "../../rollout/owned/reaction.ts";
-import type { RolloutReading } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/reading.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import type { ExternalReading } from "../../rollout/versions/external.ts";
+import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { ModeRules } from "./mode.ts";
 import type { SkipRules } from "./skip.ts";
 
@@ -43,7 +43,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly renamedFrom: readonly string[];
   readonly isPreflighted: boolean;
   /** The pull request offers RBAC and admission webhooks, too. */
-  readonly offersRights: boolean;
+  readonly proposesPermissions: boolean;
   readonly progressDeadlineMs: number;
   readonly unknownVersion: "hold" | "allow";
   readonly allow: readonly AllowRule[];
@@ -76,7 +76,7 @@ export interface StackWait {
 }
 
 /** Another stack of the same agent. */
-export interface Sibling {
+export interface OtherStack {
   readonly name: string;
   readonly applySetId: string;
   /** The ids under its earlier names. */
@@ -87,7 +87,7 @@ export interface Sibling {
   readonly manifests: readonly Manifest[];
   readonly associations: readonly Association[];
   /** What its last look at the cluster saw: `undefined` before the first, empty where it is not open in this process. */
-  readonly readings: ReadonlyMap<ObjectKey, RolloutReading> | undefined;
+  readonly readings: ReadonlyMap<ObjectKey, RolloutStatus> | undefined;
   /** The keys of `readings` whose objects may refer to others. If undefined, all readings are searched. */
   readonly referring?: ReadonlySet<ObjectKey> | undefined;
   /** Its orphans that went at its last pass but for these objects; empty while a person holds it still. */
@@ -95,13 +95,13 @@ export interface Sibling {
 }
 
 /** When the other stacks' repositories were asked about an object, and whether that was for this very decision. */
-export interface Hearing {
+export interface StackCheck {
   readonly atMs: number;
-  readonly isNow: boolean;
+  readonly isFromThisPass: boolean;
 }
 
 /** What Git says at one commit. */
-export interface Desired {
+export interface DesiredState {
   readonly revision: string;
   /** Sorted by object key; ids unique. */
   readonly manifests: readonly Manifest[];
@@ -111,21 +111,21 @@ export interface Desired {
 }
 
 /** Everything that a decision may know. A pass asks for what is missing (`Question`) and decides again. */
-export interface Look {
+export interface Snapshot {
   readonly nowMs: number;
   readonly rules: StackRules;
   readonly digest: Digest;
   /** Results of pure functions, kept from pass to pass. */
   readonly memos: Memos;
-  readonly desired: Desired;
+  readonly desired: DesiredState;
   /** From the state ConfigMap: the recorded hook runs, and the value of the retry annotation. */
   readonly hooks?: { readonly state: string; readonly retry: string | undefined };
   /** Objects in Git, members of the stack, and targets outside it; a missing key means "not looked at yet". */
-  readonly sightings: ReadonlyMap<ObjectKey, Sighting>;
+  readonly observations: ReadonlyMap<ObjectKey, Observation>;
   /** How Jobs were when they were deleted, as far as that was seen. */
   readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
   /** What single writes made of objects while they were watched; without the field nothing was seen. */
-  readonly edits?: ReadonlyMap<ObjectKey, SeenHistory>;
+  readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
   /** Answers to `pods`, by namespace. Only pruning reads them. */
   readonly pods?: ReadonlyMap<string, ListedPods>;
   /** By orphan, the user that an earlier pass found and that is still there. */
@@ -137,7 +137,7 @@ export interface Look {
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
   readonly unlisted: ReadonlyMap<string, string>;
   /** Kinds that may have members, are not in Git, and that nobody lets us list, with the reason. */
-  readonly unlistable: ReadonlyMap<string, string>;
+  readonly listForbidden: ReadonlyMap<string, string>;
   /** Files of the revision that do not parse and look like no manifest: nobody knows what they are meant to hold. */
   readonly unparsed: readonly string[];
   /** Live autoscalers in the stack's namespaces, whoever made them. */
@@ -149,27 +149,27 @@ export interface Look {
     readonly unlisted: ReadonlyMap<string, string>;
   };
   /** Secrets and ConfigMaps that workloads of the stack use; without the field nothing is known of them. */
-  readonly sources?: SourceView;
+  readonly sources?: ConfigSourceView;
   /** No other look of this process follows: what comes together with a change is not waited for. */
-  readonly isOnlyLook?: boolean;
+  readonly isSinglePass?: boolean;
   /** A person holds the whole stack still: what is decided is told and not done. */
   readonly isSuspended?: boolean;
   /** The stacks of `dependsOn` that have not rolled out. */
   readonly stackWaits?: readonly StackWait[] | "unread";
   /** The other stacks of the config. */
-  readonly siblings: readonly Sibling[];
+  readonly siblings: readonly OtherStack[];
   /** Objects of which the other stacks' repositories were asked since this revision is in force. */
-  readonly heard: ReadonlyMap<ObjectKey, Hearing>;
+  readonly heard: ReadonlyMap<ObjectKey, StackCheck>;
   /** Who in the whole cluster may depend on an object whose version is about to go down, as far as this pass asked. */
   readonly dependents: ReadonlyMap<ObjectKey, FoundDependents>;
   /** The revision for which a person confirmed that much is deleted; empty: none. */
   readonly confirmedPrune: string;
   /** Readings of objects that were seen; fresh ones replace those from the cache. */
-  readonly readings: ReadonlyMap<ObjectKey, RolloutReading>;
+  readonly readings: ReadonlyMap<ObjectKey, RolloutStatus>;
   /** What targets outside the cluster answered, by `externalKey`. */
-  readonly external: ReadonlyMap<string, ExternalReading>;
+  readonly external: ReadonlyMap<string, ExternalStatus>;
   /** Objects whose sighting is a GET of this very pass. */
-  readonly freshlySeen: ReadonlySet<ObjectKey>;
+  readonly freshlyRead: ReadonlySet<ObjectKey>;
   /**
    * What earlier commits, named by live objects, said of them, by `manifestAtKey`; `"unreachable"` while the repository
    * does not answer, so that nobody knows whether the commit is ahead of ours; `"lost"` when the commit cannot be had
@@ -177,12 +177,12 @@ export interface Look {
    */
   readonly earlier: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
   /** By `answerKey`. */
-  readonly dryRuns: ReadonlyMap<string, DryRunAnswer>;
+  readonly dryRuns: ReadonlyMap<string, DryRunResult>;
   /** By `answerKey`: what a clean object of that intent holds. */
-  readonly probes: ReadonlyMap<string, ProbeAnswer>;
+  readonly probes: ReadonlyMap<string, ProbeResult>;
   /** By the key of the question: objects as they read at another API version than the one that is followed. */
-  readonly versions: ReadonlyMap<string, Sighting>;
-  readonly memory: ReadonlyMap<ObjectKey, ObjectMemory>;
+  readonly versions: ReadonlyMap<string, Observation>;
+  readonly memory: ReadonlyMap<ObjectKey, ObjectHistory>;
   /** Whether an earlier run of the agent verified an object with these very values. */
   readonly hasReceipt?: ReceiptCheck;
 }
@@ -194,46 +194,46 @@ export function manifestAtKey(key: ObjectKey, commit: string, digest?: string): 
   return `${key}\n${commit}${digest === undefined ? "" : `\n${digest}`}`;
 }
 
-export type DryRunAnswer =
+export type DryRunResult =
   | { readonly kind: "accepted"; readonly object: JsonObject }
-  | { readonly kind: "refused"; readonly refusal: WriteRefusal };
+  | { readonly kind: "refused"; readonly refusal: WriteError };
 
-export type ProbeAnswer =
+export type ProbeResult =
   | { readonly kind: "clean"; readonly object: JsonObject }
   | {
       readonly kind: "impossible";
-      readonly retry: WriteRefusal["retry"];
+      readonly retry: WriteError["retry"];
       readonly message: string;
     };
 
 /** How keys of dry runs begin that are made before a change is written. */
-const PREFLIGHT = "preflight";
+const PREFLIGHT_PREFIX = "preflight";
 
 /** Key of `Look.dryRuns`: what the server makes of an intent before it is written. */
-export function preflightKey(key: ObjectKey, intentHash: string): string {
-  return `${PREFLIGHT}\n${key}\n${intentHash}`;
+export function preflightKey(key: ObjectKey, desiredHash: string): string {
+  return `${PREFLIGHT_PREFIX}\n${key}\n${desiredHash}`;
 }
 
 export function isPreflightKey(key: string): boolean {
-  return key.startsWith(PREFLIGHT);
+  return key.startsWith(PREFLIGHT_PREFIX);
 }
 
 /** How keys of probes begin on whose answer a delete rests: they count for one pass. */
-export const RECREATION = "recreation";
+export const RECREATE_PROBE_PREFIX = "recreation";
 
 /** A refusal of the API server as a value. `message` is redacted by the adapter. */
-export interface WriteRefusal {
+export interface WriteError {
   readonly code: string;
   readonly message: string;
   readonly retry: "after-wait" | "after-change" | "never";
   /** The object could be made anew, but the server would refuse the new one as well. */
-  readonly keepsOld?: true;
+  readonly isReplacementRejected?: true;
 }
 
 /** What is remembered of an object between passes. Losing it costs one dry run, never a wrong write. */
-export interface ObjectMemory {
+export interface ObjectHistory {
   /** Hash of the intent that the live object was last found to carry, and the digest of the owned values then. */
-  readonly verified: { readonly intentHash: string; readonly ownedDigest: string } | undefined;
+  readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
   /** How `verified` may be stored. */
   readonly receipt?: Verification["receipt"];
   /** uid when last applied or verified. */
@@ -244,13 +244,13 @@ export interface ObjectMemory {
   readonly appliedDigest?: string | undefined;
   /** Outcome of the preflight of an intent. `unverified`: a webhook did not answer the dry run. */
   readonly preflight:
-    | { readonly intentHash: string; readonly outcome: "passed" | "unverified" | WriteRefusal }
+    | { readonly desiredHash: string; readonly outcome: "passed" | "unverified" | WriteError }
     | undefined;
   /** The last refused write: not tried again before `retryAtMs`, nor counted once the intent changed. */
   readonly refused:
     | {
-        readonly intentHash: string;
-        readonly refusal: WriteRefusal;
+        readonly desiredHash: string;
+        readonly refusal: WriteError;
         readonly attempts: number;
         readonly retryAtMs: number;
         /** Orphans that were still there. Each may hold a port, a name or a quota, so its removal ends the wait. */
@@ -278,23 +278,23 @@ export interface ObjectMemory {
   /** Epoch milliseconds at which it was first seen that a source changed and the pods do not know it yet. */
   readonly sourcesChangedAtMs: number | undefined;
   /** What its sources held, where it is not written on it; a restart of the agent forgets it, and sees all for the first time. */
-  readonly notedSources: NotedSources | undefined;
+  readonly recordedSources: RecordedSources | undefined;
   /** Looks and writes in a row that came to nothing because somebody else wrote meanwhile. */
-  readonly lostRaces: number;
+  readonly conflictCount: number;
   /** The manager whom a request for a revert named that was understood and stands still; empty: none. */
-  readonly heardRevert: string;
+  readonly acceptedRevertManager: string;
   /** What a revert moved to our entry and did not take away yet, and from whom. */
-  readonly transferred: readonly Transferred[];
+  readonly transferred: readonly TransferredAddition[];
   /** Kept by the stack's parent as well: a restart forgets no fight. */
   readonly fights: ObjectFights;
   /** How often its sources restarted its pods; kept by the parent, too. */
-  readonly restarts: RestartPace;
+  readonly restarts: RestartRateLimit;
 }
 
 /** Races lost in a row from which on they are told: one is nothing, controllers write, too. */
-export const LOST_RACES_MAX = 3;
+export const CONFLICTS_MAX = 3;
 
-export const NO_MEMORY: ObjectMemory = {
+export const NO_HISTORY: ObjectHistory = {
   verified: undefined,
   receipt: undefined,
   uid: "",
@@ -307,9 +307,9 @@ export const NO_MEMORY: ObjectMemory = {
   ownMode: undefined,
   unappliedMark: undefined,
   sourcesChangedAtMs: undefined,
-  notedSources: undefined,
-  lostRaces: 0,
-  heardRevert: "",
+  recordedSources: undefined,
+  conflictCount: 0,
+  acceptedRevertManager: "",
   transferred: [],
   fights: NO_FIGHTS,
   restarts: NO_FIGHTS,
@@ -318,11 +318,11 @@ export const NO_MEMORY: ObjectMemory = {
 /** What fresh lists of the whole cluster show of those that may depend on one object, whoever made them. */
 export interface FoundDependents {
   readonly objects: readonly JsonObject[];
-  readonly unseen: readonly UnseenKind[];
+  readonly unseen: readonly UnlistedKind[];
 }
 
 /** A kind whose objects may depend on it, and that could not be listed. */
-export interface UnseenKind {
+export interface UnlistedKind {
   readonly group: string;
   readonly kind: string;
   readonly reason: string;
@@ -331,37 +331,40 @@ export interface UnseenKind {
 }
 
 /** Whether a live object carries the label of another stack, under its present name or an earlier one. */
-export function isOfSibling(object: JsonObject, { applySetId, earlierSets }: Sibling): boolean {
+export function belongsToStack(
+  object: JsonObject,
+  { applySetId, earlierSets }: OtherStack,
+): boolean {
   const partOf = labelOf(object, CONTROL_KEYS.partOf) ?? "";
   return partOf === applySetId || earlierSets.has(partOf);
 }
 
 /** An object's rollout status, with the configured health rule of its kind. */
-export function findReadingWithRule(
+export function findStatusWithHealthRule(
   key: ObjectKey,
-  { readings, rules, memos }: Look,
-): RolloutReading | undefined {
-  const reading = readings.get(key);
-  if (reading === undefined || rules.health.size === 0) return reading;
-  const rule = rules.health.get(kindKey(idOf(reading.object)));
-  return rule === undefined ? reading : memos.call(withRule, reading, rule);
+  { readings, rules, memos }: Snapshot,
+): RolloutStatus | undefined {
+  const rollout = readings.get(key);
+  if (rollout === undefined || rules.health.size === 0) return rollout;
+  const rule = rules.health.get(kindKey(idOf(rollout.object)));
+  return rule === undefined ? rollout : memos.call(withRule, rollout, rule);
 }
 
-function withRule(reading: RolloutReading, rule: HealthRule): RolloutReading {
-  return { ...reading, rule };
+function withRule(rollout: RolloutStatus, rule: HealthRule): RolloutStatus {
+  return { ...rollout, rule };
 }
 
 /** A repeated preflight counts as news even with the same outcome, because a refusal extends the backoff. */
-export function isSameMemory(a: ObjectMemory | undefined, b: ObjectMemory): boolean {
+export function isSameHistory(a: ObjectHistory | undefined, b: ObjectHistory): boolean {
   return a?.preflight === b.preflight && dequal(a, b);
 }
 
 /** Whether an orphan has been removed since the write was rejected. */
 export function isOrphanGone(
-  { orphans = [] }: NonNullable<ObjectMemory["refused"]>,
-  look: Look,
+  { orphans = [] }: NonNullable<ObjectHistory["refused"]>,
+  snapshot: Snapshot,
 ): boolean {
-  return orphans.some((key) => look.sightings.get(key)?.kind !== "present");
+  return orphans.some((key) => snapshot.observations.get(key)?.kind !== "present");
 }
 
 /** The pods of a namespace, followed by the workloads that create pods there. */
@@ -375,16 +378,16 @@ export interface PodUser {
 }
 
 /** What is known of a workload's sources and stands nowhere in the cluster, because nothing of the workload is written. */
-export interface NotedSources {
+export interface RecordedSources {
   /** The text of what the workload carried then: once that is another one, it counts. */
   readonly carried: string;
   readonly marks: RestartMarks;
 }
 
 /** The live object, if the snapshot shows one. */
-export function findLive(key: ObjectKey, { sightings }: Look): JsonObject | undefined {
-  const sighting = sightings.get(key);
-  return sighting?.kind === "present" ? sighting.object : undefined;
+export function findLive(key: ObjectKey, { observations }: Snapshot): JsonObject | undefined {
+  const observation = observations.get(key);
+  return observation?.kind === "present" ? observation.object : undefined;
 }
 
 export function keysOf(manifests: readonly Manifest[]): ReadonlySet<ObjectKey> {

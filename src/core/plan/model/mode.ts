@@ -1,6 +1,10 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { isMode, type Mode } from "../../base/mode.ts";
-import { findMark, type Mark, nameMark } from "../../catalogue/marks/matching.ts";
+import {
+  describeMark,
+  findProtection,
+  type ProtectionMark,
+} from "../../catalogue/marks/matching.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
@@ -34,7 +38,7 @@ export function modeOf(
   if (mark === undefined || chosen.mode === "off") return chosen;
   const mode = modeOfMark(mark);
   if (chosen.mode === "observe" && mode === "create-only") return chosen;
-  return { mode, origin: "object", mark: nameMark(mark) };
+  return { mode, origin: "object", mark: describeMark(mark) };
 }
 
 /** The same, where only the annotation is known. */
@@ -52,11 +56,11 @@ export function modeIn(body: JsonObject): Mode | undefined {
   return annotatedMode(body) ?? (mark && modeOfMark(mark));
 }
 
-function findModeMark(body: JsonObject): Mark | undefined {
-  return findMark(body, ["unmanaged"]) ?? findMark(body, ["create-once", "hands-off"]);
+function findModeMark(body: JsonObject): ProtectionMark | undefined {
+  return findProtection(body, ["unmanaged"]) ?? findProtection(body, ["create-once", "hands-off"]);
 }
 
-function modeOfMark({ effect }: Mark): Mode {
+function modeOfMark({ effect }: ProtectionMark): Mode {
   return effect === "unmanaged" ? "off" : "create-only";
 }
 

@@ -6,22 +6,22 @@ import type {
   Phase,
   PlannedWrite,
 } from "../../documents/status-document.ts";
-import type { Drift, DriftAction, LeavingMode } from "../../drift/drift.ts";
-import type { Taking } from "../../drift/fights/fight.ts";
-import type { LeftPlaces } from "../../drift/fights/summary.ts";
+import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
+import type { ForeignChange } from "../../drift/fights/fight.ts";
+import type { UnenforcedPaths } from "../../drift/fights/summary.ts";
 import type { GeneratedField } from "../../inputs/generated/generated-fields.ts";
-import type { Lint } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import type { ObjectKey, ObjectRef } from "../../object/object-id.ts";
 import type { TransferOperation } from "../../ownership/transfer.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
-import type { ObjectMemory, PodUser, WriteRefusal } from "./look.ts";
+import type { ObjectHistory, PodUser, WriteError } from "./look.ts";
 import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
 
 /** What a decision needs to know before it can be made. */
-export type Question =
+export type Query =
   /** A fresh GET by name. */
   | { readonly ask: "object"; readonly ref: ObjectRef }
   /** Whether another stack of the config has it in Git by now. */
@@ -74,10 +74,10 @@ export interface WriteStep {
    */
   readonly why: "create" | "change" | "revert" | "recreate" | "release" | "restart" | "record";
   /** The intent, without uid and resourceVersion. */
-  readonly intent: JsonObject;
+  readonly desired: JsonObject;
   /** What the object sets once the step is done, with what is live at released paths. */
   readonly expected: JsonObject;
-  readonly intentHash: string;
+  readonly desiredHash: string;
   readonly revision: string;
   /** The live object that the decision was made on; `undefined` for a create. */
   readonly live: JsonObject | undefined;
@@ -98,7 +98,7 @@ export interface WriteStep {
 }
 
 /** A request on the live object is answered: its annotation goes, after the object's step where there is one. */
-export interface AnswerStep {
+export interface AcknowledgeStep {
   readonly ref: ObjectRef;
   /** The live object that the decision was made on. */
   readonly live: JsonObject;
@@ -133,25 +133,25 @@ export interface ObjectPlan {
   /** The step changes the pod template; left out where that is not known, or nothing of it runs. */
   readonly restartsPods?: boolean | undefined;
   readonly pending?: PendingChange | undefined;
-  readonly refusal: WriteRefusal | undefined;
+  readonly refusal: WriteError | undefined;
   readonly cause: StallCause | undefined;
   readonly mode: ChosenMode;
   /** A person's word on the live object that nobody writes it. */
   readonly skip: Skip | undefined;
   readonly step: WriteStep | undefined;
-  readonly answer: AnswerStep | undefined;
+  readonly answer: AcknowledgeStep | undefined;
   /** What the step takes back from others. */
-  readonly takesBack: readonly Taking[];
+  readonly revertedChanges: readonly ForeignChange[];
   /** What is fought for and nobody takes back any more. */
-  readonly left: LeftPlaces;
+  readonly left: UnenforcedPaths;
   /** It has no step only because its target is made again in this pass: the next look, at once, plans it. */
-  readonly waitsForLook: boolean;
+  readonly waitsForNextPass: boolean;
   /** Somebody writes it faster than it can be judged: it may differ, and nobody knows how. */
-  readonly isUnsettled: boolean;
+  readonly isDriftUnknown: boolean;
   /** When time alone may change this decision. */
-  readonly lookAgainAtMs: number | undefined;
+  readonly requeueAtMs: number | undefined;
   /** What this look taught; to be kept for the next pass. */
-  readonly learned: ObjectMemory;
+  readonly nextHistory: ObjectHistory;
 }
 
 export interface PlannedDrift {
@@ -159,7 +159,7 @@ export interface PlannedDrift {
   /** What becomes of it when the plan's steps succeed. */
   readonly action: DriftAction;
   /** The mode that leaves it as it is (`observed`). */
-  readonly mode?: LeavingMode;
+  readonly mode?: NonEnforcingMode;
   /** Its revert changes the pod template, so that the workload rolls. */
   readonly rollsPods?: true;
   /** Why no edit of Git can say the live value, as far as it can be told without its files. */
@@ -169,7 +169,7 @@ export interface PlannedDrift {
 /** The decision of a pass. While `questions` is not empty nothing else of it may be acted on. */
 export interface Plan {
   readonly revision: string;
-  readonly questions: readonly Question[];
+  readonly queries: readonly Query[];
   /** Sorted by tier, then by object key. */
   readonly objects: readonly ObjectPlan[];
   /** Those of `objects` that are not at rest (`isActive`), ask something, or learned something new; in the same order. */
@@ -182,9 +182,9 @@ export interface Plan {
   /** Targets outside the cluster on whose answers the decision rests. */
   readonly outside: readonly ExternalTarget[];
   /** What authors should know of released paths. */
-  readonly lints: readonly Lint[];
+  readonly lints: readonly Warning[];
   /** Epoch milliseconds at which time alone may change the decision; `undefined`: only events can. */
-  readonly lookAgainAtMs: number | undefined;
+  readonly requeueAtMs: number | undefined;
 }
 
 /** One intended delete. It is guarded by uid and resourceVersion: what somebody changed meanwhile is looked at again. */
@@ -223,7 +223,7 @@ export interface OrphanPlan {
   /** Set if the object that it waits for cannot become ready while it exists. */
   readonly deadlock?: { readonly with: ObjectKey; readonly message: string } | undefined;
   /** When time alone may change this decision. */
-  readonly lookAgainAtMs: number | undefined;
+  readonly requeueAtMs: number | undefined;
   /** `undefined` also for what goes already. */
   readonly step: DeleteStep | undefined;
 }
@@ -232,13 +232,13 @@ export interface OrphanPlan {
 export const DELETE_HASH = "delete";
 
 /** A step that neither changes nor takes back anything of the object: paths are given up, or sources noted. */
-export function isBeside({ why }: Pick<WriteStep, "why">): boolean {
+export function isBookkeeping({ why }: Pick<WriteStep, "why">): boolean {
   return why === "release" || why === "record";
 }
 
 /** A step after which the object wants what it wanted before: nothing of Git is rolled out by it. */
-export function isOfNoChange({ why }: Pick<WriteStep, "why">): boolean {
-  return why === "revert" || isBeside({ why });
+export function keepsDesiredState({ why }: Pick<WriteStep, "why">): boolean {
+  return why === "revert" || isBookkeeping({ why });
 }
 
 export function isBlocked({ blockers }: ObjectPlan): boolean {
@@ -247,14 +247,14 @@ export function isBlocked({ blockers }: ObjectPlan): boolean {
 
 /** Whether there is anything to do, wait for or report beyond the object's status. */
 export function isActive(plan: ObjectPlan): boolean {
-  const { step, answer, refusal, lookAgainAtMs, learned } = plan;
+  const { step, answer, refusal, requeueAtMs, nextHistory: learned } = plan;
   return (
     (plan.action !== "keep" && plan.action !== "skip") ||
-    (step ?? answer ?? refusal ?? lookAgainAtMs ?? learned.refused ?? learned.fights.whole) !==
+    (step ?? answer ?? refusal ?? requeueAtMs ?? learned.refused ?? learned.fights.whole) !==
       undefined ||
-    plan.blockers.length + plan.drifts.length + plan.left.size + learned.lostRaces > 0 ||
-    plan.isUnsettled ||
-    plan.waitsForLook
+    plan.blockers.length + plan.drifts.length + plan.left.size + learned.conflictCount > 0 ||
+    plan.isDriftUnknown ||
+    plan.waitsForNextPass
   );
 }
 

@@ -1,12 +1,16 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { maskCredentials, shortText } from "../../base/masking.ts";
+import { maskCredentials, maskedExcerpt } from "../../base/masking.ts";
 import { parseTime } from "../../base/time.ts";
-import { explainUnsupported, type Mark, nameMark } from "../../catalogue/marks/matching.ts";
+import {
+  describeMark,
+  explainUnsupported,
+  type ProtectionMark,
+} from "../../catalogue/marks/matching.ts";
 import { attribute } from "../../drift/attribution.ts";
 import { findOwners, metadataPath } from "../../inventory/membership.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
-import { findLiveMarks } from "../../released/live-marks.ts";
+import { findLiveProtections } from "../../released/live-marks.ts";
 
 /** A person's word on a live object: hands off. */
 export interface Skip {
@@ -39,7 +43,7 @@ export interface SkipRules {
   readonly renamedFrom: readonly string[];
 }
 
-const NOTHING: SkipFinding = { skip: undefined, notes: [] };
+const NO_SKIP: SkipFinding = { skip: undefined, notes: [] };
 
 /**
  * Whether the live object asks not to be written, by a skip label or by another tool's mark.
@@ -52,23 +56,23 @@ export function findSkip(
   nowMs: number,
   git: JsonObject = {},
 ): SkipFinding {
-  if (live === undefined) return NOTHING;
+  if (live === undefined) return NO_SKIP;
   const byLabel = findLabelSkip(live, rules, nowMs);
-  const marks = findLiveMarks(live, git, rules);
+  const marks = findLiveProtections(live, git, rules);
   if (byLabel.skip !== undefined || marks.length === 0) return byLabel;
   const unsupported = marks.filter(({ effect }) => effect === "unsupported");
   const notes = [...byLabel.notes, ...unsupported.map(explainUnsupported)];
   const mark = marks.find(({ effect }) => STOPS_UPDATES.has(effect));
   if (mark === undefined) return { skip: undefined, notes };
   if (!rules.allowSkip) {
-    const denied = `${nameMark(mark)} does not stop updates, because skipping is disabled (allowSkip: false)`;
+    const denied = `${describeMark(mark)} does not stop updates, because skipping is disabled (allowSkip: false)`;
     return { skip: undefined, notes: [...notes, denied] };
   }
   const setter = setterOf(live, mark.key, mark.field);
   return { skip: { label: mark.key, ...setter, until: "", endsAtMs: undefined }, notes };
 }
 
-const STOPS_UPDATES: ReadonlySet<Mark["effect"]> = new Set([
+const STOPS_UPDATES: ReadonlySet<ProtectionMark["effect"]> = new Set([
   "create-once",
   "hands-off",
   "unmanaged",
@@ -84,7 +88,7 @@ function findLabelSkip(live: JsonObject, rules: SkipRules, nowMs: number): SkipF
   const wrong = labels.filter(({ value }) => value !== "true" && value !== "false");
   const notes = wrong.map(
     ({ key, value }) =>
-      `label ${key} is "${shortText(value)}"; set it to "true" to skip the object`,
+      `label ${key} is "${maskedExcerpt(value)}"; set it to "true" to skip the object`,
   );
   const label = labels.find(({ value }) => value === "true")?.key;
   if (label === undefined) {
@@ -96,32 +100,36 @@ function findLabelSkip(live: JsonObject, rules: SkipRules, nowMs: number): SkipF
     const denied = `label ${label} is ignored, because skipping is disabled (allowSkip: false)`;
     return { skip: undefined, notes: [...notes, denied] };
   }
-  const found = timeSkip(live, { label, until }, nowMs);
+  const found = applySkipUntil(live, { label, until }, nowMs);
   return { skip: found.skip, notes: [...notes, ...found.notes] };
 }
 
-function timeSkip(
+function applySkipUntil(
   live: JsonObject,
   { label, until }: { readonly label: string; readonly until: string | undefined },
   nowMs: number,
 ): SkipFinding {
   const endsAtMs = until === undefined ? undefined : parseTime(until);
   if (endsAtMs !== undefined && endsAtMs <= nowMs) {
-    const ended = `its skip expired at ${shortText(until ?? "")}; remove label ${label}`;
+    const ended = `its skip expired at ${maskedExcerpt(until ?? "")}; remove label ${label}`;
     return { skip: undefined, notes: [ended] };
   }
   const skip = {
     label,
     ...setterOf(live, label, "labels"),
-    until: shortText(until ?? ""),
+    until: maskedExcerpt(until ?? ""),
     endsAtMs,
   };
   if (until === undefined || endsAtMs !== undefined) return { skip, notes: [] };
-  const fault = `annotation ${CONTROL_KEYS.skipUntil} is "${shortText(until)}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
-  return { skip, notes: [fault] };
+  const error = `annotation ${CONTROL_KEYS.skipUntil} is "${maskedExcerpt(until)}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
+  return { skip, notes: [error] };
 }
 
-function setterOf(live: JsonObject, key: string, field: Mark["field"]): Pick<Skip, "by" | "at"> {
+function setterOf(
+  live: JsonObject,
+  key: string,
+  field: ProtectionMark["field"],
+): Pick<Skip, "by" | "at"> {
   const { manager, at } = attribute(findOwners(live, metadataPath(field, key)));
   return { by: maskCredentials(manager), at };
 }

@@ -1,30 +1,30 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { shortText } from "../../base/masking.ts";
-import { findMark, nameMark } from "../../catalogue/marks/matching.ts";
+import { maskedExcerpt } from "../../base/masking.ts";
+import { describeMark, findProtection } from "../../catalogue/marks/matching.ts";
 import type { Effect } from "../../catalogue/marks/protections.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
-import type { Look } from "../model/look.ts";
+import type { Snapshot } from "../model/look.ts";
 import { findSkip } from "../model/skip.ts";
 
 /** Why an orphan stays although nothing hinders its deletion; `undefined`: it may go. */
 export function findKeepReason(
   object: JsonObject,
-  { desired, memory, nowMs, rules, siblings }: Look,
+  { desired, memory: history, nowMs, rules, siblings: otherStacks }: Snapshot,
 ): string | undefined {
   const id = idOf(object);
   if (desired.skipped?.has(objectKey(id)) === true) {
     return "Git marks it with argocd.argoproj.io/hook: Skip";
   }
-  const sibling = siblings.find(({ keys }) => keys?.has(objectKey(id)) === true);
-  if (sibling !== undefined) return `it is moving to stack ${sibling.name}`;
+  const otherStack = otherStacks.find(({ keys }) => keys?.has(objectKey(id)) === true);
+  if (otherStack !== undefined) return `it is moving to stack ${otherStack.name}`;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   const mark = findPruneBan(object);
   if (mark !== undefined) return mark;
-  const unapplied = memory.get(objectKey(id))?.unappliedMark;
+  const unapplied = history.get(objectKey(id))?.unappliedMark;
   if (unapplied !== undefined) {
     return `in the last commit that had it, ${unapplied}; delete it by hand`;
   }
@@ -44,7 +44,7 @@ const PROTECTED_KINDS: ReadonlySet<string> = new Set([
   "PersistentVolumeClaim",
 ]);
 
-const KEEPING: readonly Effect[] = ["keep", "hands-off", "unmanaged"];
+const PROTECTING_EFFECTS: readonly Effect[] = ["keep", "hands-off", "unmanaged"];
 
 /** Whether an object of the kind is deleted by nobody's mere silence. */
 export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
@@ -52,30 +52,34 @@ export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
 }
 
 /** The mark that forbids deleting an object that is still in Git, as a recreate would; `undefined` if there is none. */
-export function findKeepingMark(object: JsonObject): string | undefined {
-  const mark = findMark(object, ["confirm"]);
-  return findPruneBan(object) ?? (mark && `${nameMark(mark)} allows only a confirmed prune`);
+export function findDeleteProtection(object: JsonObject): string | undefined {
+  const mark = findProtection(object, ["confirm"]);
+  return findPruneBan(object) ?? (mark && `${describeMark(mark)} allows only a confirmed prune`);
 }
 
 /** A held or rejected change must not cost an object the protection that Git gave it. */
-export function findUnappliedMark(manifest: JsonObject, live: JsonObject): string | undefined {
-  const mark = findKeepingMark(manifest);
-  return mark === undefined || mark === findKeepingMark(live) ? undefined : mark;
+export function findUnappliedProtection(
+  manifest: JsonObject,
+  live: JsonObject,
+): string | undefined {
+  const mark = findDeleteProtection(manifest);
+  return mark === undefined || mark === findDeleteProtection(live) ? undefined : mark;
 }
 
 /** Any value of Lockstep's own annotation counts, because its author meant to keep the object. */
 function findPruneBan(object: JsonObject): string | undefined {
   const own = { field: "annotations", key: CONTROL_KEYS.prune } as const;
-  const mark = annotationOf(object, own.key) === "disabled" ? own : findMark(object, KEEPING);
+  const mark =
+    annotationOf(object, own.key) === "disabled" ? own : findProtection(object, PROTECTING_EFFECTS);
   return mark === undefined
-    ? findKeepingFault(object)
-    : `${nameMark(mark)} protects it from deletion`;
+    ? findPruneAnnotationError(object)
+    : `${describeMark(mark)} protects it from deletion`;
 }
 
 /** What is wrong with the value of `lockstep.dev/prune`; `undefined` if nothing is. */
-export function findKeepingFault(object: JsonObject): string | undefined {
+export function findPruneAnnotationError(object: JsonObject): string | undefined {
   const key = CONTROL_KEYS.prune;
   const value = annotationOf(object, key);
   if (value === undefined || value === "disabled") return undefined;
-  return `annotation ${key} is "${shortText(value)}", expected "disabled" or none; the object is not deleted while the annotation is set`;
+  return `annotation ${key} is "${maskedExcerpt(value)}", expected "disabled" or none; the object is not deleted while the annotation is set`;
 }

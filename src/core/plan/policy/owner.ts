@@ -6,12 +6,12 @@ import { annotationOf, labelOf } from "../../object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { hasPath } from "../../ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../ownership/fields/manager-entry.ts";
-import { isLetGo } from "../../ownership/release.ts";
+import { wasReleased } from "../../ownership/release.ts";
 import {
   type EarlierManifest,
-  type Look,
   manifestAtKey,
-  type ObjectMemory,
+  type ObjectHistory,
+  type Snapshot,
   type StackRules,
 } from "../model/look.ts";
 
@@ -39,7 +39,7 @@ export function findOwner(live: JsonObject, rules: StackRules): Owner {
 export interface OwnedObject {
   readonly live: JsonObject | undefined;
   readonly owner: Owner;
-  readonly memory: ObjectMemory;
+  readonly memory: ObjectHistory;
 }
 
 /**
@@ -57,18 +57,18 @@ export type TakeOver =
  */
 export function findTakeOver(
   manifest: Manifest,
-  { live, owner, memory }: OwnedObject,
-  look: Look,
+  { live, owner, memory: history }: OwnedObject,
+  snapshot: Snapshot,
 ): TakeOver {
   if (live === undefined || owner.kind !== "other") return { kind: "not-wanted" };
-  const move = findMove(manifest, owner.partOf, look);
+  const move = findMove(manifest, owner.partOf, snapshot);
   if (move !== "stays") return { kind: move };
   if (takeOverIn(manifest) !== owner.name) return { kind: "not-wanted" };
   // A stack of our name is that of another agent, which may read this very repository.
-  const isTwin = owner.name === look.rules.name;
-  const theirs = isTwin ? (annotationOf(live, CONTROL_KEYS.revision) ?? "") : "";
-  const commits = [...new Set([memory.appliedRevision, theirs])].filter((commit) => commit !== "");
-  const manifests = commits.map((commit) => manifestAt(manifest, commit, look));
+  const hasSameName = owner.name === snapshot.rules.name;
+  const theirs = hasSameName ? (annotationOf(live, CONTROL_KEYS.revision) ?? "") : "";
+  const commits = [...new Set([history.appliedRevision, theirs])].filter((commit) => commit !== "");
+  const manifests = commits.map((commit) => manifestAt(manifest, commit, snapshot));
   const unknown = commits.filter((_, index) => manifests[index] === undefined);
   if (unknown.length > 0) return { kind: "asking", commits: unknown };
   const isUsed = manifests.some(
@@ -84,16 +84,16 @@ export function findTakeOver(
 function findMove(
   { id }: Manifest,
   partOf: string,
-  { rules, siblings, heard }: Look,
+  { rules, siblings: otherStacks, heard }: Snapshot,
 ): "wanted" | "unheard" | "stays" {
   if (rules.earlierSets.has(partOf)) return "wanted";
   // Objects of a stack that was renamed may carry its earlier name still.
-  const sibling = siblings.find(
+  const otherStack = otherStacks.find(
     (each) => each.applySetId === partOf || each.earlierSets.has(partOf),
   );
-  if (sibling === undefined) return "stays";
+  if (otherStack === undefined) return "stays";
   const key = objectKey(id);
-  if (sibling.keys?.has(key) === false) return "wanted";
+  if (otherStack.keys?.has(key) === false) return "wanted";
   return heard.has(key) ? "stays" : "unheard";
 }
 
@@ -101,9 +101,13 @@ function takeOverIn(manifest: Manifest): string | undefined {
   return annotationOf(manifest.body, CONTROL_KEYS.takeOver);
 }
 
-function manifestAt(manifest: Manifest, commit: string, look: Look): EarlierManifest | undefined {
-  if (commit === look.desired.revision) return manifest;
-  return look.earlier.get(manifestAtKey(objectKey(manifest.id), commit));
+function manifestAt(
+  manifest: Manifest,
+  commit: string,
+  snapshot: Snapshot,
+): EarlierManifest | undefined {
+  if (commit === snapshot.desired.revision) return manifest;
+  return snapshot.earlier.get(manifestAtKey(objectKey(manifest.id), commit));
 }
 
 /**
@@ -112,18 +116,18 @@ function manifestAt(manifest: Manifest, commit: string, look: Look): EarlierMani
  *
  * @returns `undefined`: nobody is known to.
  */
-export function findUnmarkedOwner(
-  seen: { readonly key: ObjectKey; readonly live: JsonObject; readonly memory: ObjectMemory },
-  { rules, siblings }: Pick<Look, "rules" | "siblings">,
+export function findUnlabelledOwner(
+  seen: { readonly key: ObjectKey; readonly live: JsonObject; readonly memory: ObjectHistory },
+  { rules, siblings: otherStacks }: Pick<Snapshot, "rules" | "siblings">,
 ): Owner | undefined {
   if (seen.memory.appliedRevision !== "") return undefined;
-  const sibling = siblings.find(({ keys }) => keys?.has(seen.key) === true);
-  if (sibling === undefined) return undefined;
+  const otherStack = otherStacks.find(({ keys }) => keys?.has(seen.key) === true);
+  if (otherStack === undefined) return undefined;
   const isApplied = [rules.manager, ...rules.renamedFrom].some(
     (name) => ownEntryOf(seen.live, name) !== undefined,
   );
-  if (!isApplied || isLetGo(seen.live)) return undefined;
-  return { kind: "other", name: sibling.name, partOf: sibling.applySetId };
+  if (!isApplied || wasReleased(seen.live)) return undefined;
+  return { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
 }
 
 /** A tool that syncs objects by itself, and whose mark is on this one. */
@@ -157,10 +161,10 @@ function findFlux(
   const name = labelOf(live, key);
   if (name === undefined || labelOf(manifest, key) !== undefined) return undefined;
   const namespace = labelOf(live, `${group}.toolkit.fluxcd.io/namespace`) ?? "";
-  const isTold = isName(name) && isName(namespace);
+  const isNamed = isName(name) && isName(namespace);
   return {
-    name: isTold ? `Flux (${kind} ${namespace}/${name})` : "Flux",
-    command: isTold ? `flux suspend ${kind.toLowerCase()} ${name} -n ${namespace}` : "",
+    name: isNamed ? `Flux (${kind} ${namespace}/${name})` : "Flux",
+    command: isNamed ? `flux suspend ${kind.toLowerCase()} ${name} -n ${namespace}` : "",
   };
 }
 
@@ -169,24 +173,25 @@ const INSTANCE = "app.kubernetes.io/instance";
 
 function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefined {
   const tracked = annotationOf(manifest, TRACKING) === undefined && annotationOf(live, TRACKING);
-  const application = typeof tracked === "string" ? tracked.split(":")[0] : labelledBy(live);
+  const application =
+    typeof tracked === "string" ? tracked.split(":")[0] : findArgoInstanceLabel(live);
   if (application === undefined) return undefined;
-  const isTold = isName(application);
+  const isNamed = isName(application);
   return {
-    name: isTold ? `Argo CD (Application ${application})` : "Argo CD",
-    command: isTold ? `argocd app set ${application} --sync-policy manual` : "",
+    name: isNamed ? `Argo CD (Application ${application})` : "Argo CD",
+    command: isNamed ? `argocd app set ${application} --sync-policy manual` : "",
   };
 }
 
 /** Many tools set that label: only Argo CD's own tells of it. */
-function labelledBy(live: JsonObject): string | undefined {
+function findArgoInstanceLabel(live: JsonObject): string | undefined {
   const label = labelOf(live, INSTANCE);
   if (label === undefined) return undefined;
   const path = metadataPath("labels", INSTANCE);
-  const isArgos = readEntriesOf(live, ["argocd-controller"]).some(({ fields }) =>
+  const isSetByArgo = readEntriesOf(live, ["argocd-controller"]).some(({ fields }) =>
     hasPath(fields, path),
   );
-  return isArgos ? label : undefined;
+  return isSetByArgo ? label : undefined;
 }
 
 /** Other people's text: only a plain name goes into a command. */

@@ -1,13 +1,13 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { maskCredentials, shortText } from "../../base/masking.ts";
+import { maskCredentials, maskedExcerpt } from "../../base/masking.ts";
 import { attribute } from "../../drift/attribution.ts";
 import type { FoundDrift } from "../../drift/context.ts";
 import { findOwners, metadataPath } from "../../inventory/membership.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import { isLetGoMark } from "../../ownership/release.ts";
-import type { ObjectMemory, StackRules } from "../model/look.ts";
+import { isReleaseMarker } from "../../ownership/release.ts";
+import type { ObjectHistory, StackRules } from "../model/look.ts";
 import type { ChosenMode } from "../model/mode.ts";
 
 /** What a revert takes back: all that differs, or what one field manager owns or changed. */
@@ -25,11 +25,11 @@ export interface RevertRequest {
 
 const PATH = metadataPath("annotations", CONTROL_KEYS.revert);
 
-interface RevertScene {
+interface RevertInputs {
   readonly rules: Pick<StackRules, "manager">;
   readonly mode: Pick<ChosenMode, "mode">;
   /** Whom it named when it was understood: his entry may be gone since he was taken back. */
-  readonly memory: Pick<ObjectMemory, "heardRevert">;
+  readonly memory: Pick<ObjectHistory, "acceptedRevertManager">;
 }
 
 /**
@@ -38,7 +38,7 @@ interface RevertScene {
  */
 export function findRevertRequest(
   live: JsonObject | undefined,
-  { rules, mode, memory }: RevertScene,
+  { rules, mode, memory: history }: RevertInputs,
 ): RevertRequest | undefined {
   const text = live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.revert)?.trim();
   if (live === undefined || text === undefined) return undefined;
@@ -46,21 +46,22 @@ export function findRevertRequest(
   const by = maskCredentials(attribute(findOwners(live, PATH)).manager);
   if (text === "all") return { scope: "all", fault: "", by };
   const others = entries.filter(
-    (entry) => !isOwnEntry(entry, rules.manager) && !isLetGoMark(entry),
+    (entry) => !isOwnEntry(entry, rules.manager) && !isReleaseMarker(entry),
   );
   const names = [...new Set(others.map(({ manager }) => manager))].toSorted();
-  const isTold = mode.mode === "enforce" || text === memory.heardRevert;
-  const isKnown = isTold || names.includes(text);
+  const isAccepted = mode.mode === "enforce" || text === history.acceptedRevertManager;
+  const isKnown = isAccepted || names.includes(text);
   if (text !== "" && isKnown) return { scope: { manager: text }, fault: "", by };
-  return { scope: undefined, fault: faultOf(text, names), by };
+  return { scope: undefined, fault: describeInvalidRequest(text, names), by };
 }
 
-function faultOf(text: string, names: readonly string[]): string {
-  const shown = names.slice(0, NAMES_SHOWN_MAX).map(shortText);
+function describeInvalidRequest(text: string, names: readonly string[]): string {
+  const shown = names.slice(0, NAMES_SHOWN_MAX).map(maskedExcerpt);
   const more = names.length > shown.length ? [`${names.length - shown.length} more`] : [];
   const known = names.length === 0 ? "none besides Lockstep" : [...shown, ...more].join(", ");
-  const fault = text === "" ? "empty" : `"${shortText(text)}", which owns no field of the object`;
-  return `annotation ${CONTROL_KEYS.revert} is ${fault}; expected "all" or one of the object's field managers: ${known}`;
+  const error =
+    text === "" ? "empty" : `"${maskedExcerpt(text)}", which owns no field of the object`;
+  return `annotation ${CONTROL_KEYS.revert} is ${error}; expected "all" or one of the object's field managers: ${known}`;
 }
 
 const NAMES_SHOWN_MAX = 8;

@@ -2,13 +2,13 @@ import { groupBy } from "../../base/group-by.ts";
 import { compareText } from "../../base/text.ts";
 import { makeEdge } from "../../graph/model/edge.ts";
 import { findComponents } from "../../graph/order/components.ts";
-import { nameCycles } from "../../graph/order/cycles.ts";
+import { describeCycles } from "../../graph/order/cycles.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Sibling } from "../model/look.ts";
+import type { OtherStack } from "../model/look.ts";
 import type { Dependents } from "./dependents.ts";
 
 /** Orphans each of which depends on all others by some way: none can go first, so they go together. */
-export interface OrphanKnot {
+export interface OrphanCycle {
   /** Sorted. */
   readonly keys: readonly ObjectKey[];
   /** A cycle in it: `A → B (origin) → A (origin)`. */
@@ -19,15 +19,15 @@ export interface OrphanKnot {
  * The knots of the orphans that are to go, by member. Git refuses a cycle; two commits, of which the second drops what the first
  * had, may leave one all the same, and so may two tools that wrote the same object.
  *
- * @param going The orphans that nothing keeps, by key.
+ * @param prunable The orphans that nothing keeps, by key.
  */
-export function findOrphanKnots(
-  going: ReadonlyMap<ObjectKey, ObjectId>,
+export function findOrphanCycles(
+  prunable: ReadonlyMap<ObjectKey, ObjectId>,
   dependents: Dependents,
-): ReadonlyMap<ObjectKey, OrphanKnot> {
-  const edges = [...going].flatMap(([key, target]) =>
+): ReadonlyMap<ObjectKey, OrphanCycle> {
+  const edges = [...prunable].flatMap(([key, target]) =>
     (dependents.get(key) ?? [])
-      .filter(({ id }) => going.has(objectKey(id)))
+      .filter(({ id }) => prunable.has(objectKey(id)))
       .map(({ id, origin }) =>
         makeEdge({ dependent: id, target, gate: { kind: "exists" }, origin }),
       ),
@@ -37,16 +37,16 @@ export function findOrphanKnots(
     ({ dependent }) => objectKey(dependent),
   );
   const successors = new Map(
-    [...going.keys()].map((key) => {
+    [...prunable.keys()].map((key) => {
       const targets = (edgesFrom.get(key) ?? []).map(({ target }) => objectKey(target));
       return [key, targets] as const;
     }),
   );
-  const knots = findComponents(successors).filter(({ length }) => length > 1);
+  const cycles = findComponents(successors).filter(({ length }) => length > 1);
   return new Map(
-    knots.flatMap((members) => {
+    cycles.flatMap((members) => {
       const keys = members.toSorted(compareText);
-      const [cycle] = nameCycles(keys, (key) => edgesFrom.get(key) ?? []);
+      const [cycle] = describeCycles(keys, (key) => edgesFrom.get(key) ?? []);
       return keys.map((key) => [key, { keys, text: cycle?.text ?? "" }] as const);
     }),
   );
@@ -62,21 +62,24 @@ type Waiting = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
  *
  * @param own All orphans of this stack that nothing keeps.
  */
-export function findKnotFirsts(own: Waiting, siblings: readonly Sibling[]): ReadonlySet<ObjectKey> {
-  const waiting = new Map([...siblings.flatMap(findWaiting), ...own]);
+export function findCycleBreakers(
+  own: Waiting,
+  otherStacks: readonly OtherStack[],
+): ReadonlySet<ObjectKey> {
+  const waiting = new Map([...otherStacks.flatMap(findWaiting), ...own]);
   const successors = new Map(
     [...waiting].map(([key, on]) => [key, on.filter((each) => waiting.has(each))] as const),
   );
-  const knots = findComponents(successors).filter((members) => {
+  const cycles = findComponents(successors).filter((members) => {
     const within = new Set(members);
     return members.every((key) => waiting.get(key)?.every((each) => within.has(each)) === true);
   });
-  const firsts = knots.flatMap((members) => members.toSorted(compareText).slice(0, 1));
-  return new Set(firsts.filter((key) => (own.get(key) ?? []).length > 0));
+  const breakers = cycles.flatMap((members) => members.toSorted(compareText).slice(0, 1));
+  return new Set(breakers.filter((key) => (own.get(key) ?? []).length > 0));
 }
 
 /** What Git has there by now does not go, whatever its stack's last pass said. */
-function findWaiting({ keys, waiting, readings }: Sibling): [ObjectKey, readonly ObjectKey[]][] {
+function findWaiting({ keys, waiting, readings }: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
   if (keys === undefined) return [];
   return [...waiting].filter(([key]) => !keys.has(key) && readings?.has(key) === true);
 }

@@ -1,5 +1,5 @@
 import { groupBy } from "../../base/group-by.ts";
-import { type Association, resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { type Association, indexAssociations } from "../../graph/associations/catalogue.ts";
 import { findEdges } from "../../graph/edges.ts";
 import { type GraphObject, indexObjects } from "../../graph/model/object-set.ts";
 import { isFinishedTask } from "../../hooks/task.ts";
@@ -16,7 +16,7 @@ import {
 } from "../../object/object-id.ts";
 import type { PodTemplates } from "../../references/pod-references.ts";
 import { isOrderOnly, withoutForeignOrder } from "../context/live-edges.ts";
-import type { World } from "../context/world.ts";
+import type { PlanContext } from "../context/world.ts";
 import { findLive } from "../model/look.ts";
 
 /** A member of the stack that Git no longer has. */
@@ -53,44 +53,49 @@ export interface LiveDependents {
  * Git has forgotten: the order in which the orphans were made.
  */
 export function findLiveDependents(
-  world: World,
+  context: PlanContext,
   orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): LiveDependents {
-  const { desired, rules, siblings } = world.look;
-  const live = world.select(selectLive);
-  const others = siblings.flatMap(({ name, manifests, associations }) => [
+  const { desired, rules, siblings: otherStacks } = context.snapshot;
+  const live = context.select(selectLive);
+  const others = otherStacks.flatMap(({ name, manifests, associations }) => [
     name,
     manifests,
     associations,
   ]);
   // An orphan can be held for days, and this builds graphs of the whole stack.
-  return world.reuse(indexDependents, [live, desired, rules, ...others, ...orphans.keys()], () =>
-    indexDependents(world, live, orphans),
+  return context.reuse(indexDependents, [live, desired, rules, ...others, ...orphans.keys()], () =>
+    indexDependents(context, live, orphans),
   );
 }
 
 function indexDependents(
-  world: World,
+  context: PlanContext,
   live: ReadonlyMap<ObjectKey, LiveObject>,
   orphans: ReadonlyMap<ObjectKey, unknown>,
 ): LiveDependents {
-  const gone = [...orphans.keys()].flatMap((key) => live.get(key) ?? []);
-  const { associations } = world.look.rules;
-  const { templates } = world.look.rules.restarts;
-  const ofGit = wantedSets(world).flatMap(
+  const orphanObjects = [...orphans.keys()].flatMap((key) => live.get(key) ?? []);
+  const { associations } = context.snapshot.rules;
+  const { templates } = context.snapshot.rules.restarts;
+  const ofGit = wantedSets(context).flatMap(
     (set) =>
-      dependentsOf([...set.objects, ...gone], { ...set, isInGit: true, orphans, templates }).pairs,
+      dependentsOf([...set.objects, ...orphanObjects], {
+        ...set,
+        isInGit: true,
+        orphans,
+        templates,
+      }).pairs,
   );
   const known = new Set(ofGit.map(pairOf));
-  const side = { associations, stack: "", isInGit: false, orphans, templates };
+  const options = { associations, stack: "", isInGit: false, orphans, templates };
   const ofLive = dependentsOf(
     [...live.values()].filter(({ isFinished }) => !isFinished),
-    side,
+    options,
   );
   // Waves join neighbours only: those of the orphans are found as if nothing stayed between them.
-  const among = dependentsOf(gone, side);
-  const lives = [...ofLive.pairs, ...among.pairs].filter((each) => !known.has(pairOf(each)));
-  const found = [...ofGit, ...lives];
+  const among = dependentsOf(orphanObjects, options);
+  const liveOnly = [...ofLive.pairs, ...among.pairs].filter((each) => !known.has(pairOf(each)));
+  const found = [...ofGit, ...liveOnly];
   const groups = groupBy(found, ({ target }) => target);
   return {
     of: new Map([...groups].map(([key, each]) => [key, each.map(({ dependent }) => dependent)])),
@@ -105,10 +110,10 @@ interface WantedSet {
 }
 
 /** What Git wants, of this stack and of the others, each with the edges that its config adds. */
-function wantedSets({ look }: World): readonly WantedSet[] {
-  const { desired, rules, siblings } = look;
+function wantedSets({ snapshot }: PlanContext): readonly WantedSet[] {
+  const { desired, rules, siblings: otherStacks } = snapshot;
   const own = new Set(desired.manifests.map(({ id }) => objectKey(id)));
-  const others = siblings.map(({ name, manifests, associations }) => ({
+  const others = otherStacks.map(({ name, manifests, associations }) => ({
     stack: name,
     associations,
     objects: manifests.filter(({ id }) => !own.has(objectKey(id))).map(wantedObject),
@@ -123,7 +128,7 @@ function wantedObject({ id, body }: Manifest): GraphObject {
   return { id, body, where: "" };
 }
 
-interface Side {
+interface EdgeOptions {
   readonly templates: PodTemplates;
   readonly isInGit: boolean;
   readonly stack: string;
@@ -142,9 +147,9 @@ function pairOf({ target, dependent }: Pair): string {
 
 function dependentsOf(
   objects: readonly GraphObject[],
-  { isInGit, stack, associations, orphans, templates }: Side,
+  { isInGit, stack, associations, orphans, templates }: EdgeOptions,
 ): { readonly pairs: readonly Pair[]; readonly problem: string | undefined } {
-  const catalogue = resolveCatalogue(associations);
+  const catalogue = indexAssociations(associations);
   const { edges, problems } = findEdges(indexObjects(objects, undefined, { templates }), catalogue);
   const pairs = edges.flatMap((edge): Pair[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
@@ -162,10 +167,10 @@ interface LiveObject extends GraphObject {
 }
 
 /** Without the fields that a status update changes, none of which makes an edge. */
-function selectLive(key: ObjectKey, { look }: World): LiveObject | undefined {
-  const live = findLive(key, look);
+function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | undefined {
+  const live = findLive(key, snapshot);
   if (live === undefined) return undefined;
-  const object = withoutForeignOrder(live, look.rules);
+  const object = withoutForeignOrder(live, snapshot.rules);
   const metadata = { ...objectAt(object, "metadata"), resourceVersion: null, managedFields: null };
   const body = { ...object, metadata, status: null };
   return { id: idOf(object), body, where: key, isFinished: isFinishedTask(object) };
@@ -200,10 +205,10 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
  * Makes dropped workloads and their permissions wait for dropped custom resources that have a finalizer. Nothing says
  * which workload is the operator, and without it the finalizer stays for ever. Adds no cycle.
  *
- * @param going The orphans that are to be deleted.
+ * @param prunable The orphans that are to be deleted.
  */
-export function waitForFinalizers(dependents: Dependents, going: readonly Orphan[]): Dependents {
-  const finalized = going.filter(({ object }) => needsController(object));
+export function waitForFinalizers(dependents: Dependents, prunable: readonly Orphan[]): Dependents {
+  const finalized = prunable.filter(({ object }) => needsController(object));
   if (finalized.length === 0) return dependents;
   const earlier = new Set(finalized.map(({ key }) => key));
   for (const key of earlier) {
@@ -212,10 +217,12 @@ export function waitForFinalizers(dependents: Dependents, going: readonly Orphan
   // What has to go before some of these resources can only wait for one that waits for nothing.
   const free = finalized.find(({ key }) => (dependents.get(key) ?? []).length === 0);
   const namespaces = new Set(
-    going.filter(({ object }) => isServer(object)).map(({ object }) => idOf(object).namespace),
+    prunable
+      .filter(({ object }) => isLongRunning(object))
+      .map(({ object }) => idOf(object).namespace),
   );
   const result = new Map(dependents);
-  for (const { key, object } of going) {
+  for (const { key, object } of prunable) {
     const awaited = earlier.has(key) ? free : finalized[0];
     if (awaited === undefined || !mayServeOperator(object, namespaces)) continue;
     const dependent = { id: idOf(awaited.object), isInGit: false, stack: "", origin: "finalizer" };
@@ -230,7 +237,7 @@ function needsController(object: JsonObject): boolean {
   return listAt(object, "metadata", "finalizers").some((each) => !COLLECTOR_FINALIZERS.has(each));
 }
 
-function isServer(object: JsonObject): boolean {
+function isLongRunning(object: JsonObject): boolean {
   const family = workloadFamilyOf(object);
   return family !== undefined && family !== "Job" && family !== "CronJob";
 }
@@ -239,7 +246,7 @@ function mayServeOperator(object: JsonObject, namespaces: ReadonlySet<string>): 
   const id = idOf(object);
   const isPermission = id.group === "rbac.authorization.k8s.io" || kindKey(id) === "ServiceAccount";
   return (
-    isServer(object) ||
+    isLongRunning(object) ||
     isPermission ||
     (SUPPORT_KINDS.has(kindKey(id)) && namespaces.has(id.namespace))
   );

@@ -1,20 +1,20 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { groupBy } from "../../base/group-by.ts";
-import { findNeeds } from "../../graph/structure/needs.ts";
+import { findPrerequisites } from "../../graph/structure/needs.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
-import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../../object/kind-family.ts";
+import { isBuiltInKind, podTemplateOrPodOf, workloadFamilyOf } from "../../object/kind-family.ts";
 import { isSelected } from "../../object/label-index.ts";
 import { annotationOf, idOf, podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { statusCount } from "../../rollout/status.ts";
 import {
   answered,
-  findEarlier,
+  findEarlierManifest,
+  isLiveRolledOut,
   joinQueried,
+  type PlanContext,
   type Queried,
-  restsAsItIs,
-  type World,
 } from "../context/world.ts";
 import { findLive } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
@@ -28,34 +28,34 @@ const INGRESS = "Ingress.networking.k8s.io";
 interface Routes {
   readonly wanted: readonly Manifest[];
   readonly dropped: readonly JsonObject[];
-  readonly world: World;
+  readonly context: PlanContext;
 }
 
 /**
  * The object in Git that takes over an orphan's traffic and cannot serve it yet.
  *
- * @param going The orphans that are to be deleted.
+ * @param prunable The orphans that are to be deleted.
  * @param waiting Objects whose change waits for a delete, and so cannot hold it.
  */
 export function findUnreadySuccessor(
   { object, ref }: Orphan,
-  going: readonly Orphan[],
+  prunable: readonly Orphan[],
   waiting: ReadonlySet<ObjectPlan>,
-  world: World,
+  context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
-  if (!isServing(object, world)) return answered(undefined);
-  const { memos, desired } = world.look;
+  if (!isServing(object, context)) return answered(undefined);
+  const { memos, desired } = context.snapshot;
   const { value: manifests, queries } = findSuccessors(object, {
     wanted: memos.call(groupWanted, desired.manifests).get(ref.id.namespace) ?? [],
-    dropped: memos.call(groupDropped, going).get(ref.id.namespace) ?? [],
-    world,
+    dropped: memos.call(groupDropped, prunable).get(ref.id.namespace) ?? [],
+    context,
   });
   const successors = manifests
-    .flatMap(({ id }) => world.decided.get(objectKey(id)) ?? [])
-    .filter((plan) => !waiting.has(plan) && !needsResourceOf(plan, object, world));
-  const unready = successors.find((plan) => !canServe(plan, world));
+    .flatMap(({ id }) => context.decided.get(objectKey(id)) ?? [])
+    .filter((plan) => !waiting.has(plan) && !needsResourceOf(plan, object, context));
+  const unready = successors.find((plan) => !canServe(plan, context));
   if (unready !== undefined) return { value: unready, queries };
-  const unread = findFirstUnread(successors, world);
+  const unread = findFirstUnread(successors, context);
   return { value: unread.value, queries: [...queries, ...unread.queries] };
 }
 
@@ -64,8 +64,8 @@ function groupWanted(manifests: readonly Manifest[]): ReadonlyMap<string, readon
   return groupBy(routed, ({ id }) => id.namespace);
 }
 
-function groupDropped(going: readonly Orphan[]): ReadonlyMap<string, readonly JsonObject[]> {
-  const routed = going.map(({ object }) => object).filter(carriesTraffic);
+function groupDropped(prunable: readonly Orphan[]): ReadonlyMap<string, readonly JsonObject[]> {
+  const routed = prunable.map(({ object }) => object).filter(carriesTraffic);
   return groupBy(routed, (object) => idOf(object).namespace);
 }
 
@@ -74,17 +74,17 @@ function carriesTraffic(body: JsonObject): boolean {
 }
 
 /** A workload without a ready pod has nothing to hand over. */
-function isServing(object: JsonObject, world: World): boolean {
+function isServing(object: JsonObject, context: PlanContext): boolean {
   if (!carriesTraffic(object)) return false;
   const counts = ["readyReplicas", "numberReady"].map((name) => statusCount(object, name) ?? 0);
   if (counts.some((count) => count > 0)) return true;
   const family = workloadFamilyOf(object);
-  return (family === undefined || family === "Pod") && restsAsItIs(idOf(object), world);
+  return (family === undefined || family === "Pod") && isLiveRolledOut(idOf(object), context);
 }
 
-function canServe({ ref, step, phase, mode }: ObjectPlan, world: World): boolean {
+function canServe({ ref, step, phase, mode }: ObjectPlan, context: PlanContext): boolean {
   const isFinal = phase === "Ready" || phase === "Skipped" || mode.mode !== "enforce";
-  return step === undefined && isFinal && restsAsItIs(ref.id, world);
+  return step === undefined && isFinal && isLiveRolledOut(ref.id, context);
 }
 
 /** A dropped Ingress, Service and workload stay together, so each inherits the successors of the one in front of it. */
@@ -103,7 +103,7 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
   if (isKind(orphan, "Service")) {
     const key = objectKey(idOf(orphan));
     return joinQueried([
-      answered(wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.world))),
+      answered(wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.context))),
       ...dropped
         .filter((each) => isKind(each, INGRESS) && backendsOf(each).includes(key))
         .map((ingress) => findSuccessors(ingress, routes)),
@@ -123,32 +123,40 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
 function findBehindSameService(
   { id, body }: Manifest,
   workload: JsonObject,
-  { wanted, world }: Routes,
+  { wanted, context }: Routes,
 ): Queried<readonly Manifest[]> {
   if (kindKey(id) !== "Service") return answered([]);
-  const live = findLive(objectKey(id), world.look);
+  const live = findLive(objectKey(id), context.snapshot);
   if ([body, live].some((each) => selects(selectorOf(each), workload))) {
     return answered(findSelected(body, wanted));
   }
   const commit = annotationOf(workload, CONTROL_KEYS.revision);
-  const plans = world.look.memos
+  const plans = context.snapshot.memos
     .call(findSelected, body, wanted)
-    .flatMap((each) => world.decided.get(objectKey(each.id)) ?? []);
-  if (commit === undefined || plans.every((plan) => canServe(plan, world))) return answered([]);
-  const { value: earlier, queries } = findEarlier({ id, apiVersion: "v1" }, commit, world);
+    .flatMap((each) => context.decided.get(objectKey(each.id)) ?? []);
+  if (commit === undefined || plans.every((plan) => canServe(plan, context))) return answered([]);
+  const { value: earlier, queries } = findEarlierManifest(
+    { id, apiVersion: "v1" },
+    commit,
+    context,
+  );
   const wasBehind =
     typeof earlier === "object" ? selects(selectorOf(earlier.body), workload) : earlier !== "lost";
   return { value: wasBehind ? findSelected(body, wanted) : [], queries };
 }
 
 /** One that is rejected, or asks for the same address, may be waiting for the orphan's port or address. */
-function isNewLoadBalancer({ id, body }: Manifest, orphan: JsonObject, world: World): boolean {
+function isNewLoadBalancer(
+  { id, body }: Manifest,
+  orphan: JsonObject,
+  context: PlanContext,
+): boolean {
   const address = textAt(body, "spec", "loadBalancerIP");
   return (
     [body, orphan].every((each) => textAt(each, "spec", "type") === "LoadBalancer") &&
     isJsonEqual(selectorOf(body) ?? null, selectorOf(orphan) ?? null) &&
     (address === undefined || address !== textAt(orphan, "spec", "loadBalancerIP")) &&
-    world.decided.get(objectKey(id))?.refusal === undefined
+    context.decided.get(objectKey(id))?.refusal === undefined
   );
 }
 
@@ -169,7 +177,7 @@ function selects(matchLabels: JsonObject | undefined, workload: JsonObject): boo
 function podLabelsOf(body: JsonObject): JsonObject | undefined {
   const family = workloadFamilyOf(body);
   if (family === "Job" || family === "CronJob") return undefined;
-  if (isBuiltInKind(body)) return objectAt(podShapeOf(body), "metadata", "labels");
+  if (isBuiltInKind(body)) return objectAt(podTemplateOrPodOf(body), "metadata", "labels");
   const selected =
     objectAt(body, "spec", "workloadRef") && objectAt(body, "spec", "selector", "matchLabels");
   return objectAt(podTemplateOf(body), "metadata", "labels") ?? selected;
@@ -180,7 +188,7 @@ function hostsOf(ingress: JsonObject): readonly string[] {
 }
 
 function backendsOf(ingress: JsonObject): readonly ObjectKey[] {
-  const needs = findNeeds({ id: idOf(ingress), body: ingress, where: "" }, new Map());
+  const needs = findPrerequisites({ id: idOf(ingress), body: ingress, where: "" }, new Map());
   return needs.map(({ id }) => objectKey(id));
 }
 

@@ -1,11 +1,11 @@
 import { groupBy } from "../../base/group-by.ts";
 import { once } from "../../base/memoize.ts";
 import type { ObjectKey } from "../../object/object-id.ts";
-import { answered, type Queried, type World } from "../context/world.ts";
+import { answered, type PlanContext, type Queried } from "../context/world.ts";
 import { findHookHold } from "../hooks/cleanup.ts";
-import type { ObjectPlan, Question } from "../model/plan.ts";
+import type { ObjectPlan, Query } from "../model/plan.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
-import { findKnotFirsts, findOrphanKnots } from "./cycles.ts";
+import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
 import {
   findLiveDependents,
   type Orphan,
@@ -13,77 +13,82 @@ import {
   withoutOrderOf,
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
-import { findPruneBrake } from "./limit.ts";
-import { findSiblingUse } from "./siblings.ts";
-import { findSuccessors, withoutMoving } from "./successors.ts";
-import { findHeldBehind, findUnsettled } from "./unsettled.ts";
-import { findOrphanWaits, type Needs } from "./waits.ts";
+import { explainPruneLimit } from "./limit.ts";
+import { findOtherStackUses } from "./siblings.ts";
+import { findAddressSuccessors, withoutMovingDependents } from "./successors.ts";
+import { findHeldBehind, findUnfinishedRollout } from "./unsettled.ts";
+import { findOrphanWaits, type OrphanGraph } from "./waits.ts";
 
 /** What the prune rules need to know about all orphans, computed once for a plan. */
-export interface PruneInputs extends Needs {
+export interface PruneInputs extends OrphanGraph {
   /** Set if an order annotation of a live orphan is invalid, so that its targets are unknown. */
   readonly orderError: string | undefined;
   /** Reads without which `dependents` is provisional. */
-  readonly queries: readonly Question[];
+  readonly queries: readonly Query[];
   /** A hook that has not completed. */
   readonly hook: string | undefined;
-  readonly brake: string | undefined;
+  readonly limitError: string | undefined;
   /** The object in Git whose rollout may use the orphan. */
   readonly unsettled: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
   /** The object in Git that replaces the orphan and cannot serve yet. */
   readonly unready: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
-  /** `findKnotFirsts`, at the first orphan that waits for somebody. */
-  readonly firsts: () => ReadonlySet<ObjectKey>;
+  /** `findCycleBreakers`, at the first orphan that waits for somebody. */
+  readonly cycleBreakers: () => ReadonlySet<ObjectKey>;
 }
 
 export function buildPruneInputs(
   orphans: readonly Orphan[],
   inUse: ReadonlySet<ObjectKey>,
-  world: World,
+  context: PlanContext,
 ): PruneInputs {
   const byKey = new Map(orphans.map((each) => [each.key, each]));
-  const dependents = findLiveDependents(world, byKey);
-  const going = orphans.filter(({ keep }) => keep === undefined);
-  const { value: successors, queries } = findSuccessors(going, world);
+  const dependents = findLiveDependents(context, byKey);
+  const prunable = orphans.filter(({ keep }) => keep === undefined);
+  const { value: successors, queries } = findAddressSuccessors(prunable, context);
   const waitsFor = waitForFinalizers(
-    withoutMoving(withoutOrderOf(inUse, dependents.of), successors, world),
-    going,
+    withoutMovingDependents(withoutOrderOf(inUse, dependents.of), successors, context),
+    prunable,
   );
-  const waiting = once(() => findHeldBehind(world, byKey.keys()));
-  const unsettled = once(() => findUnsettled(world, waiting()));
-  const needs = {
-    world,
+  const waiting = once(() => findHeldBehind(context, byKey.keys()));
+  const unsettled = once(() => findUnfinishedRollout(context, waiting()));
+  const graph = {
+    context,
     orphans: byKey,
     dependents: waitsFor,
-    uses: groupBy(findSiblingUse(world, byKey), ({ target }) => target),
-    knots: findOrphanKnots(new Map(going.map(({ key, ref }) => [key, ref.id])), waitsFor),
+    uses: groupBy(findOtherStackUses(context, byKey), ({ target }) => target),
+    cyclicComponents: findOrphanCycles(
+      new Map(prunable.map(({ key, ref }) => [key, ref.id])),
+      waitsFor,
+    ),
   };
   return {
-    ...needs,
-    firsts: once(() => {
-      const waits = going.map(
-        ({ key }) => [key, findOrphanWaits(key, needs)?.waits ?? []] as const,
+    ...graph,
+    cycleBreakers: once(() => {
+      const waits = prunable.map(
+        ({ key }) => [key, findOrphanWaits(key, graph)?.waits ?? []] as const,
       );
-      return findKnotFirsts(new Map(waits), world.look.siblings);
+      return findCycleBreakers(new Map(waits), context.snapshot.siblings);
     }),
     orderError: dependents.problem,
     queries,
-    hook: findHookHold(world),
+    hook: findHookHold(context),
     unsettled: ({ key, object }) =>
       successors.has(key)
-        ? findUnsettled(
-            world,
-            findHeldBehind(world, [...byKey.keys(), ...successors.values()]),
+        ? findUnfinishedRollout(
+            context,
+            findHeldBehind(context, [...byKey.keys(), ...successors.values()]),
           )(object)
         : unsettled()(object),
     unready: (orphan) =>
       successors.has(orphan.key)
         ? answered(undefined)
-        : findUnreadySuccessor(orphan, going, waiting(), world),
+        : findUnreadySuccessor(orphan, prunable, waiting(), context),
     // An orphan that waits for its own confirmation must not hold the others through the limit.
-    brake: findPruneBrake(
-      going.filter(({ object }) => findMissingConfirmation(object, world.look) === undefined),
-      world.look,
+    limitError: explainPruneLimit(
+      prunable.filter(
+        ({ object }) => findMissingConfirmation(object, context.snapshot) === undefined,
+      ),
+      context.snapshot,
     ),
   };
 }
@@ -91,7 +96,7 @@ export function buildPruneInputs(
 /** It and those that go together with it. */
 export function findCycleMembers(
   key: ObjectKey,
-  { knots, orphans }: PruneInputs,
+  { cyclicComponents: cycles, orphans }: PruneInputs,
 ): readonly Orphan[] {
-  return (knots.get(key)?.keys ?? [key]).flatMap((each) => orphans.get(each) ?? []);
+  return (cycles.get(key)?.keys ?? [key]).flatMap((each) => orphans.get(each) ?? []);
 }

@@ -7,20 +7,23 @@ import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { createdAt, isTerminating } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
-import { findLive, type Look } from "../model/look.ts";
+import { findLive, type Snapshot } from "../model/look.ts";
 import type { Orphan } from "./dependents.ts";
 
 /**
  * Why so many objects are not deleted at once without a person's word: an empty source, or more than the limit. A wrong
  * path, a renamed folder or a generator that gave half of its output look just like a wish to delete.
  *
- * @param going The orphans that would go.
+ * @param prunable The orphans that would go.
  */
-export function findPruneBrake(going: readonly Orphan[], look: Look): string | undefined {
-  const { desired, members, rules } = look;
-  if (look.confirmedPrune === desired.revision) return undefined;
-  const deleted = going.filter(({ object }) => !isTerminating(object) && !isHookTask(object));
-  const count = withoutReplaced(deleted, look).length;
+export function explainPruneLimit(
+  prunable: readonly Orphan[],
+  snapshot: Snapshot,
+): string | undefined {
+  const { desired, members, rules } = snapshot;
+  if (snapshot.confirmedPrune === desired.revision) return undefined;
+  const deleted = prunable.filter(({ object }) => !isTerminating(object) && !isHookTask(object));
+  const count = withoutReplaced(deleted, snapshot).length;
   if (count === 0) return undefined;
   const isEmpty = desired.manifests.length === 0;
   const isMany =
@@ -45,14 +48,14 @@ const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
  * Leaves out the orphans whose name Git still has with another suffix. Only kustomize's hash is certain to mark a version.
  * Other suffixes may also number equal objects, so there each new object stands for one orphan.
  */
-function withoutReplaced(orphans: readonly Orphan[], look: Look): readonly Orphan[] {
+function withoutReplaced(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
   const taken = new Set<Manifest>();
   return orphans.filter(({ ref, object }) => {
     const stem = stemOf(ref.id);
     if (stem === "") return true;
-    const versions = look.memos.call(groupByStem, look.desired.manifests).get(stem) ?? [];
+    const versions = snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
     if (KUSTOMIZE_HASH.test(ref.id.name)) return versions.length === 0;
-    const successor = versions.find((each) => !taken.has(each) && isNewer(each, object, look));
+    const successor = versions.find((each) => !taken.has(each) && isNewer(each, object, snapshot));
     if (successor !== undefined) taken.add(successor);
     return successor === undefined;
   });
@@ -69,7 +72,7 @@ function stemOf(id: ObjectId): string {
   return objectKey({ ...id, name: id.name.slice(0, suffix.index) });
 }
 
-function isNewer({ id }: Manifest, orphan: JsonObject, look: Look): boolean {
-  const live = findLive(objectKey(id), look);
+function isNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
+  const live = findLive(objectKey(id), snapshot);
   return live === undefined || createdAt(live) > createdAt(orphan);
 }

@@ -4,21 +4,21 @@ import { annotationOf, idOf, uidOf } from "../../object/live-object.ts";
 import type { ObjectKey } from "../../object/object-id.ts";
 import {
   answered,
-  findEarlier,
+  findEarlierManifest,
   joinQueried,
+  type PlanContext,
   type Queried,
   selectOrphan,
-  type World,
 } from "../context/world.ts";
 import { type ChosenMode, chooseMode, modeIn, originText } from "../model/mode.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";
 
 /** The members of the stack that Git no longer has, each with the reason to keep it, if there is one. */
-export function findOrphans(world: World): Queried<readonly Orphan[]> {
-  const members = [...world.select(selectOrphan)];
+export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
+  const members = [...context.select(selectOrphan)];
   if (members.length === 0) return answered([]);
-  const wanted = world.look.memos.call(toSet, world.select(selectWantedUid));
+  const wanted = context.snapshot.memos.call(toSet, context.select(selectWantedUid));
   const found = members.flatMap(([key, object]) => {
     // Git has the same object under another API group.
     if (wanted.has(uidOf(object))) return [];
@@ -27,16 +27,16 @@ export function findOrphans(world: World): Queried<readonly Orphan[]> {
       ref: { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" },
       object,
     };
-    const reason = findKeepReason(object, world.look);
+    const reason = findKeepReason(object, context.snapshot);
     const { value: keep, queries } =
-      reason === undefined ? explainKeptByMode(orphan, world) : answered(reason);
+      reason === undefined ? explainKeptByMode(orphan, context) : answered(reason);
     return [{ value: [{ ...orphan, keep }], queries }];
   });
   return joinQueried(found);
 }
 
-function selectWantedUid(key: ObjectKey, { cases }: World): string | undefined {
-  const live = cases.get(key)?.live;
+function selectWantedUid(key: ObjectKey, { states }: PlanContext): string | undefined {
+  const live = states.get(key)?.live;
   return live && uidOf(live);
 }
 
@@ -50,32 +50,32 @@ function toSet(uids: ReadonlyMap<ObjectKey, string>): ReadonlySet<string> {
  */
 function explainKeptByMode(
   orphan: Omit<Orphan, "keep">,
-  world: World,
+  context: PlanContext,
 ): Queried<string | undefined> {
-  const { memory, rules } = world.look;
+  const { memory: history, rules } = context.snapshot;
   const { id } = orphan.ref;
-  const known = memory.get(orphan.key)?.ownMode;
+  const known = history.get(orphan.key)?.ownMode;
   if (known !== undefined) {
     return answered(keptBy(chooseMode(id, known === "none" ? undefined : known, rules)));
   }
   const byRules = chooseMode(id, undefined, rules);
   if (byRules.mode !== "enforce") return answered(keptBy(byRules));
-  return keptByCommit(orphan, world);
+  return keptByCommit(orphan, context);
 }
 
 function keptByCommit(
   { ref, object }: Omit<Orphan, "keep">,
-  world: World,
+  context: PlanContext,
 ): Queried<string | undefined> {
   const commit = annotationOf(object, CONTROL_KEYS.revision);
   if (commit === undefined) return answered(undefined);
-  const { value: manifest, queries } = findEarlier(ref, commit, world);
+  const { value: manifest, queries } = findEarlierManifest(ref, commit, context);
   if (manifest === undefined || manifest === "unreachable") {
     const value = `its mode at commit ${commit.slice(0, 10)} cannot be read from the repository`;
     return { value, queries };
   }
   if (manifest === "lost") return answered(undefined);
-  return answered(keptBy(chooseMode(ref.id, modeIn(manifest.body), world.look.rules)));
+  return answered(keptBy(chooseMode(ref.id, modeIn(manifest.body), context.snapshot.rules)));
 }
 
 function keptBy(chosen: ChosenMode): string | undefined {
@@ -84,9 +84,12 @@ function keptBy(chosen: ChosenMode): string | undefined {
 }
 
 /** Selects the applied objects that cannot be read, with the reason. */
-export function selectUnreadable(key: ObjectKey, { cases, look }: World): string | undefined {
-  const sighting = look.sightings.get(key);
-  if (sighting?.kind !== "unreadable") return undefined;
-  const wasApplied = look.members.has(key) || (cases.get(key)?.memory.uid ?? "") !== "";
-  return wasApplied ? sighting.reason : undefined;
+export function selectUnreadable(
+  key: ObjectKey,
+  { states, snapshot }: PlanContext,
+): string | undefined {
+  const observation = snapshot.observations.get(key);
+  if (observation?.kind !== "unreadable") return undefined;
+  const wasApplied = snapshot.members.has(key) || (states.get(key)?.memory.uid ?? "") !== "";
+  return wasApplied ? observation.reason : undefined;
 }

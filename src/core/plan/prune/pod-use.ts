@@ -1,11 +1,11 @@
 import { type JsonObject, numberAt, objectAt, valueAt } from "../../object/json.ts";
-import { podShapeOf, workloadFamilyOf } from "../../object/kind-family.ts";
+import { podTemplateOrPodOf, workloadFamilyOf } from "../../object/kind-family.ts";
 import { generationOf, idOf, isTerminating, uidOf } from "../../object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { findPodReferences } from "../../references/pod-references.ts";
 import { isFinished } from "../../rollout/pods/owned.ts";
 import { conditionStatus, statusCount } from "../../rollout/status.ts";
-import { answered, type Queried, type World } from "../context/world.ts";
+import { answered, type PlanContext, type Queried } from "../context/world.ts";
 import type { ListedPods, PodUser } from "../model/look.ts";
 import type { Orphan } from "./dependents.ts";
 
@@ -21,8 +21,12 @@ export const USED_BY_PODS: ReadonlySet<string> = new Set([
 export const POD_USE_RECHECK_MS = 15_000;
 
 /** The pods of a namespace and their controllers. Unreadable until the query is answered. */
-export function listPods(namespace: string, ref: Orphan["ref"], world: World): Queried<ListedPods> {
-  const listed = world.look.pods?.get(namespace);
+export function listPods(
+  namespace: string,
+  ref: Orphan["ref"],
+  context: PlanContext,
+): Queried<ListedPods> {
+  const listed = context.snapshot.pods?.get(namespace);
   return listed === undefined
     ? { value: "unreadable", queries: [{ ask: "pods", ref, key: namespace }] }
     : answered(listed);
@@ -45,7 +49,7 @@ export function indexUsers(objects: readonly JsonObject[]): ReadonlyMap<ObjectKe
 /** What a pod, or the pod template of a workload, refers to. */
 export function findUsedKeys(workload: JsonObject): readonly ObjectKey[] {
   const { namespace } = idOf(workload);
-  return findPodReferences(objectAt(podShapeOf(workload), "spec") ?? {}).map((each) =>
+  return findPodReferences(objectAt(podTemplateOrPodOf(workload), "spec") ?? {}).map((each) =>
     objectKey({ ...each, namespace: each.isNamespaced ? namespace : "" }),
   );
 }

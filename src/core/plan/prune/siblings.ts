@@ -1,5 +1,5 @@
 import type { Memos } from "../../base/memoize.ts";
-import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { indexAssociations } from "../../graph/associations/catalogue.ts";
 import { findEdges } from "../../graph/edges.ts";
 import { type GraphObject, indexObjects } from "../../graph/model/object-set.ts";
 import type { JsonObject } from "../../object/json.ts";
@@ -8,15 +8,15 @@ import { idOf } from "../../object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
-import type { RolloutReading } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/reading.ts";
 import { isOrderOnly } from "../context/live-edges.ts";
-import type { World } from "../context/world.ts";
-import { isOfSibling, type Sibling } from "../model/look.ts";
+import type { PlanContext } from "../context/world.ts";
+import { belongsToStack, type OtherStack } from "../model/look.ts";
 import type { Orphan } from "./dependents.ts";
 import { USED_BY_PODS } from "./pod-use.ts";
 
 /** A live object of another stack that uses an orphan, or may do so. */
-export interface SiblingUse {
+export interface OtherStackUse {
   readonly target: ObjectKey;
   readonly by: ObjectKey;
   readonly stack: string;
@@ -28,36 +28,40 @@ export interface SiblingUse {
  * Who of the other stacks uses the orphans, by what their last looks saw. One commit may drop an object here and its use there; until
  * that is rolled out there, it is in use.
  */
-export function findSiblingUse(
-  { look, cases }: World,
+export function findOtherStackUses(
+  { snapshot, states }: PlanContext,
   orphans: ReadonlyMap<ObjectKey, Orphan>,
-): readonly SiblingUse[] {
-  return look.siblings.flatMap((sibling) => {
-    const live = [...(sibling.readings ?? [])].filter(
-      ([key, { object }]) => isOfSibling(object, sibling) && !orphans.has(key) && !cases.has(key),
+): readonly OtherStackUse[] {
+  return snapshot.siblings.flatMap((otherStack) => {
+    const live = [...(otherStack.readings ?? [])].filter(
+      ([key, { object }]) =>
+        belongsToStack(object, otherStack) && !orphans.has(key) && !states.has(key),
     );
     if (live.length === 0) return [];
-    const readings = live.map(([, reading]) => reading);
-    const named = findNamed(sibling, readings, orphans);
+    const readings = live.map(([, rollout]) => rollout);
+    const named = findReferences(otherStack, readings, orphans);
     const known = new Set(named.map(pairOf));
-    const running = findRunning(sibling, readings, orphans, look.memos);
+    const running = findRolloutUses(otherStack, readings, orphans, snapshot.memos);
     return [...named, ...running.filter((each) => !known.has(pairOf(each)))];
   });
 }
 
-function pairOf({ target, by }: SiblingUse): string {
+function pairOf({ target, by }: OtherStackUse): string {
   return `${target}\n${by}`;
 }
 
-function findNamed(
-  { name, associations }: Sibling,
-  readings: readonly RolloutReading[],
+function findReferences(
+  { name, associations }: OtherStack,
+  readings: readonly RolloutStatus[],
   orphans: ReadonlyMap<ObjectKey, Orphan>,
-): readonly SiblingUse[] {
+): readonly OtherStackUse[] {
   const live = readings.map(({ object }) => graphObject(object));
-  const gone = [...orphans.values()].map(({ object }) => graphObject(object));
-  const { edges } = findEdges(indexObjects([...live, ...gone]), resolveCatalogue(associations));
-  return edges.flatMap((edge): SiblingUse[] => {
+  const orphanObjects = [...orphans.values()].map(({ object }) => graphObject(object));
+  const { edges } = findEdges(
+    indexObjects([...live, ...orphanObjects]),
+    indexAssociations(associations),
+  );
+  return edges.flatMap((edge): OtherStackUse[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isUse = orphans.has(target) && !orphans.has(dependent);
     if (!isUse || edge.informational || isOrderOnly(edge)) return [];
@@ -66,12 +70,12 @@ function findNamed(
   });
 }
 
-function findRunning(
-  { name }: Sibling,
-  readings: readonly RolloutReading[],
+function findRolloutUses(
+  { name }: OtherStack,
+  readings: readonly RolloutStatus[],
   orphans: ReadonlyMap<ObjectKey, Orphan>,
   memos: Memos,
-): readonly SiblingUse[] {
+): readonly OtherStackUse[] {
   const used = [...orphans].filter(
     ([, { ref }]) => ref.id.group === "" && USED_BY_PODS.has(ref.id.kind),
   );
@@ -87,10 +91,10 @@ function findRunning(
   });
 }
 
-function isRolling(reading: RolloutReading): boolean {
-  const { object } = reading;
+function isRolling(rollout: RolloutStatus): boolean {
+  const { object } = rollout;
   const runsPods = workloadFamilyOf(object) !== undefined || !isBuiltInKind(object);
-  return runsPods && assessHealth(reading).kind !== "ok" && mayRunOlderSpec(reading);
+  return runsPods && assessHealth(rollout).kind !== "ok" && mayRunOlderSpec(rollout);
 }
 
 function graphObject(object: JsonObject): GraphObject {

@@ -8,7 +8,7 @@ import {
   objectAt,
   textAt,
 } from "../../object/json.ts";
-import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../../object/kind-family.ts";
+import { isBuiltInKind, podTemplateOrPodOf, workloadFamilyOf } from "../../object/kind-family.ts";
 import { annotationOf, idOf, isTerminating } from "../../object/live-object.ts";
 import {
   groupOf,
@@ -20,19 +20,19 @@ import {
 import { isObserved } from "../../rollout/observed-generation.ts";
 import { isFinished, ownPods, ownReplicaSets } from "../../rollout/pods/owned.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
-import type { RolloutReading } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/reading.ts";
 import { statusCount } from "../../rollout/status.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
 import {
   answered,
-  findEarlier,
+  findEarlierManifest,
   findFreshQueries,
   isAdmissionKind,
+  isLiveRolledOut,
+  type PlanContext,
   type Queried,
-  restsAsItIs,
-  type World,
 } from "../context/world.ts";
-import { isBlocked, type ObjectPlan, type Question } from "../model/plan.ts";
+import { isBlocked, type ObjectPlan, type Query } from "../model/plan.ts";
 import { needsResourceOf } from "./contention.ts";
 import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 
@@ -44,29 +44,31 @@ import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
  * @param waiting Objects whose change waits for a delete, and so cannot hold it.
  * @returns the object that an orphan waits for.
  */
-export function findUnsettled(
-  world: World,
+export function findUnfinishedRollout(
+  context: PlanContext,
   waiting: ReadonlySet<ObjectPlan>,
 ): (orphan: JsonObject) => Queried<ObjectPlan | undefined> {
-  const running = world
-    .findPlans(runsSomething)
-    .filter((plan) => isOurs(plan, world) && !waiting.has(plan));
-  const moving = running.filter((plan) => !isAtRest(plan, world));
-  const changed = running.filter((plan) => isOnlyUnready(plan, world) && mayBeBehind(plan, world));
-  const unread = once(() => findUnread(running, world));
+  const running = context
+    .findPlans(mayRunPods)
+    .filter((plan) => hasOwnPods(plan, context) && !waiting.has(plan));
+  const rollingOut = running.filter((plan) => !isAtRest(plan, context));
+  const changed = running.filter(
+    (plan) => isOnlyUnready(plan, context) && mayBeBehind(plan, context),
+  );
+  const unread = once(() => findUnread(running, context));
   return (orphan) => {
     const id = idOf(orphan);
     if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return answered(undefined);
     const isUseKnown =
       UNUSED_BY_PODS.has(kindKey(id)) ||
-      (USED_BY_PODS.has(kindKey(id)) && world.look.pods?.get(id.namespace) !== "forbidden");
+      (USED_BY_PODS.has(kindKey(id)) && context.snapshot.pods?.get(id.namespace) !== "forbidden");
     const first = isUseKnown
       ? undefined
-      : moving.find((plan) => !needsResourceOf(plan, orphan, world));
+      : rollingOut.find((plan) => !needsResourceOf(plan, orphan, context));
     if (first !== undefined) return answered(first);
     // All candidates are checked, so that their queries are sent in one round.
-    const users = [...(isUseKnown ? moving : []), ...changed].flatMap((plan) => {
-      const use = findPossibleUse(plan, orphan, world);
+    const users = [...(isUseKnown ? rollingOut : []), ...changed].flatMap((plan) => {
+      const use = findPossibleUse(plan, orphan, context);
       return use === undefined ? [] : [{ plan, ...use }];
     });
     if (users.length === 0) return unread();
@@ -82,20 +84,22 @@ const RESTRICTIONS: ReadonlySet<string> = new Set([
 ]);
 
 /** What is not there, or belongs to somebody else, has no pods of ours; what is made again as an earlier commit had it will have. */
-function isOurs({ ref, step }: ObjectPlan, { cases, look }: World): boolean {
-  const item = cases.get(objectKey(ref.id));
+function hasOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext): boolean {
+  const item = states.get(objectKey(ref.id));
   if (item === undefined || item.isOwnedByOther) return false;
-  return item.live !== undefined || (step !== undefined && step.revision !== look.desired.revision);
+  return (
+    item.live !== undefined || (step !== undefined && step.revision !== snapshot.desired.revision)
+  );
 }
 
 /** The objects that are held behind one of the targets, directly or not. */
 export function findHeldBehind(
-  world: World,
+  context: PlanContext,
   targets: Iterable<ObjectKey>,
 ): ReadonlySet<ObjectPlan> {
   const keys = new Set<ObjectKey>(targets);
   const held = new Set<ObjectPlan>();
-  const blocked = world.findPlans(isBlocked);
+  const blocked = context.findPlans(isBlocked);
   for (let size = -1; size < held.size; ) {
     size = held.size;
     for (const plan of blocked) {
@@ -107,53 +111,59 @@ export function findHeldBehind(
   return held;
 }
 
-function runsSomething({ ref }: ObjectPlan): boolean {
+function mayRunPods({ ref }: ObjectPlan): boolean {
   const { group, kind } = ref.id;
   const body = { apiVersion: `${group}/v1`, kind };
   return workloadFamilyOf(body) !== undefined || !isBuiltInKind(body);
 }
 
-function isAtRest(plan: ObjectPlan, world: World): boolean {
-  if (isOnlyObserved(plan)) return restsAsItIs(plan.ref.id, world);
+function isAtRest(plan: ObjectPlan, context: PlanContext): boolean {
+  if (isOnlyObserved(plan)) return isLiveRolledOut(plan.ref.id, context);
   if (plan.step !== undefined) return false;
-  return ["Ready", "Done", "Skipped"].includes(plan.phase) || isOnlyUnready(plan, world);
+  return ["Ready", "Done", "Skipped"].includes(plan.phase) || isOnlyUnready(plan, context);
 }
 
-function mayBeBehind({ ref }: ObjectPlan, { look }: World): boolean {
-  const reading = look.readings.get(objectKey(ref.id));
-  return reading !== undefined && mayRunOlderSpec(reading);
+function mayBeBehind({ ref }: ObjectPlan, { snapshot }: PlanContext): boolean {
+  const rollout = snapshot.readings.get(objectKey(ref.id));
+  return rollout !== undefined && mayRunOlderSpec(rollout);
 }
 
 /** Applied and unhealthy, with nothing older known to run. For a custom resource, `findPossibleUse` looks closer. */
-function isOnlyUnready({ ref, phase, refusal, version }: ObjectPlan, { look }: World): boolean {
+function isOnlyUnready(
+  { ref, phase, refusal, version }: ObjectPlan,
+  { snapshot }: PlanContext,
+): boolean {
   if ((phase !== "ApplyingChanges" && phase !== "Stalled") || refusal !== undefined) return false;
-  const reading = look.readings.get(objectKey(ref.id));
+  const rollout = snapshot.readings.get(objectKey(ref.id));
   return (
-    reading !== undefined &&
-    (!isBuiltInKind(reading.object) || !mayRunOlderSpec(reading)) &&
+    rollout !== undefined &&
+    (!isBuiltInKind(rollout.object) || !mayRunOlderSpec(rollout)) &&
     version.running.every((each) => isSameVersion(each, version.declared ?? each))
   );
 }
 
 /** The first object that this commit changed and that still needs a fresh read. */
-function findUnread(resting: readonly ObjectPlan[], world: World): Queried<ObjectPlan | undefined> {
-  const { revision } = world.look.desired;
+function findUnread(
+  resting: readonly ObjectPlan[],
+  context: PlanContext,
+): Queried<ObjectPlan | undefined> {
+  const { revision } = context.snapshot.desired;
   const changed = resting.filter(
     (plan) =>
-      (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, world),
+      (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, context),
   );
   return findFirstUnread(
     changed.filter((plan) => !isOnlyObserved(plan)),
-    world,
+    context,
   );
 }
 
 /** The first of these objects that was not read in this pass, with the queries for all of them. */
 export function findFirstUnread(
   plans: readonly ObjectPlan[],
-  world: World,
+  context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
-  const reads = plans.map(({ ref }) => findFreshQueries(world, [ref]));
+  const reads = plans.map(({ ref }) => findFreshQueries(context, [ref]));
   return { value: plans.find((_, index) => reads[index]?.length !== 0), queries: reads.flat() };
 }
 
@@ -172,7 +182,7 @@ const UNUSED_BY_PODS: ReadonlySet<string> = new Set([
 
 /** A rollout may use the orphan. The results of the queries may rule that out. */
 interface PossibleUse {
-  readonly queries: readonly Question[];
+  readonly queries: readonly Query[];
 }
 
 function useIf(isPossible: boolean): PossibleUse | undefined {
@@ -183,46 +193,46 @@ function useIf(isPossible: boolean): PossibleUse | undefined {
 function findPossibleUse(
   plan: ObjectPlan,
   orphan: JsonObject,
-  world: World,
+  context: PlanContext,
 ): PossibleUse | undefined {
   const id = idOf(orphan);
-  const { readings, memos } = world.look;
-  const reading = readings.get(objectKey(plan.ref.id));
-  if (reading === undefined) return useIf(true);
-  if (isBuiltInKind(reading.object)) return findWorkloadUse(plan, reading, orphan, world);
+  const { readings, memos } = context.snapshot;
+  const rollout = readings.get(objectKey(plan.ref.id));
+  if (rollout === undefined) return useIf(true);
+  if (isBuiltInKind(rollout.object)) return findWorkloadUse(plan, rollout, orphan, context);
   // It is unknown which spec an operator runs, so this checks the known specs and the pods.
-  if (memos.call(namesIn, reading.object).has(id.name)) return useIf(true);
-  if (UNUSED_BY_PODS.has(kindKey(id))) return findEarlierUse(plan, orphan, world);
-  if (!isObserved(reading)) return useIf(true);
-  return findEarlierUse(plan, orphan, world) ?? findOperatorPodUse(plan, id, world);
+  if (memos.call(namesIn, rollout.object).has(id.name)) return useIf(true);
+  if (UNUSED_BY_PODS.has(kindKey(id))) return findEarlierUse(plan, orphan, context);
+  if (!isObserved(rollout)) return useIf(true);
+  return findEarlierUse(plan, orphan, context) ?? findOperatorPodUse(plan, id, context);
 }
 
 function findWorkloadUse(
   plan: ObjectPlan,
-  reading: RolloutReading,
+  rollout: RolloutStatus,
   orphan: JsonObject,
-  world: World,
+  context: PlanContext,
 ): PossibleUse | undefined {
   const id = idOf(orphan);
   if (UNUSED_BY_PODS.has(kindKey(id))) return undefined;
-  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(reading)) return useIf(true);
+  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout)) return useIf(true);
   const templates = [
-    reading.object,
-    ...ownReplicaSets(reading).filter((each) => statusCount(each, "replicas") !== 0),
+    rollout.object,
+    ...ownReplicaSets(rollout).filter((each) => statusCount(each, "replicas") !== 0),
   ];
-  if (templates.some((each) => world.look.memos.call(namesIn, each).has(id.name))) {
+  if (templates.some((each) => context.snapshot.memos.call(namesIn, each).has(id.name))) {
     return useIf(true);
   }
-  return mayRunOlderSpec(reading) ? findEarlierUse(plan, orphan, world) : undefined;
+  return mayRunOlderSpec(rollout) ? findEarlierUse(plan, orphan, context) : undefined;
 }
 
 /** A StatefulSet recreates a missing pod from its previous revision, whose template no listed object shows. */
-function mayCreateOlderPod(reading: RolloutReading): boolean {
-  const { object } = reading;
-  if (!isObserved(reading)) return true;
+function mayCreateOlderPod(rollout: RolloutStatus): boolean {
+  const { object } = rollout;
+  if (!isObserved(rollout)) return true;
   return (
     textAt(object, "status", "currentRevision") !== textAt(object, "status", "updateRevision") &&
-    ownPods(reading).filter((pod) => !isTerminating(pod)).length <
+    ownPods(rollout).filter((pod) => !isTerminating(pod)).length <
       (numberAt(object, "spec", "replicas") ?? 1)
   );
 }
@@ -231,14 +241,14 @@ function mayCreateOlderPod(reading: RolloutReading): boolean {
 function findEarlierUse(
   { ref }: ObjectPlan,
   orphan: JsonObject,
-  world: World,
+  context: PlanContext,
 ): PossibleUse | undefined {
   const commit = annotationOf(orphan, CONTROL_KEYS.revision);
   if (commit === undefined) return undefined;
-  const { value: earlier, queries } = findEarlier(ref, commit, world);
+  const { value: earlier, queries } = findEarlierManifest(ref, commit, context);
   if (earlier === undefined || earlier === "unreachable") return { queries };
   return useIf(
-    earlier !== "lost" && world.look.memos.call(namesIn, earlier.body).has(idOf(orphan).name),
+    earlier !== "lost" && context.snapshot.memos.call(namesIn, earlier.body).has(idOf(orphan).name),
   );
 }
 
@@ -256,7 +266,7 @@ function namesIn(body: JsonObject): ReadonlySet<string> {
 
 function commandsOf(workload: JsonObject): Json {
   return ["containers", "initContainers"]
-    .flatMap((list) => listAt(podShapeOf(workload), "spec", list))
+    .flatMap((list) => listAt(podTemplateOrPodOf(workload), "spec", list))
     .flatMap((container) => [
       ...listAt(container, "command"),
       ...listAt(container, "args"),
@@ -272,19 +282,20 @@ function textsIn(value: Json | undefined): readonly string[] {
 function findOperatorPodUse(
   { ref, version }: ObjectPlan,
   orphan: ObjectId,
-  world: World,
+  context: PlanContext,
 ): PossibleUse | undefined {
   const namespaces = [...new Set([ref.id.namespace, orphan.namespace])].filter(Boolean);
-  const results = namespaces.map((namespace) => listPods(namespace, ref, world));
+  const results = namespaces.map((namespace) => listPods(namespace, ref, context));
   const lists = results.map(({ value }) => value);
   if (lists.length === 0 || !lists.every((each) => typeof each !== "string")) {
     return { queries: results.flatMap(({ queries }) => queries) };
   }
   const key = objectKey(orphan);
-  if (lists.some((each) => world.look.memos.call(indexUsers, each).has(key))) return useIf(true);
+  if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key)))
+    return useIf(true);
   const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isFinished(each));
   // A pod's spec shows what it mounts, but not what it connects to.
-  if (pods.some((pod) => mayBelongTo(pod, ref.id, world))) {
+  if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
     return useIf(!USED_BY_PODS.has(kindKey(orphan)));
   }
   // A running version without pods means that it runs where we cannot see it.
@@ -292,7 +303,7 @@ function findOperatorPodUse(
 }
 
 /** Not every operator sets owner references, but pods are named or labelled after their resource. */
-function mayBelongTo(pod: JsonObject, resource: ObjectId, { cases }: World): boolean {
+function mayBelongTo(pod: JsonObject, resource: ObjectId, { states }: PlanContext): boolean {
   const { name, namespace } = idOf(pod);
   const owners = listAt(pod, "metadata", "ownerReferences").map((each) =>
     objectKey(workloadOf(each, namespace)),
@@ -300,7 +311,7 @@ function mayBelongTo(pod: JsonObject, resource: ObjectId, { cases }: World): boo
   if (owners.includes(objectKey(resource))) return true;
   const texts = [name, ...textsIn(objectAt(pod, "metadata", "labels"))];
   return (
-    texts.some((each) => each.includes(resource.name)) && !owners.some((key) => cases.has(key))
+    texts.some((each) => each.includes(resource.name)) && !owners.some((key) => states.has(key))
   );
 }
 

@@ -1,21 +1,21 @@
 import { compareText } from "../../base/text.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { World } from "../context/world.ts";
-import type { OrphanKnot } from "./cycles.ts";
+import type { PlanContext } from "../context/world.ts";
+import type { OrphanCycle } from "./cycles.ts";
 import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
-import type { SiblingUse } from "./siblings.ts";
+import type { OtherStackUse } from "./siblings.ts";
 
 /** Objects that are named in one reason. */
 const WAITS_MAX = 5;
 
 /** Who may need an orphan. */
-export interface Needs {
-  readonly world: World;
+export interface OrphanGraph {
+  readonly context: PlanContext;
   /** All orphans. */
   readonly orphans: ReadonlyMap<ObjectKey, Orphan>;
   readonly dependents: Dependents;
-  readonly uses: ReadonlyMap<ObjectKey, readonly SiblingUse[]>;
-  readonly knots: ReadonlyMap<ObjectKey, OrphanKnot>;
+  readonly uses: ReadonlyMap<ObjectKey, readonly OtherStackUse[]>;
+  readonly cyclicComponents: ReadonlyMap<ObjectKey, OrphanCycle>;
 }
 
 /** What has to happen before an orphan goes. */
@@ -30,46 +30,48 @@ export interface OrphanWait {
  * Dependents go before their targets, and who stays has to live without it. The members of a knot wait for whatever one of them
  * waits for.
  */
-export function findOrphanWaits(key: ObjectKey, needs: Needs): OrphanWait | undefined {
-  const knot = needs.knots.get(key);
-  const together = knot?.keys ?? [key];
+export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait | undefined {
+  const cycle = graph.cyclicComponents.get(key);
+  const together = cycle?.keys ?? [key];
   const within = new Set(together);
   const dependents = together
-    .flatMap((each) => needs.dependents.get(each) ?? [])
+    .flatMap((each) => graph.dependents.get(each) ?? [])
     .filter(({ id }) => !within.has(objectKey(id)));
   const waits = dependents.flatMap((dependent): Wait[] => {
-    const reason = waitFor(dependent, needs);
+    const reason = waitFor(dependent, graph);
     return reason === undefined ? [] : [{ by: objectKey(dependent.id), reason }];
   });
   const known = new Set(dependents.map(({ id }) => objectKey(id)));
   const uses = together
-    .flatMap((each) => needs.uses.get(each) ?? [])
+    .flatMap((each) => graph.uses.get(each) ?? [])
     .filter(({ by }) => !known.has(by));
   const found = [...waits, ...uses];
   const all = [...new Set(found.map(({ reason }) => reason))].toSorted(compareText);
   if (all.length === 0) return undefined;
   const more = all.length > WAITS_MAX ? [`and for ${all.length - WAITS_MAX} more`] : [];
-  const goes =
-    knot === undefined ? [] : [`will be pruned with the rest of the dependency cycle ${knot.text}`];
+  const cycleNote =
+    cycle === undefined
+      ? []
+      : [`will be pruned with the rest of the dependency cycle ${cycle.text}`];
   return {
-    reason: [...goes, ...all.slice(0, WAITS_MAX), ...more].join("; "),
+    reason: [...cycleNote, ...all.slice(0, WAITS_MAX), ...more].join("; "),
     behind: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(Boolean),
     waits: [...new Set(found.map(({ by }) => by))],
   };
 }
 
-type Wait = Pick<SiblingUse, "by" | "reason">;
+type Wait = Pick<OtherStackUse, "by" | "reason">;
 
-function waitFor({ id, isInGit, origin }: LiveDependent, needs: Needs): string | undefined {
+function waitFor({ id, isInGit, origin }: LiveDependent, graph: OrphanGraph): string | undefined {
   const key = objectKey(id);
-  const other = needs.orphans.get(key);
+  const other = graph.orphans.get(key);
   if (other !== undefined) {
     return other.keep === undefined
       ? `waits for ${key}, which must be pruned first`
       : `waits for ${key}, which is kept and depends on it (${origin})`;
   }
   if (isInGit) return `waits for ${key}, which depends on it in Git (${origin})`;
-  return needs.world.cases.has(key)
+  return graph.context.states.has(key)
     ? `waits for ${key}, which still depends on it (${origin})`
     : undefined;
 }

@@ -1,93 +1,95 @@
-import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { indexAssociations } from "../../graph/associations/catalogue.ts";
 import { isJsonEqual, objectAt } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { decideMarks, type MarkDecision, type Source } from "../../restart/decision.ts";
+import { type ConfigSource, decideMarks, type MarkDecision } from "../../restart/decision.ts";
 import {
   ABSENT,
-  asFirstSight,
   marksText,
   type RestartMarks,
   readMarks,
+  withoutBaselines,
 } from "../../restart/marks.ts";
-import { findPutOff, paceRules } from "../../restart/rate-limit.ts";
+import { findDeferredUntil, rateLimitRules } from "../../restart/rate-limit.ts";
 import { restartChoice, templateOf } from "../../restart/rules.ts";
-import { sourceId } from "../../restart/source-view.ts";
-import { findOperatorSources, findSources, sourceFieldsOf } from "../../restart/sources.ts";
-import { restsByStrategy } from "../../rollout/health/workloads.ts";
-import type { World } from "../context/world.ts";
-import { type Intent, markIntent } from "../desired/intent.ts";
+import { configSourceId } from "../../restart/source-view.ts";
+import { findConfigSources, findOperatorSources, sourceFieldsOf } from "../../restart/sources.ts";
+import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
+import type { PlanContext } from "../context/world.ts";
+import { type DesiredObject, withRestartMarks } from "../desired/intent.ts";
 import {
-  isCarrying,
-  isOtherThan,
   type LastApplied,
-  type ObjectCase,
-  type RestartCase,
+  needsApply,
+  type ObjectState,
+  type RestartState,
+  wasApplied,
 } from "../desired/object-case.ts";
-import type { NotedSources } from "../model/look.ts";
+import type { RecordedSources } from "../model/look.ts";
 import { phaseOfRollout } from "../result/phase.ts";
-import { findSource, type SeenSource } from "./sources.ts";
+import { findSource, type ObservedSource } from "./sources.ts";
 
 /**
  * A workload with what its Secrets and ConfigMaps mean for it: its intents carry the contents that its pods know, the wanted one
  * the new contents once changes that come together are over, or as soon as Git changes it anyway.
  */
-export function markCase(item: ObjectCase, world: World): ObjectCase {
+export function withRestartState(item: ObjectState, context: PlanContext): ObjectState {
   const { manifest, live } = item;
-  const { memos, rules } = world.look;
+  const { memos, rules } = context.snapshot;
   const { associations, manager, renamedFrom, restarts } = rules;
   const podTemplate = templateOf(manifest.id, restarts);
-  const catalogue = memos.call(resolveCatalogue, associations);
+  const catalogue = memos.call(indexAssociations, associations);
   const hasSources = podTemplate !== undefined || sourceFieldsOf(manifest.id, catalogue).length > 0;
   if (!hasSources || item.mode.mode === "off") return item;
   const template = podTemplate ?? [];
   const present = live && readMarks(live, { names: [manager, ...renamedFrom], template });
   const user = { item, mark: present };
   const ofPods =
-    podTemplate === undefined ? [] : memos.call(findSources, manifest.body, podTemplate, restarts);
-  const seen = ofPods.map((used) => findSource(used, user, world));
+    podTemplate === undefined
+      ? []
+      : memos.call(findConfigSources, manifest.body, podTemplate, restarts);
+  const seen = ofPods.map((used) => findSource(used, user, context));
   const labelOnly = memos
     .call(findOperatorSources, manifest, catalogue)
-    .map((used) => findSource(used, user, world).now);
+    .map((used) => findSource(used, user, context).now);
   if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present))) {
     return item;
   }
-  return placeDecision({ item, template, present, seen, labelOnly }, world);
+  return applyRestartDecision({ item, template, present, seen, labelOnly }, context);
 }
 
 function isUnmarked({ bySlot, uids }: RestartMarks): boolean {
   return bySlot.size === 0 && uids.size === 0;
 }
 
-interface Marking {
-  readonly item: ObjectCase;
+interface RestartInputs {
+  readonly item: ObjectState;
   readonly template: readonly string[];
   /** `undefined`: it is not there. */
   readonly present: RestartMarks | undefined;
-  readonly seen: readonly SeenSource[];
-  readonly labelOnly: readonly Source[];
+  readonly seen: readonly ObservedSource[];
+  readonly labelOnly: readonly ConfigSource[];
 }
 
-function placeDecision(marking: Marking, world: World): ObjectCase {
-  const { item, template, present } = marking;
-  const timing = findTiming(marking, world);
+function applyRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {
+  const { item, template, present } = inputs;
+  const timing = findTiming(inputs, context);
   const { recorded, restarted } = timing.decided;
-  const observed = observeSources(marking, timing, world);
-  const how = { template, digest: world.look.digest };
-  const wanted = markIntent(item.wanted, timing.isDue ? restarted : recorded, how);
-  const lastApplied = markLast(item.lastApplied, present ?? recorded, how);
-  const noted = markLast(item.lastApplied, recorded, how);
+  const observed = observeSources(inputs, timing, context);
+  const how = { template, digest: context.snapshot.digest };
+  const wanted = withRestartMarks(item.wanted, timing.isDue ? restarted : recorded, how);
+  const lastApplied = markLastApplied(item.lastApplied, present ?? recorded, how);
+  const noted = markLastApplied(item.lastApplied, recorded, how);
   return {
     ...item,
     wanted,
     lastApplied,
     isPending:
       item.ended === undefined &&
-      isOtherThan(wanted, { live: item.live, lastApplied: noted, mode: item.mode }),
+      needsApply(wanted, { live: item.live, lastApplied: noted, mode: item.mode }),
     restart: {
-      ...describeTiming(marking, timing, world),
+      ...describeTiming(inputs, timing, context),
       changed: keysOf(item, observed.changed),
       record: findRecord(lastApplied, noted),
-      noted: noteSources(observed.recorded, present),
+      noted: recordSources(observed.recorded, present),
     },
   };
 }
@@ -96,15 +98,19 @@ function placeDecision(marking: Marking, world: World): ObjectCase {
  * What another content means to a workload that Git has and that was never applied: nothing for its first apply, which restarts
  * nothing. Where nothing is written, it is told all the same what changed since it was seen first.
  */
-function observeSources(marking: Marking, { decided }: Timing, world: World): MarkDecision {
-  const { item, seen } = marking;
+function observeSources(
+  inputs: RestartInputs,
+  { decided }: Timing,
+  context: PlanContext,
+): MarkDecision {
+  const { item, seen } = inputs;
   if (item.lastApplied.kind === "known" || item.mode.mode === "enforce") return decided;
-  const known = recallSources(item.memory.notedSources, marking.present);
+  const known = recallSources(item.memory.recordedSources, inputs.present);
   const sources = seen.map(({ now }) => now);
-  return decide(marking, sources, known, world);
+  return decide(inputs, sources, known, context);
 }
 
-interface Timing extends Pick<RestartCase, "isAlone" | keyof typeof NOT_DUE> {
+interface Timing extends Pick<RestartState, "isAlone" | keyof typeof NOT_DUE> {
   readonly decided: MarkDecision;
 }
 
@@ -112,129 +118,134 @@ const NOT_DUE = {
   dueAtMs: undefined,
   isDue: false,
   waitsForRollout: false,
-  putOffUntilMs: undefined,
+  deferredUntilMs: undefined,
 } as const;
 
 /** What Git changes takes the contents along, as this pass makes them; else changes that come together are waited for. */
-function findTiming(marking: Marking, world: World): Timing {
-  const { item, seen } = marking;
+function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
+  const { item, seen } = inputs;
   const isAlone = isGitUnchanged(item);
-  const sources = seen.map(({ now, foreseen }) => (isAlone ? now : (foreseen ?? now)));
-  const decided = decide(marking, sources, findKnown(marking), world);
-  const { isOnlyLook = false, nowMs, rules } = world.look;
+  const sources = seen.map(({ now, predicted }) => (isAlone ? now : (predicted ?? now)));
+  const decided = decide(inputs, sources, findKnownMarks(inputs), context);
+  const { isSinglePass = false, nowMs, rules } = context.snapshot;
   const known = { decided, isAlone, ...NOT_DUE };
   if (decided.changed.length === 0) return known;
   const dueAtMs = (item.memory.sourcesChangedAtMs ?? nowMs) + rules.restarts.windowMs;
-  const isOver = isOnlyLook || nowMs >= dueAtMs;
+  const isOver = isSinglePass || nowMs >= dueAtMs;
   if (!isAlone) return { ...known, dueAtMs, isDue: true };
-  if (!isOver || isMoving(seen)) return { ...known, dueAtMs };
-  const putOffUntilMs = findPutOffRestart(item, keysOf(item, decided.changed), world);
-  if (putOffUntilMs !== undefined) return { ...known, dueAtMs: putOffUntilMs, putOffUntilMs };
-  const waitsForRollout = isToWaitForRollout(item, world);
+  if (!isOver || isSourceBeingWritten(seen)) return { ...known, dueAtMs };
+  const deferredUntilMs = findRestartDeferral(item, keysOf(item, decided.changed), context);
+  if (deferredUntilMs !== undefined) return { ...known, dueAtMs: deferredUntilMs, deferredUntilMs };
+  const waitsForRollout = mustWaitForRollout(item, context);
   return { ...known, isDue: !waitsForRollout, waitsForRollout };
 }
 
-function findPutOffRestart(
-  { memory }: ObjectCase,
+function findRestartDeferral(
+  { memory: history }: ObjectState,
   changed: readonly ObjectKey[],
-  { look: { nowMs, rules } }: World,
+  { snapshot: { nowMs, rules } }: PlanContext,
 ): number | undefined {
-  const at = { rules: paceRules(rules.restarts, rules.fights), nowMs };
-  return findPutOff(memory.restarts, changed, at);
+  const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  return findDeferredUntil(history.restarts, changed, at);
 }
 
 /** What was never applied gets what its sources hold by then: nothing that was noted before counts. */
-function findKnown({ item, present }: Marking): RestartMarks | undefined {
-  if (item.lastApplied.kind === "known") return recallSources(item.memory.notedSources, present);
-  return item.lastApplied.kind === "none" ? present && asFirstSight(present) : present;
+function findKnownMarks({ item, present }: RestartInputs): RestartMarks | undefined {
+  if (item.lastApplied.kind === "known") return recallSources(item.memory.recordedSources, present);
+  return item.lastApplied.kind === "none" ? present && withoutBaselines(present) : present;
 }
 
 /** This very pass writes a source: what it takes back was never meant, and what it changes comes together with the rest. */
-function isMoving(seen: readonly SeenSource[]): boolean {
-  return seen.some(({ foreseen, isOpen }) => isOpen || foreseen !== undefined);
+function isSourceBeingWritten(seen: readonly ObservedSource[]): boolean {
+  return seen.some(({ predicted, isOpen }) => isOpen || predicted !== undefined);
 }
 
 function describeTiming(
-  marking: Marking,
+  inputs: RestartInputs,
   { decided, ...timing }: Timing,
-  world: World,
-): Omit<RestartCase, "changed" | "record" | "noted"> {
-  const { item, seen } = marking;
+  context: PlanContext,
+): Omit<RestartState, "changed" | "record" | "noted"> {
+  const { item, seen } = inputs;
   return {
     live: decided.changed.flatMap((source) =>
       source.state.kind === "present" && source.state.isLive ? [idOf(item, source)] : [],
     ),
     missing:
-      timing.isDue || isTemplateChanging(item, marking.template)
-        ? findMissing(marking, world).map((source) => idOf(item, source))
+      timing.isDue || isTemplateChanging(item, inputs.template)
+        ? findMissing(inputs, context).map((source) => idOf(item, source))
         : [],
-    foreseen: timing.isAlone ? findForeseen(marking, world) : [],
+    predicted: timing.isAlone ? findPredictedChanges(inputs, context) : [],
     ...timing,
     waitsForSource: !timing.isAlone && seen.some(({ isOpen }) => isOpen),
   };
 }
 
-function findRecord(last: LastApplied, noted: LastApplied): Intent | undefined {
+function findRecord(last: LastApplied, noted: LastApplied): DesiredObject | undefined {
   if (last.kind !== "known" || noted.kind !== "known") return undefined;
-  return last.intent.hash === noted.intent.hash ? undefined : noted.intent;
+  return last.desired.hash === noted.desired.hash ? undefined : noted.desired;
 }
 
 function decide(
-  { item, template, labelOnly }: Marking,
-  sources: readonly Source[],
+  { item, template, labelOnly }: RestartInputs,
+  sources: readonly ConfigSource[],
   known: RestartMarks | undefined,
-  { look }: World,
+  { snapshot }: PlanContext,
 ): MarkDecision {
   return decideMarks(sources, {
     present: known,
     labelOnly,
-    keys: look.sources?.keys,
+    keys: snapshot.sources?.keys,
     isTemplateChanging: isTemplateChanging(item, template),
   });
 }
 
 /** Sources that count as absent. A list by label shows none that came without its label. */
-function findMissing({ item, present, seen }: Marking, { look }: World): readonly Source[] {
-  const isByLabel = look.rules.restarts.watch === "labelled";
+function findMissing(
+  { item, present, seen }: RestartInputs,
+  { snapshot }: PlanContext,
+): readonly ConfigSource[] {
+  const isByLabel = snapshot.rules.restarts.watch === "labelled";
   if (!isByLabel || restartChoice(item.manifest.body) === "on") return [];
   return seen.flatMap(({ now }) => {
     const isAbsent = present?.bySlot.get(now.slot)?.baseline === ABSENT;
-    const isSilent = now.state.kind === "absent" || now.state.kind === "unknown";
-    return isAbsent && isSilent ? [now] : [];
+    const isUnlisted = now.state.kind === "absent" || now.state.kind === "unknown";
+    return isAbsent && isUnlisted ? [now] : [];
   });
 }
 
 /** Sources that change with this very pass, of a workload that nothing else changes. */
-function findForeseen(marking: Marking, world: World): readonly ObjectKey[] {
-  const ahead = marking.seen.flatMap(({ foreseen }) => foreseen ?? []);
-  if (ahead.length === 0) return [];
-  const { changed } = decide(marking, ahead, findKnown(marking), world);
-  return keysOf(marking.item, changed);
+function findPredictedChanges(inputs: RestartInputs, context: PlanContext): readonly ObjectKey[] {
+  const predictions = inputs.seen.flatMap(({ predicted }) => predicted ?? []);
+  if (predictions.length === 0) return [];
+  const { changed } = decide(inputs, predictions, findKnownMarks(inputs), context);
+  return keysOf(inputs.item, changed);
 }
 
-function keysOf(item: ObjectCase, sources: readonly Source[]): readonly ObjectKey[] {
+function keysOf(item: ObjectState, sources: readonly ConfigSource[]): readonly ObjectKey[] {
   return sources.map((source) => objectKey(idOf(item, source)));
 }
 
-function idOf({ manifest }: ObjectCase, source: Source): ObjectId {
-  return sourceId(source, manifest.id.namespace);
+function idOf({ manifest }: ObjectState, source: ConfigSource): ObjectId {
+  return configSourceId(source, manifest.id.namespace);
 }
 
-function markLast(
+function markLastApplied(
   last: LastApplied,
   marks: RestartMarks,
-  how: Parameters<typeof markIntent>[2],
+  how: Parameters<typeof withRestartMarks>[2],
 ): LastApplied {
-  return last.kind === "known" ? { ...last, intent: markIntent(last.intent, marks, how) } : last;
+  return last.kind === "known"
+    ? { ...last, desired: withRestartMarks(last.desired, marks, how) }
+    : last;
 }
 
-function isGitUnchanged({ lastApplied, live, wanted }: ObjectCase): boolean {
-  return live !== undefined && isCarrying(lastApplied, wanted);
+function isGitUnchanged({ lastApplied, live, wanted }: ObjectState): boolean {
+  return live !== undefined && wasApplied(lastApplied, wanted);
 }
 
-function isTemplateChanging(item: ObjectCase, template: readonly string[]): boolean {
+function isTemplateChanging(item: ObjectState, template: readonly string[]): boolean {
   if (item.lastApplied.kind !== "known" || isGitUnchanged(item)) return false;
-  const before = objectAt(item.lastApplied.intent.body, ...template);
+  const before = objectAt(item.lastApplied.desired.body, ...template);
   return !isJsonEqual(before, objectAt(item.wanted.body, ...template));
 }
 
@@ -242,17 +253,17 @@ function isTemplateChanging(item: ObjectCase, template: readonly string[]): bool
  * Whether the config lets the rollout of a workload end before its pods restart for a source's sake. One that stands still is not
  * waited for: the new content may be what it needs; nor is one that rests until a person acts.
  */
-function isToWaitForRollout(item: ObjectCase, world: World): boolean {
-  const { readings, rules } = world.look;
-  const reading = readings.get(item.key);
-  if (rules.restarts.duringRollout !== "wait" || reading === undefined) return false;
-  if (item.live === undefined || restsByStrategy(item.live)) return false;
-  return phaseOfRollout(item, reading, world).phase === "ApplyingChanges";
+function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
+  const { readings, rules } = context.snapshot;
+  const rollout = readings.get(item.key);
+  if (rules.restarts.duringRollout !== "wait" || rollout === undefined) return false;
+  if (item.live === undefined || isPausedByStrategy(item.live)) return false;
+  return phaseOfRollout(item, rollout, context).phase === "ApplyingChanges";
 }
 
 /** What counts as known: what was noted on top of what the workload carries, else that. */
 function recallSources(
-  noted: NotedSources | undefined,
+  noted: RecordedSources | undefined,
   present: RestartMarks | undefined,
 ): RestartMarks | undefined {
   if (noted === undefined || present === undefined) return present;
@@ -260,10 +271,10 @@ function recallSources(
 }
 
 /** What is to be remembered, since the workload does not carry it; `undefined`: it carries all. */
-function noteSources(
+function recordSources(
   marks: RestartMarks,
   present: RestartMarks | undefined,
-): NotedSources | undefined {
+): RecordedSources | undefined {
   if (present === undefined) return undefined;
   const carried = marksText(present);
   return carried === marksText(marks) ? undefined : { carried, marks };

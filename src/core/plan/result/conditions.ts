@@ -1,5 +1,5 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { shortText } from "../../base/masking.ts";
+import { maskedExcerpt } from "../../base/masking.ts";
 import { shortCommit } from "../../base/text.ts";
 import { isLastApplied } from "../../documents/drift-entries.ts";
 import { showPath } from "../../documents/redaction.ts";
@@ -12,13 +12,13 @@ import { annotationOf, labelOf } from "../../object/live-object.ts";
 import { objectKey } from "../../object/object-id.ts";
 import { readablePath } from "../../object/pointer.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import type { VersionReading } from "../../rollout/versions/running.ts";
-import { carriesWanted } from "../desired/live-match.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { findReverted, isRevertAsked, scopeOf } from "../drift/revert.ts";
-import { LOST_RACES_MAX, type Look, type StackRules } from "../model/look.ts";
-import { type Condition, isBeside } from "../model/plan.ts";
-import { findKeepingFault } from "../policy/keep.ts";
+import type { VersionStatus } from "../../rollout/versions/running.ts";
+import { isDesiredApplied } from "../desired/live-match.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { findReverted, isRevertRequested, revertScopeOf } from "../drift/revert.ts";
+import { CONFLICTS_MAX, type Snapshot, type StackRules } from "../model/look.ts";
+import { type Condition, isBookkeeping } from "../model/plan.ts";
+import { findPruneAnnotationError } from "../policy/keep.ts";
 import { findOtherAgent } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
 import type { PhaseDecision } from "./phase.ts";
@@ -26,55 +26,58 @@ import { describeRestart } from "./restarts.ts";
 
 /** What is to be known of an object beside its phase. */
 export function describeConditions(
-  item: ObjectCase,
+  item: ObjectState,
   decision: Decision,
-  { look, versions }: { readonly look: Look; readonly versions: VersionReading | undefined },
+  {
+    snapshot,
+    versions,
+  }: { readonly snapshot: Snapshot; readonly versions: VersionStatus | undefined },
 ): readonly Condition[] {
   return [
-    ...emptyConditions(versions),
+    ...scaledToZeroConditions(versions),
     ...overrideConditions(decision),
     ...driftConditions(decision),
-    ...leftBehindConditions(item),
+    ...outdatedConditions(item),
     ...unsettledConditions(item, decision),
-    ...skipConditions(item, look.rules),
+    ...skipConditions(item, snapshot.rules),
     ...requestConditions(item, decision),
-    ...misreadConditions(item),
+    ...invalidKeyConditions(item),
     ...otherAgentConditions(item),
     ...unmarkedConditions(item, decision),
     ...unprotectedConditions(item, decision),
-    ...describeRestart(item, decision, look),
+    ...describeRestart(item, decision, snapshot),
   ];
 }
 
 /** A pod that cannot be scheduled or created stalls a workload only at the progress deadline, but it is named at once. */
 export function describeStuckPod(
-  { key }: ObjectCase,
+  { key }: ObjectState,
   { phase, progress }: PhaseDecision,
-  look: Look,
+  snapshot: Snapshot,
 ): readonly Condition[] {
   if (phase !== "ApplyingChanges" || progress === undefined) return [];
-  const reading = look.readings.get(key);
+  const rollout = snapshot.readings.get(key);
   // The phase of a custom resource already says what it waits for.
-  if (reading === undefined || !isBuiltInKind(reading.object)) return [];
-  const cause = findStallCause(reading);
+  if (rollout === undefined || !isBuiltInKind(rollout.object)) return [];
+  const cause = findStallCause(rollout);
   return cause === undefined ? [] : [{ type: "Waiting", message: explainCause(cause) }];
 }
 
 /** Who set it and until when; and what was meant to skip it and does not. */
-function skipConditions(item: ObjectCase, rules: StackRules): readonly Condition[] {
+function skipConditions(item: ObjectState, rules: StackRules): readonly Condition[] {
   if (item.mode.mode === "off") return [];
   const { skip, notes } = item.skipping;
   const inGit = rules.skipLabels
     .filter((key) => labelOf(item.manifest.body, key) !== undefined)
     .map((key) => `label ${key} is ignored in Git; set it on the live object`);
-  const words = [...(skip === undefined ? [] : [explainSkip(skip)]), ...notes, ...inGit];
-  if (words.length === 0) return [];
+  const messages = [...(skip === undefined ? [] : [explainSkip(skip)]), ...notes, ...inGit];
+  if (messages.length === 0) return [];
   const type = skip === undefined ? "SkipIgnored" : "Skipped";
-  return [{ type, message: words.join("; ") }];
+  return [{ type, message: messages.join("; ") }];
 }
 
 /** Two agents on one object write against each other: the other one has to be told to stop. */
-function otherAgentConditions({ live, manifest, mode, owner }: ObjectCase): readonly Condition[] {
+function otherAgentConditions({ live, manifest, mode, owner }: ObjectState): readonly Condition[] {
   if (mode.mode === "off" || live === undefined) return [];
   const agent = findOtherAgent(live, manifest.body);
   if (agent === undefined) return [];
@@ -85,13 +88,14 @@ function otherAgentConditions({ live, manifest, mode, owner }: ObjectCase): read
 }
 
 /** What does not carry our label is no member: when Git drops it nobody would know of it. */
-function unmarkedConditions(item: ObjectCase, decision: Decision): readonly Condition[] {
+function unmarkedConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { lastApplied, live, mode, owner, skipping } = item;
-  const isLeft = mode.mode !== "enforce" || skipping.skip !== undefined || owner.kind === "other";
-  if (live === undefined || isLeft || lastApplied.kind !== "known") return [];
+  const isUnenforced =
+    mode.mode !== "enforce" || skipping.skip !== undefined || owner.kind === "other";
+  if (live === undefined || isUnenforced || lastApplied.kind !== "known") return [];
   // Somebody took it off, and it is put back: that is told as a difference.
-  const isPutBack = decision.step !== undefined || decision.drift.found.length > 0;
-  if (isPutBack || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
+  const isRestored = decision.step !== undefined || decision.drift.found.length > 0;
+  if (isRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
   const message =
     "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook";
   return [{ type: "Unmarked", message }];
@@ -99,7 +103,7 @@ function unmarkedConditions(item: ObjectCase, decision: Decision): readonly Cond
 
 /** Drift is reverted to the last applied state. Without that, only the pending change could undo an edit. */
 function unprotectedConditions(
-  { lastApplied, mode }: ObjectCase,
+  { lastApplied, mode }: ObjectState,
   { blockers, refusal }: Decision,
 ): readonly Condition[] {
   const isHeld = blockers.length > 0 || refusal !== undefined;
@@ -109,7 +113,7 @@ function unprotectedConditions(
 }
 
 /** Why a request that stands on the live object is not answered in this pass, or that it is, in words. */
-function requestConditions(item: ObjectCase, decision: Decision): readonly Condition[] {
+function requestConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { mode, request } = item;
   if (mode.mode === "off" || request?.scope === undefined) return [];
   const who = request.by === "" ? "somebody" : request.by;
@@ -119,15 +123,15 @@ function requestConditions(item: ObjectCase, decision: Decision): readonly Condi
 }
 
 /** A word of ours that is not understood must not look as if it were heeded. */
-function misreadConditions(item: ObjectCase): readonly Condition[] {
+function invalidKeyConditions(item: ObjectState): readonly Condition[] {
   if (item.mode.mode === "off") return [];
-  const words = findMisread(item);
-  return words.length === 0 ? [] : [{ type: "NotUnderstood", message: words.join("; ") }];
+  const messages = findInvalidKeys(item);
+  return messages.length === 0 ? [] : [{ type: "NotUnderstood", message: messages.join("; ") }];
 }
 
 /** Gates on it count the version of its spec: nobody should have to guess why they are open. */
-function emptyConditions(versions: VersionReading | undefined): readonly Condition[] {
-  if (versions?.nothingRuns !== true) return [];
+function scaledToZeroConditions(versions: VersionStatus | undefined): readonly Condition[] {
+  if (versions?.isScaledDown !== true) return [];
   const message = "it is scaled to 0; gates use the version in its live spec";
   return [{ type: "NothingRuns", message }];
 }
@@ -140,18 +144,21 @@ function overrideConditions(decision: Decision): readonly Condition[] {
 }
 
 /** What nobody writes stays as it is, also when Git has moved on: that is to be seen. */
-function leftBehindConditions(item: ObjectCase): readonly Condition[] {
+function outdatedConditions(item: ObjectState): readonly Condition[] {
   const { live, mode, restart, skipping } = item;
   const isSkipped = skipping.skip !== undefined;
-  const isLeft = live !== undefined && (isSkipped || mode.mode === "create-only");
-  if (!isLeft || carriesWanted(item) || restart.isAlone) return [];
+  const isUnenforced = live !== undefined && (isSkipped || mode.mode === "create-only");
+  if (!isUnenforced || isDesiredApplied(item) || restart.isAlone) return [];
   const why = isSkipped ? "it is skipped" : "mode create-only never updates it";
   return [{ type: "Drifted", message: `it differs from Git; ${why}` }];
 }
 
 /** What keeps it out of sync although nothing of it is known to differ. Race after race lost says more (`describeFight`). */
-function unsettledConditions({ memory }: ObjectCase, { drift }: Decision): readonly Condition[] {
-  if (memory.lostRaces >= LOST_RACES_MAX || !drift.isUnsettled) return [];
+function unsettledConditions(
+  { memory: history }: ObjectState,
+  { drift }: Decision,
+): readonly Condition[] {
+  if (history.conflictCount >= CONFLICTS_MAX || !drift.isDriftUnknown) return [];
   const message = "it was modified during the drift check; drift is unknown until the next pass";
   return [{ type: "Drifted", message }];
 }
@@ -172,26 +179,27 @@ function driftConditions(decision: Decision): readonly Condition[] {
  * The decision with the answer to a request for a revert: the annotation goes with the write that takes everything back that was
  * asked for, or alone when there is nothing to take back. Else it stays, so that a request is never lost.
  */
-export function answerRequest(item: ObjectCase, decision: Decision): Decision {
+export function acknowledgeRevertRequest(item: ObjectState, decision: Decision): Decision {
   const { live, ref, request } = item;
   if (live === undefined || request?.scope === undefined) return decision;
-  if (decision.isAsking || decision.waitsForLook || !isAnswered(item, decision)) return decision;
+  if (decision.hasQueries || decision.waitsForNextPass || !isRequestFulfilled(item, decision))
+    return decision;
   return { ...decision, answer: { ref, live } };
 }
 
-function isAnswered(item: ObjectCase, { drift, step }: Decision): boolean {
-  if (step !== undefined && !isBeside(step)) return step.why !== "recreate";
+function isRequestFulfilled(item: ObjectState, { drift, step }: Decision): boolean {
+  if (step !== undefined && !isBookkeeping(step)) return step.why !== "recreate";
   // Nobody knows what there would be to go back to, or whether anything differs.
   const isKnown = item.lastApplied.kind === "known" && drift.refusal === undefined;
-  return isKnown && !drift.isUnsettled && findReverted(drift, scopeOf(item)).length === 0;
+  return isKnown && !drift.isDriftUnknown && findReverted(drift, revertScopeOf(item)).length === 0;
 }
 
-function outcomeOf(item: ObjectCase, decision: Decision): string {
+function outcomeOf(item: ObjectState, decision: Decision): string {
   if (decision.isSkipped) return "deferred while the object is skipped";
-  if (decision.step !== undefined && !isBeside(decision.step)) return "reverting now";
+  if (decision.step !== undefined && !isBookkeeping(decision.step)) return "reverting now";
   if (decision.answer !== undefined) return "there is no drift to revert";
   if (decision.blockers.length > 0) return "it waits for a gate";
-  const isUnknown = isRevertAsked(item) && item.lastApplied.kind !== "known";
+  const isUnknown = isRevertRequested(item) && item.lastApplied.kind !== "known";
   return isUnknown
     ? "the last applied state is unknown, so there is nothing to revert to"
     : "deferred until the object can be updated";
@@ -209,36 +217,36 @@ const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
  * What somebody wrote on the live object under a key of ours and what says nothing as it stands there, each in words with what is
  * expected. None of it is drift, so nothing else would ever tell. Skips have notes of their own (`findSkip`).
  */
-function findMisread(item: ObjectCase): readonly string[] {
+function findInvalidKeys(item: ObjectState): readonly string[] {
   const { live, request, isOwnedByOther } = item;
   if (live === undefined || isOwnedByOther) return [];
-  const fault = request?.fault ?? "";
-  const keeping = findKeepingFault(live);
+  const error = request?.fault ?? "";
+  const pruneError = findPruneAnnotationError(live);
   return [
-    ...(fault === "" ? [] : [fault]),
-    ...(keeping === undefined ? [] : [keeping]),
+    ...(error === "" ? [] : [error]),
+    ...(pruneError === undefined ? [] : [pruneError]),
     ...findGitOnly(item, live),
     ...findMisplaced(live),
   ];
 }
 
-function findGitOnly({ manifest, lastApplied }: ObjectCase, live: JsonObject): readonly string[] {
+function findGitOnly({ manifest, lastApplied }: ObjectState, live: JsonObject): readonly string[] {
   // What an earlier commit of ours says there is not known.
   if (lastApplied.kind === "lost" || lastApplied.kind === "unreachable") return [];
-  const ours = [manifest.body, ...(lastApplied.kind === "known" ? [lastApplied.intent.body] : [])];
+  const ours = [manifest.body, ...(lastApplied.kind === "known" ? [lastApplied.desired.body] : [])];
   return GIT_ONLY.flatMap((key) => {
     const value = annotationOf(live, key);
     const isOurs = ours.some((each) => annotationOf(each, key) !== undefined);
     if (value === undefined || isOurs) return [];
     return [
-      `annotation ${key} is "${shortText(value)}" on the live object, where it has no effect; set it in Git`,
+      `annotation ${key} is "${maskedExcerpt(value)}" on the live object, where it has no effect; set it in Git`,
     ];
   });
 }
 
 function findMisplaced(live: JsonObject): readonly string[] {
   const labels = ANNOTATIONS.filter((key) => labelOf(live, key) !== undefined);
-  const words = labels.map((key) => `label ${key} has no effect; set it as an annotation`);
-  if (annotationOf(live, skip) === undefined) return words;
-  return [...words, `annotation ${skip} has no effect; set it as a label`];
+  const messages = labels.map((key) => `label ${key} has no effect; set it as an annotation`);
+  if (annotationOf(live, skip) === undefined) return messages;
+  return [...messages, `annotation ${skip} has no effect; set it as a label`];
 }

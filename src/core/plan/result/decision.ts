@@ -2,8 +2,8 @@ import type { GateOverride } from "../../rollout/gates/finding.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { type DriftDecision, NO_DRIFT } from "../drift/detection.ts";
 import type { FightDecision } from "../drift/fights.ts";
-import type { ObjectMemory, WriteRefusal } from "../model/look.ts";
-import type { AnswerStep, WriteStep } from "../model/plan.ts";
+import type { ObjectHistory, WriteError } from "../model/look.ts";
+import type { AcknowledgeStep, WriteStep } from "../model/plan.ts";
 import type { RevertScope } from "../policy/revert-request.ts";
 
 /** What was decided on one object. */
@@ -11,18 +11,18 @@ export interface Decision {
   readonly step: WriteStep | undefined;
   /** Only for a diff: the step of a held change, once its gates open. */
   readonly heldStep?: WriteStep;
-  readonly answer: AnswerStep | undefined;
+  readonly answer: AcknowledgeStep | undefined;
   /** Which differences the step takes back. */
   readonly scope: RevertScope;
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
-  readonly refusal: WriteRefusal | undefined;
+  readonly refusal: WriteError | undefined;
   readonly drift: DriftDecision;
-  readonly preflight: ObjectMemory["preflight"];
+  readonly preflight: ObjectHistory["preflight"];
   /** An answer is missing: the decision is only a sketch. */
-  readonly isAsking: boolean;
+  readonly hasQueries: boolean;
   /** Its revert goes as soon as what this pass makes again was seen, which is at once. */
-  readonly waitsForLook: boolean;
+  readonly waitsForNextPass: boolean;
   /** `undefined`: whether somebody took something was not looked at. */
   readonly fight: FightDecision | undefined;
   /** Its mode or a person says: hands off. */
@@ -40,8 +40,8 @@ export const NOTHING_DECIDED: Decision = {
   refusal: undefined,
   drift: NO_DRIFT,
   preflight: undefined,
-  isAsking: false,
-  waitsForLook: false,
+  hasQueries: false,
+  waitsForNextPass: false,
   fight: undefined,
   isSkipped: false,
   untilMs: undefined,

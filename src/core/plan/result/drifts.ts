@@ -1,24 +1,24 @@
-import { showText } from "../../base/masking.ts";
+import { maskedName } from "../../base/masking.ts";
 import { isLastApplied } from "../../documents/drift-entries.ts";
 import { showPath } from "../../documents/redaction.ts";
 import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift, DriftAction } from "../../drift/drift.ts";
-import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
+import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { explainFight } from "../../messages/drift.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
 import { valueIn } from "../../ownership/fields/resolution.ts";
 import { isPersonLike } from "../../ownership/rules/field-managers.ts";
-import { isLeftAlone } from "../desired/live-match.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { isToRevert } from "../drift/detection.ts";
-import { missingDrift, nameDrift } from "../drift/fights.ts";
-import { findLeftPlaces } from "../drift/revert.ts";
-import { LOST_RACES_MAX, type Look, type ObjectMemory } from "../model/look.ts";
+import { isObservedOrSkipped } from "../desired/live-match.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { needsRevert } from "../drift/detection.ts";
+import { attributeDrift, missingDrift } from "../drift/fights.ts";
+import { findUnenforcedPaths } from "../drift/revert.ts";
+import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/look.ts";
 import {
   type Condition,
   earliest,
-  isBeside,
+  isBookkeeping,
   type PlannedDrift,
   type WriteStep,
 } from "../model/plan.ts";
@@ -27,24 +27,26 @@ import type { Decision } from "./decision.ts";
 import { rollsPods } from "./pod-replacement.ts";
 
 /** The drifts of one object, each with what becomes of it when the decision's step succeeds. */
-export function planDrifts(item: ObjectCase, decision: Decision): readonly PlannedDrift[] {
+export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {
   if (item.mode.mode === "off") return [];
-  const found = withRolling(
+  const found = markPodRollouts(
     item,
     decision.step,
     decision.drift.found
       .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
       .filter((each) => !isOwnAnnotation(each.drift))
-      .map((each) => againstGit(each, item))
-      .map((each) => plannedDrift(nameDrift(each, item), actionOf(each, decision, item), item)),
+      .map((each) => compareWithGit(each, item))
+      .map((each) =>
+        plannedDrift(attributeDrift(each, item), actionOf(each, decision, item), item),
+      ),
   );
   const stays = [...(decision.step?.stays ?? []), ...decision.drift.ignored].map((drift) => ({
     drift,
     action: "ignored" as const,
   }));
   // What could not be read is not gone.
-  const isGone = item.sighting?.kind === "absent";
+  const isGone = item.observation?.kind === "absent";
   const isOver = item.ended !== undefined;
   if (!isGone || isOver || item.lastApplied.kind === "none") return [...found, ...stays];
   const missing = missingDrift(item.manifest.id);
@@ -69,13 +71,13 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
  * object that is held keeps what was last applied.
  */
 function isAdopted(
-  { drift, place, concerns }: FoundDrift,
+  { drift, location: place, concerns }: FoundDrift,
   { step }: Decision,
-  item: ObjectCase,
+  item: ObjectState,
 ): boolean {
   if (concerns !== "value") return false;
-  const applied = step?.why === "change" ? step.intent : undefined;
-  const git = gitOfLeft(item) ?? applied;
+  const applied = step?.why === "change" ? step.desired : undefined;
+  const git = findGitBaseline(item) ?? applied;
   return git !== undefined && isJsonEqual(valueIn(git, place), drift.live);
 }
 
@@ -83,19 +85,19 @@ function isAdopted(
  * Of what nobody writes the last applied intent may be long past: what Git says by now is what the cluster differs from, and what
  * an answer in Git would change.
  */
-function againstGit(found: FoundDrift, item: ObjectCase): FoundDrift {
-  const git = gitOfLeft(item);
+function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
+  const git = findGitBaseline(item);
   if (found.concerns !== "value" || git === undefined) return found;
-  const { drift, place } = found;
+  const { drift, location: place } = found;
   const desired = valueIn(git, place);
   if (isJsonEqual(desired, drift.desired)) return found;
   return { ...found, drift: { ...drift, desired, class: classOf(desired, drift.live) } };
 }
 
 /** The current manifest, if drift is described against it: the object is not written, or its last applied state is unknown. */
-function gitOfLeft(item: ObjectCase): JsonObject | undefined {
+function findGitBaseline(item: ObjectState): JsonObject | undefined {
   if (item.lastApplied.kind === "lost") return item.wanted.body;
-  return isLeftAlone(item) && item.isPending ? item.manifest.body : undefined;
+  return isObservedOrSkipped(item) && item.isPending ? item.manifest.body : undefined;
 }
 
 function classOf(desired: Json | undefined, live: Json | undefined): Drift["class"] {
@@ -104,15 +106,15 @@ function classOf(desired: Json | undefined, live: Json | undefined): Drift["clas
 }
 
 /** What else is taken back may decide whether pods are replaced: that a Deployment is paused, for one. */
-function withRolling(
-  { live }: ObjectCase,
+function markPodRollouts(
+  { live }: ObjectState,
   step: WriteStep | undefined,
   drifts: readonly PlannedDrift[],
 ): readonly PlannedDrift[] {
   if (live === undefined) return drifts;
   const reverted = drifts.filter(({ action }) => action === "reverted");
-  const takenBack = reverted.map(({ drift }) => drift.path);
-  const write = { live, intent: step?.intent, takenBack };
+  const revertedPaths = reverted.map(({ drift }) => drift.path);
+  const write = { live, desired: step?.desired, takenBack: revertedPaths };
   return drifts.map((each) =>
     each.action === "reverted" && rollsPods(each.drift, write)
       ? { ...each, rollsPods: true }
@@ -121,65 +123,69 @@ function withRolling(
 }
 
 /** What is only looked at says which mode it is that leaves it. */
-function plannedDrift(drift: Drift, action: DriftAction, item: ObjectCase): PlannedDrift {
+function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): PlannedDrift {
   const { mode } = item.mode;
-  const isLeft = action === "observed" && (mode === "observe" || mode === "create-only");
-  return isLeft ? { drift, action, mode } : { drift, action };
+  const isUnenforced = action === "observed" && (mode === "observe" || mode === "create-only");
+  return isUnenforced ? { drift, action, mode } : { drift, action };
 }
 
 /** `create-only` makes again what is gone. */
-function actionOfMissing(decision: Decision, item: ObjectCase): DriftAction {
+function actionOfMissing(decision: Decision, item: ObjectState): DriftAction {
   if (decision.isSkipped) return "skipped";
   if (item.mode.mode === "observe") return "observed";
   if (isContested(decision, "")) return "contested";
-  return decision.step === undefined && !decision.waitsForLook ? "open" : "reverted";
+  return decision.step === undefined && !decision.waitsForNextPass ? "open" : "reverted";
 }
 
-function actionOf(found: FoundDrift, decision: Decision, item: ObjectCase): DriftAction {
+function actionOf(found: FoundDrift, decision: Decision, item: ObjectState): DriftAction {
   if (decision.isSkipped) return "skipped";
-  if (isToRevert(found) && isContested(decision, found.drift.path)) return "contested";
-  if (isTakenBack(found, decision)) return "reverted";
+  if (needsRevert(found) && isContested(decision, found.drift.path)) return "contested";
+  if (isReverted(found, decision)) return "reverted";
   if (item.mode.mode !== "enforce") return "observed";
-  return isToRevert(found) ? "open" : "observed";
+  return needsRevert(found) ? "open" : "observed";
 }
 
 function isContested({ fight }: Decision, path: string): boolean {
   return fight?.time.contested.has(path) === true;
 }
 
-function isTakenBack(found: FoundDrift, { step, scope }: Decision): boolean {
-  if (step === undefined || isBeside(step) || !isInScope(found, scope)) return false;
-  return isToRevert(found) || found.moves.length > 0;
+function isReverted(found: FoundDrift, { step, scope }: Decision): boolean {
+  if (step === undefined || isBookkeeping(step) || !isInScope(found, scope)) return false;
+  return needsRevert(found) || found.moves.length > 0;
 }
 
 /** What the fights for one object mean for its plan. */
 interface FightDescription {
   readonly conditions: readonly Condition[];
   /** When time alone changes something. */
-  readonly lookAgainAtMs: number | undefined;
-  readonly learned: ObjectMemory["fights"];
+  readonly requeueAtMs: number | undefined;
+  readonly nextHistory: ObjectHistory["fights"];
   /** What of it nobody takes back any more. */
-  readonly left: LeftPlaces;
+  readonly left: UnenforcedPaths;
 }
 
 /**
  * Whether somebody fights for the object. Once a budget is spent the warning stays until it was quiet for a window: it does not
  * matter whether this very look finds the place taken.
  */
-export function describeFight(item: ObjectCase, decision: Decision, look: Look): FightDescription {
-  const { memory } = item;
-  const { rules, nowMs } = look;
-  const learned = decision.fight?.fights ?? memory.fights;
-  const left = findLeftPlaces(item, learned, look);
+export function describeFight(
+  item: ObjectState,
+  decision: Decision,
+  snapshot: Snapshot,
+): FightDescription {
+  const { memory: history } = item;
+  const { rules, nowMs } = snapshot;
+  const learned = decision.fight?.fights ?? history.fights;
+  const left = findUnenforcedPaths(item, learned, snapshot);
   const listed = listFights(learned, { rules: rules.fights, nowMs, left });
   const contested = listed.filter((each) => each.isContested);
-  const isWaiting = decision.step === undefined && decision.fight?.isHeldOff === true;
+  const isWaiting = decision.step === undefined && decision.fight?.isDeferred === true;
   const revertAtMs = isWaiting ? decision.fight.time.atMs : undefined;
-  const messages = [...fightMessage(contested), ...raceMessage(memory)];
+  const messages = [...fightMessage(contested), ...conflictMessage(history)];
   return {
     conditions: messages.length === 0 ? [] : [{ type: "Contested", message: messages.join("; ") }],
-    lookAgainAtMs: earliest([revertAtMs, ...contested.map(({ endsMs }) => endsMs)]),
-    learned,
+    requeueAtMs: earliest([revertAtMs, ...contested.map(({ endsMs }) => endsMs)]),
+    nextHistory: learned,
     left,
   };
 }
@@ -188,19 +194,19 @@ function fightMessage(contested: readonly ListedFight[]): readonly string[] {
   const [first, ...others] = contested;
   if (first === undefined) return [];
   const { path, managers, count, isStopped, state } = first;
-  const told = explainFight({
+  const text = explainFight({
     path: showPath(path),
-    managers: managers.map(showText),
+    managers: managers.map(maskedName),
     count,
     contested: first.isContested,
     stopped: isStopped,
     state,
   });
-  return [others.length === 0 ? told : `${told}; and ${others.length} more fields`];
+  return [others.length === 0 ? text : `${text}; and ${others.length} more fields`];
 }
 
 /** Nothing that is done helps, because somebody always writes between our look and our write. */
-function raceMessage({ lostRaces }: ObjectMemory): readonly string[] {
-  if (lostRaces < LOST_RACES_MAX) return [];
+function conflictMessage({ conflictCount: lostRaces }: ObjectHistory): readonly string[] {
+  if (lostRaces < CONFLICTS_MAX) return [];
   return ["another client updates it faster than Lockstep can revert; retrying"];
 }

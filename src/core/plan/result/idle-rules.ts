@@ -1,12 +1,12 @@
 import { escapePathComponent } from "fast-json-patch";
-import type { Lint } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifest/manifest.ts";
 import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey } from "../../object/object-id.ts";
 import { escapedSegments } from "../../object/pointer.ts";
 import { matchesSegment } from "../../ownership/fields/pattern.ts";
 import { nameAllowRule } from "../../ownership/rules/allow-rules.ts";
 import { nameIgnoreRule } from "../../released/released-path.ts";
-import type { World } from "../context/world.ts";
+import type { PlanContext } from "../context/world.ts";
 import type { StackRules } from "../model/look.ts";
 
 /** Maps of free keys: that nobody has written one yet is no fault of a rule. */
@@ -21,7 +21,7 @@ const FREE_MAPS: readonly string[] = [
 ];
 
 /** What a rule of the configuration says about objects of the stack. */
-interface Rule {
+interface PathRule {
   readonly where: string;
   readonly kinds: readonly string[];
   readonly names: readonly string[];
@@ -37,18 +37,18 @@ type Matches = readonly (boolean | undefined)[];
  * Rules of `ignore` and `ownership.allow` with a path that nothing of the stack has, in Git or in the cluster: most likely it is
  * written otherwise. Nothing is said while an object or a kind of the stack could not be seen.
  */
-export function findIdleRules(world: World): readonly Lint[] {
-  const { rules, desired, nowMs, unlistable, unparsed, memos } = world.look;
-  const written = memos.call(listRules, rules);
-  if (written.length === 0 || unlistable.size > 0 || unparsed.length > 0) return [];
-  if (desired.manifests.length === 0 || world.select(selectUncertain).size > 0) return [];
+export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
+  const { rules, desired, nowMs, listForbidden: unlistable, unparsed, memos } = context.snapshot;
+  const configured = memos.call(listRules, rules);
+  if (configured.length === 0 || unlistable.size > 0 || unparsed.length > 0) return [];
+  if (desired.manifests.length === 0 || context.select(selectUncertain).size > 0) return [];
   return memos
-    .call(lintRules, world.select(selectMatches), written)
-    .filter((_, index) => nowMs < (written[index]?.untilMs ?? Infinity))
+    .call(warnAboutRules, context.select(selectMatches), configured)
+    .filter((_, index) => nowMs < (configured[index]?.untilMs ?? Infinity))
     .flat();
 }
 
-function listRules(rules: StackRules): readonly Rule[] {
+function listRules(rules: StackRules): readonly PathRule[] {
   return [
     ...rules.ignore.map((rule) => ({ ...rule, where: nameIgnoreRule(rule) })),
     ...rules.allow.flatMap((rule) =>
@@ -62,27 +62,29 @@ function listRules(rules: StackRules): readonly Rule[] {
   ].filter(({ path }) => !path.split("/").some((segment) => FREE_MAPS.includes(segment)));
 }
 
-function selectUncertain(key: ObjectKey, { cases, look }: World): true | undefined {
-  const kind = look.sightings.get(key)?.kind;
-  return cases.has(key) && kind !== "present" && kind !== "absent" ? true : undefined;
+function selectUncertain(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
+  const kind = snapshot.observations.get(key)?.kind;
+  return states.has(key) && kind !== "present" && kind !== "absent" ? true : undefined;
 }
 
-function selectMatches(key: ObjectKey, { cases, look }: World): Matches | undefined {
-  const item = cases.get(key);
+function selectMatches(key: ObjectKey, { states, snapshot }: PlanContext): Matches | undefined {
+  const item = states.get(key);
   if (item === undefined) return undefined;
-  const matches = look.memos.call(listRules, look.rules).map((rule) => {
-    if (!isFor(rule, item.manifest.id)) return undefined;
+  const matches = snapshot.memos.call(listRules, snapshot.rules).map((rule) => {
+    if (!appliesTo(rule, item.manifest.id)) return undefined;
     const wanted = escapedSegments(rule.path);
-    return hasPlace(item.manifest.body, wanted) || hasPlace(item.live ?? null, wanted);
+    return (
+      hasMatchingPath(item.manifest.body, wanted) || hasMatchingPath(item.live ?? null, wanted)
+    );
   });
   return matches.some((each) => each !== undefined) ? matches : undefined;
 }
 
-function lintRules(
+function warnAboutRules(
   objects: ReadonlyMap<ObjectKey, Matches>,
-  rules: readonly Rule[],
-): readonly (readonly Lint[])[] {
-  return rules.map(({ where, path }, index): readonly Lint[] => {
+  rules: readonly PathRule[],
+): readonly (readonly Warning[])[] {
+  return rules.map(({ where, path }, index): readonly Warning[] => {
     const concerned = [...objects].filter(([, matches]) => matches[index] !== undefined);
     const first = concerned[0]?.[0];
     if (first === undefined) {
@@ -94,7 +96,7 @@ function lintRules(
   });
 }
 
-function isFor({ kinds, names }: Rule, id: ObjectId): boolean {
+function appliesTo({ kinds, names }: PathRule, id: ObjectId): boolean {
   return (
     (kinds.length === 0 || kinds.includes(kindKey(id))) &&
     (names.length === 0 || names.some((name) => matchesSegment(name, id.name)))
@@ -102,13 +104,14 @@ function isFor({ kinds, names }: Rule, id: ObjectId): boolean {
 }
 
 /** Whether a body has a place that the pattern names. Which item of a list it names is not judged. */
-function hasPlace(here: Json, [segment, ...rest]: readonly string[]): boolean {
+function hasMatchingPath(here: Json, [segment, ...rest]: readonly string[]): boolean {
   if (segment === undefined) return true;
   if (isJsonList(here)) {
-    return rest.length === 0 ? here.length > 0 : here.some((item) => hasPlace(item, rest));
+    return rest.length === 0 ? here.length > 0 : here.some((item) => hasMatchingPath(item, rest));
   }
   if (!isJsonObject(here)) return false;
   return Object.keys(here).some(
-    (key) => matchesSegment(segment, escapePathComponent(key)) && hasPlace(here[key] ?? null, rest),
+    (key) =>
+      matchesSegment(segment, escapePathComponent(key)) && hasMatchingPath(here[key] ?? null, rest),
   );
 }

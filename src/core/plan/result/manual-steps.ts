@@ -1,9 +1,9 @@
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
-import type { RolloutReading } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/reading.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
-import type { World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import type { PlanContext } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 import { explainOutdatedClaims } from "../statefulsets/claims.ts";
 
 /** Something that Kubernetes leaves to a person. */
@@ -15,20 +15,20 @@ export interface ManualStep {
 }
 
 export function findManualSteps(
-  item: ObjectCase,
-  reading: RolloutReading,
-  world: World,
+  item: ObjectState,
+  rollout: RolloutStatus,
+  context: PlanContext,
 ): readonly ManualStep[] {
   const steps: ManualStep[] = [];
-  const claims = explainOutdatedClaims(item, world);
+  const claims = explainOutdatedClaims(item, context);
   if (claims !== undefined) {
     steps.push({ message: claims, cause: { pod: "", reason: "ClaimsDiffer", message: claims } });
   }
-  const unreplaced = findUnreplacedPods(reading);
+  const unreplaced = findUnreplacedPods(rollout);
   if (unreplaced !== undefined) {
     const { message, blocking } = unreplaced;
     const [stuck] = blocking.flatMap(
-      (object) => findStallCause({ ...reading, object, pods: [] }) ?? [],
+      (object) => findStallCause({ ...rollout, object, pods: [] }) ?? [],
     );
     steps.push({ message, cause: stuck && { ...stuck, message } });
   }

@@ -3,16 +3,16 @@ import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
-import { assessProgress } from "../../rollout/health/progress.ts";
+import { fingerprintProgress } from "../../rollout/health/progress.ts";
 import { findAwaitedReaction } from "../../rollout/owned/reaction.ts";
-import type { RolloutReading } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/reading.ts";
 import { hasStatus } from "../../rollout/status.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
-import { assessAsItIs, type World } from "../context/world.ts";
-import { isSettledByOthers } from "../desired/live-match.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import type { Look, ObjectMemory } from "../model/look.ts";
-import { type Condition, isOfNoChange } from "../model/plan.ts";
+import { assessLiveRollout, type PlanContext } from "../context/world.ts";
+import { isSyncedExternally } from "../desired/live-match.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import type { ObjectHistory, Snapshot } from "../model/look.ts";
+import { type Condition, keepsDesiredState } from "../model/plan.ts";
 import type { Decision } from "./decision.ts";
 import { findManualSteps, type ManualStep } from "./manual-steps.ts";
 import { explainStall, findFailureTime, type Unready } from "./stall.ts";
@@ -26,27 +26,31 @@ export interface PhaseDecision {
   readonly phase: Phase;
   readonly cause: StallCause | undefined;
   readonly conditions: readonly Condition[];
-  readonly progress: ObjectMemory["progress"];
+  readonly progress: ObjectHistory["progress"];
   /** When time alone may change the phase. */
-  readonly lookAgainAtMs: number | undefined;
+  readonly requeueAtMs: number | undefined;
 }
 
 /** The phase of an object, as people read it. A held object never stalls; only one that was applied and stands still. */
-export function choosePhase(item: ObjectCase, decision: Decision, world: World): PhaseDecision {
-  if (decision.isSkipped) return still("Skipped");
+export function choosePhase(
+  item: ObjectState,
+  decision: Decision,
+  context: PlanContext,
+): PhaseDecision {
+  if (decision.isSkipped) return plainPhase("Skipped");
   if (item.ended !== undefined) return endedPhase(item.ended);
   if (decision.refusal !== undefined) return refusedPhase(decision.refusal);
-  if (decision.blockers.length > 0) return still("DelayingChanges");
-  if (item.live === undefined || isTerminating(item.live)) return still("Pending");
-  if (decision.step !== undefined && !isOfNoChange(decision.step)) {
-    return still("ApplyingChanges");
+  if (decision.blockers.length > 0) return plainPhase("DelayingChanges");
+  if (item.live === undefined || isTerminating(item.live)) return plainPhase("Pending");
+  if (decision.step !== undefined && !keepsDesiredState(decision.step)) {
+    return plainPhase("ApplyingChanges");
   }
-  const reading = world.look.readings.get(item.key);
-  const isWaiting = item.isPending && !isSettledByOthers(item, world.look.memos);
-  if (reading === undefined || isWaiting) return still("Pending");
+  const rollout = context.snapshot.readings.get(item.key);
+  const isWaiting = item.isPending && !isSyncedExternally(item, context.snapshot.memos);
+  if (rollout === undefined || isWaiting) return plainPhase("Pending");
   return withManualSteps(
-    phaseOfRollout(item, reading, world),
-    findManualSteps(item, reading, world),
+    phaseOfRollout(item, rollout, context),
+    findManualSteps(item, rollout, context),
   );
 }
 
@@ -61,76 +65,76 @@ function withManualSteps(decision: PhaseDecision, steps: readonly ManualStep[]):
   const noted = { ...decision, conditions: [...decision.conditions, ...conditions] };
   return cause === undefined
     ? noted
-    : { ...noted, phase: "Stalled", cause, lookAgainAtMs: undefined };
+    : { ...noted, phase: "Stalled", cause, requeueAtMs: undefined };
 }
 
-function still(phase: Phase): PhaseDecision {
-  return { phase, cause: undefined, conditions: [], progress: undefined, lookAgainAtMs: undefined };
+function plainPhase(phase: Phase): PhaseDecision {
+  return { phase, cause: undefined, conditions: [], progress: undefined, requeueAtMs: undefined };
 }
 
 /** A failed Job opens no gate; another intent is the way on. */
-function endedPhase(ended: NonNullable<ObjectCase["ended"]>): PhaseDecision {
-  if (ended === "complete") return still("Done");
+function endedPhase(ended: NonNullable<ObjectState["ended"]>): PhaseDecision {
+  if (ended === "complete") return plainPhase("Done");
   const message = "it failed and was deleted; it runs again when its manifest changes in Git";
-  return { ...still("Stalled"), cause: { pod: "", reason: "Failed", message } };
+  return { ...plainPhase("Stalled"), cause: { pod: "", reason: "Failed", message } };
 }
 
 function refusedPhase(refusal: NonNullable<Decision["refusal"]>): PhaseDecision {
   return {
-    ...still(refusal.retry === "after-wait" ? "Pending" : "Stalled"),
+    ...plainPhase(refusal.retry === "after-wait" ? "Pending" : "Stalled"),
     cause: { pod: "", reason: refusal.code, message: refusal.message },
   };
 }
 
 /** How far its rollout is, whatever is to be written. */
 export function phaseOfRollout(
-  item: ObjectCase,
-  reading: RolloutReading,
-  world: World,
+  item: ObjectState,
+  rollout: RolloutStatus,
+  context: PlanContext,
 ): PhaseDecision {
-  const { nowMs, rules } = world.look;
-  const verdict = assessAsItIs(item.manifest.id, world);
+  const { nowMs, rules } = context.snapshot;
+  const verdict = assessLiveRollout(item.manifest.id, context);
   if (verdict.kind === "ok") {
-    return still(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
+    return plainPhase(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
   }
-  const progress = trackProgress(item.memory.progress, { verdict, reading }, world.look);
+  const progress = trackProgress(item.memory.progress, { verdict, rollout }, context.snapshot);
   const { sinceMs, failsAtMs, reaction } = progress;
-  if (isHealthUnknown(reading)) {
+  if (isHealthUnknown(rollout)) {
     const graceEndsAtMs = sinceMs + HEALTH_GRACE_MS;
     if (nowMs < graceEndsAtMs) {
-      return { ...still("ApplyingChanges"), progress, lookAgainAtMs: graceEndsAtMs };
+      return { ...plainPhase("ApplyingChanges"), progress, requeueAtMs: graceEndsAtMs };
     }
-    const message = hasStatus(reading.object) ? verdict.message : NO_CONTROLLER;
-    return { ...still("Ready"), progress, conditions: [{ type: "HealthUnknown", message }] };
+    const message = hasStatus(rollout.object) ? verdict.message : NO_CONTROLLER;
+    return { ...plainPhase("Ready"), progress, conditions: [{ type: "HealthUnknown", message }] };
   }
   const deadlineMs = Math.min(sinceMs + rules.progressDeadlineMs, failsAtMs ?? Infinity);
   if (nowMs >= deadlineMs) {
     const cause = explainStall(
       item,
-      { verdict: describeSilence(verdict, reading), reading },
-      world,
+      { verdict: explainMissingStatus(verdict, rollout), rollout },
+      context,
     );
-    return { ...still("Stalled"), progress, cause };
+    return { ...plainPhase("Stalled"), progress, cause };
   }
   return {
-    ...still("ApplyingChanges"),
+    ...plainPhase("ApplyingChanges"),
     progress,
-    conditions: isBuiltInKind(reading.object)
+    conditions: isBuiltInKind(rollout.object)
       ? []
       : [{ type: "Waiting", message: verdict.message }],
-    lookAgainAtMs: Math.min(deadlineMs, reaction?.untilMs ?? Infinity),
+    requeueAtMs: Math.min(deadlineMs, reaction?.untilMs ?? Infinity),
   };
 }
 
 function trackProgress(
-  known: ObjectMemory["progress"],
-  { verdict, reading }: { readonly verdict: Unready; readonly reading: RolloutReading },
-  { nowMs, rules }: Look,
-): NonNullable<ObjectMemory["progress"]> {
-  const fingerprint = assessProgress(reading, { paths: rules.versionPaths, trust: "status" });
+  known: ObjectHistory["progress"],
+  { verdict, rollout }: { readonly verdict: Unready; readonly rollout: RolloutStatus },
+  { nowMs, rules }: Snapshot,
+): NonNullable<ObjectHistory["progress"]> {
+  const fingerprint = fingerprintProgress(rollout, { paths: rules.versionPaths, trust: "status" });
   const sinceMs = known?.fingerprint === fingerprint ? known.sinceMs : nowMs;
-  const failsAtMs = findFailureTime(verdict, reading, { knownMs: known?.failsAtMs, nowMs });
-  const reaction = findAwaitedReaction(known?.reaction, reading, nowMs);
+  const failsAtMs = findFailureTime(verdict, rollout, { knownMs: known?.failsAtMs, nowMs });
+  const reaction = findAwaitedReaction(known?.reaction, rollout, nowMs);
   return {
     fingerprint,
     sinceMs,
@@ -139,7 +143,8 @@ function trackProgress(
   };
 }
 
-function describeSilence(verdict: Unready, { object, owned }: RolloutReading): Unready {
-  const isSilent = !isBuiltInKind(object) && !hasStatus(object) && owned?.objects[0] === undefined;
-  return isSilent ? { ...verdict, message: NO_CONTROLLER } : verdict;
+function explainMissingStatus(verdict: Unready, { object, owned }: RolloutStatus): Unready {
+  const hasNoController =
+    !isBuiltInKind(object) && !hasStatus(object) && owned?.objects[0] === undefined;
+  return hasNoController ? { ...verdict, message: NO_CONTROLLER } : verdict;
 }

@@ -3,8 +3,8 @@ import { isJsonEqual, type Json, type JsonObject, valueAt } from "../../object/j
 import { ROLLING_KINDS } from "../../object/kind-family.ts";
 import { podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { type Look, preflightKey } from "../model/look.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import { preflightKey, type Snapshot } from "../model/look.ts";
 import type { PlannedDrift, WriteStep } from "../model/plan.ts";
 
 /**
@@ -12,27 +12,31 @@ import type { PlannedDrift, WriteStep } from "../model/plan.ts";
  * of it, and by what is taken back. `undefined`: it runs no pods, is new, or was not dry-run in this pass.
  */
 export function restartsPods(
-  { key, live, ref }: Pick<ObjectCase, "key" | "live" | "ref">,
+  { key, live, ref }: Pick<ObjectState, "key" | "live" | "ref">,
   step: WriteStep | undefined,
-  seen: { readonly look: Pick<Look, "dryRuns">; readonly drifts: readonly PlannedDrift[] },
+  seen: { readonly snapshot: Pick<Snapshot, "dryRuns">; readonly drifts: readonly PlannedDrift[] },
 ): boolean | undefined {
   if (step === undefined || live === undefined) return undefined;
-  const takenBack = seen.drifts.flatMap(({ drift, action }) =>
+  const revertedPaths = seen.drifts.flatMap(({ drift, action }) =>
     action === "reverted" ? [drift.path] : [],
   );
-  const isReplacing = replacesPods(ref.id, { live, intent: step.intent, takenBack });
+  const isReplacing = replacesPods(ref.id, {
+    live,
+    desired: step.desired,
+    takenBack: revertedPaths,
+  });
   if (isReplacing === undefined) return undefined;
-  const answer = seen.look.dryRuns.get(preflightKey(key, step.intentHash));
+  const answer = seen.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
   if (answer?.kind !== "accepted") return undefined;
-  const isTakenBack = takenBack.some((path) => path.startsWith("/spec/template"));
+  const isReverted = revertedPaths.some((path) => path.startsWith("/spec/template"));
   const [now, then] = [podTemplateOf(live) ?? null, podTemplateOf(answer.object) ?? null];
-  return isReplacing && (isTakenBack || !isJsonEqual(now, then));
+  return isReplacing && (isReverted || !isJsonEqual(now, then));
 }
 
 /** A write to a live object, as far as it decides which settings the object has afterwards. */
 interface SettingWrite {
   readonly live: JsonObject;
-  readonly intent: JsonObject | undefined;
+  readonly desired: JsonObject | undefined;
   /** Pointers of what is taken back from others. */
   readonly takenBack: readonly string[];
 }
@@ -54,14 +58,16 @@ export function replacesPods(id: ObjectId, write: SettingWrite): boolean | undef
 }
 
 function settingAfter(
-  { live, intent, takenBack }: SettingWrite,
+  { live, desired, takenBack: revertedPaths }: SettingWrite,
   ...path: readonly string[]
 ): Json | undefined {
-  const wanted = valueAt(intent, "spec", ...path);
+  const wanted = valueAt(desired, "spec", ...path);
   if (wanted !== undefined) return wanted;
   const pointer = `/spec/${path.join("/")}`;
-  const isTakenBack = takenBack.some((each) => each === pointer || pointer.startsWith(`${each}/`));
-  return isTakenBack ? undefined : valueAt(live, "spec", ...path);
+  const isReverted = revertedPaths.some(
+    (each) => each === pointer || pointer.startsWith(`${each}/`),
+  );
+  return isReverted ? undefined : valueAt(live, "spec", ...path);
 }
 
 /** Whether taking a drift back replaces pods: people who see pods restart shall find here why. */

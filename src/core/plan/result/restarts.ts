@@ -2,33 +2,33 @@ import { countText } from "../../base/text.ts";
 import { formatTime } from "../../base/time.ts";
 import {
   listSlowed,
-  noteChanged,
-  paceRules,
-  type RestartPace,
+  type RestartRateLimit,
+  rateLimitRules,
+  recordChangedSources,
   type SlowedSource,
 } from "../../restart/rate-limit.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import type { Look } from "../model/look.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import type { Snapshot } from "../model/look.ts";
 import { type Condition, earliest } from "../model/plan.ts";
 import type { Decision } from "./decision.ts";
 
 /** That its pods are to restart because a source changed, and what that waits for. */
 export function describeRestart(
-  item: ObjectCase,
+  item: ObjectState,
   decision: Decision,
-  look: Look,
+  snapshot: Snapshot,
 ): readonly Condition[] {
   const { mode, restart } = item;
-  const names = restart.changed.length > 0 ? restart.changed : restart.foreseen;
+  const names = restart.changed.length > 0 ? restart.changed : restart.predicted;
   if (names.length === 0) return [];
   const why = `${listNames(names)} changed`;
-  const isLeft = look.isSuspended === true && mode.mode === "enforce";
-  const when = isLeft ? LEFT_BY_SUSPENSION : explainTime(item, decision);
+  const isSuspended = snapshot.isSuspended === true && mode.mode === "enforce";
+  const when = isSuspended ? SUSPENDED_TEXT : explainTime(item, decision);
   const message = `${when}: ${why}`;
   return [{ type: "RestartDue", message }];
 }
 
-const LEFT_BY_SUSPENSION = "its pods are not restarted while the stack is suspended";
+const SUSPENDED_TEXT = "its pods are not restarted while the stack is suspended";
 
 /** Sources that are named; the last one counts the others. */
 const NAMES_MAX = 3;
@@ -39,12 +39,12 @@ function listNames(names: readonly string[]): string {
   return more > 0 ? `${shown} and ${more} more` : shown;
 }
 
-function explainTime({ mode, restart }: ObjectCase, decision: Decision): string {
+function explainTime({ mode, restart }: ObjectState, decision: Decision): string {
   if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
   if (decision.isSkipped) return "its pods are not restarted while it is skipped";
   if (restart.changed.length === 0) return "its pods restart after this change is applied";
-  if (restart.putOffUntilMs !== undefined) {
-    return `its pods restart again at ${formatTime(restart.putOffUntilMs)} (rate-limited)`;
+  if (restart.deferredUntilMs !== undefined) {
+    return `its pods restart again at ${formatTime(restart.deferredUntilMs)} (rate-limited)`;
   }
   if (restart.waitsForRollout) return "its pods restart after the current rollout";
   if (!restart.isDue) return "its pods restart after a short wait for further changes";
@@ -54,26 +54,29 @@ function explainTime({ mode, restart }: ObjectCase, decision: Decision): string 
 }
 
 /** What it means for a workload's plan that its sources change too often. */
-interface PaceDescription {
+interface RateLimitDescription {
   readonly conditions: readonly Condition[];
   /** When time alone changes something. */
-  readonly lookAgainAtMs: number | undefined;
-  readonly learned: RestartPace;
+  readonly requeueAtMs: number | undefined;
+  readonly nextHistory: RestartRateLimit;
 }
 
 /** Whether a source restarts the workload too often: told until it was quiet for a window. */
-export function describePace(
-  { memory, restart }: ObjectCase,
-  { rules, nowMs }: Look,
-): PaceDescription {
-  const at = { rules: paceRules(rules.restarts, rules.fights), nowMs };
-  const learned = noteChanged(memory.restarts, restart.changed, at);
+export function describeRestartRateLimit(
+  { memory: history, restart }: ObjectState,
+  { rules, nowMs }: Snapshot,
+): RateLimitDescription {
+  const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  const learned = recordChangedSources(history.restarts, restart.changed, at);
   const slowed = listSlowed(learned, at);
-  const lookAgainAtMs = earliest(slowed.map(({ endsMs }) => endsMs));
-  return { conditions: conditionOf(slowed), lookAgainAtMs, learned };
+  const requeueAtMs = earliest(slowed.map(({ endsMs }) => endsMs));
+  return { conditions: conditionOf(slowed), requeueAtMs, nextHistory: learned };
 }
 
-function conditionOf([first, ...others]: readonly SlowedSource[]): PaceDescription["conditions"] {
+function conditionOf([
+  first,
+  ...others
+]: readonly SlowedSource[]): RateLimitDescription["conditions"] {
   if (first === undefined) return [];
   const { source, count, firstMs } = first;
   const who = source === "" ? "its Secrets and ConfigMaps" : source;

@@ -1,11 +1,11 @@
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { generationOf, uidOf } from "../../object/live-object.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import type { RolloutReading } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/reading.ts";
 import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
-import { ask, type World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import { type PlanContext, requestQuery } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 
 /**
  * How long the failure of a custom resource must last before it counts. Operators also report errors that they retry at once,
@@ -21,7 +21,7 @@ export type Unready = Exclude<Verdict, { kind: "ok" }>;
 /** When a failure makes the object `Stalled`, in epoch milliseconds; `undefined` without one. */
 export function findFailureTime(
   verdict: Unready,
-  { object }: RolloutReading,
+  { object }: RolloutStatus,
   { knownMs, nowMs }: { readonly knownMs: number | undefined; readonly nowMs: number },
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
@@ -33,27 +33,27 @@ export function findFailureTime(
 
 /** The cause of a stall. For a custom resource it quotes the last Warning Event, which it has to query. */
 export function explainStall(
-  { ref }: ObjectCase,
-  { verdict, reading }: { readonly verdict: Unready; readonly reading: RolloutReading },
-  world: World,
+  { ref }: ObjectState,
+  { verdict, rollout }: { readonly verdict: Unready; readonly rollout: RolloutStatus },
+  context: PlanContext,
 ): StallCause {
-  const { object } = reading;
-  const cause = findCause(verdict, reading);
-  const { warnings } = world.look;
+  const { object } = rollout;
+  const cause = findCause(verdict, rollout);
+  const { warnings } = context.snapshot;
   if (isBuiltInKind(object) || warnings === undefined) return cause;
   const uid = uidOf(object);
   const key = [uid, generationOf(object), cause.reason].join("\n");
   const warning = warnings.get(key);
-  if (warning === undefined) ask(world, { ask: "warning", ref, key, uid });
+  if (warning === undefined) requestQuery(context, { ask: "warning", ref, key, uid });
   return warning ? { ...cause, message: `${cause.message}; ${warning}` } : cause;
 }
 
-function findCause(verdict: Unready, reading: RolloutReading): StallCause {
+function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   const { message } = verdict;
   const known = verdict.kind === "failed" ? verdict.cause : undefined;
-  const found = findStallCause(reading);
+  const found = findStallCause(rollout);
   const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
-  if (isBuiltInKind(reading.object)) return found ?? known ?? { pod: "", reason, message };
+  if (isBuiltInKind(rollout.object)) return found ?? known ?? { pod: "", reason, message };
   // What the operator says about a failure matters more than a pod that merely waits.
   const isReported = verdict.kind === "failed" && known === undefined;
   return (isReported ? undefined : (found ?? known)) ?? { pod: found?.pod ?? "", reason, message };

@@ -1,5 +1,5 @@
-import { requestQueries, type World } from "../context/world.ts";
-import { earliest, type Question } from "../model/plan.ts";
+import { type PlanContext, requestQueries } from "../context/world.ts";
+import { earliest, type Query } from "../model/plan.ts";
 
 /**
  * When a hold ends. A number is a time in epoch milliseconds, at which the stack is requeued. `"event"`: a watch event, a commit
@@ -10,12 +10,12 @@ export type Until = number | "event" | "backoff";
 /** The result of a rule. `needs` passes provisionally: a plan with queries is never executed, but planned again with the results. */
 export type Check<Hold> =
   | { readonly kind: "pass" }
-  | { readonly kind: "needs"; readonly queries: readonly Question[] }
+  | { readonly kind: "needs"; readonly queries: readonly Query[] }
   | {
       readonly kind: "hold";
       readonly hold: Hold;
       readonly until: Until;
-      readonly queries: readonly Question[];
+      readonly queries: readonly Query[];
     };
 
 /** One reason to hold an apply or a prune. It returns the reads that it needs, and `runRules` requests them. */
@@ -30,7 +30,7 @@ export interface RuleList<Subject, Hold> {
 export const PASS: Check<never> = { kind: "pass" };
 
 /** Passes if there are no queries. */
-export function needs(queries: readonly Question[]): Check<never> {
+export function needs(queries: readonly Query[]): Check<never> {
   return queries.length === 0 ? PASS : { kind: "needs", queries };
 }
 
@@ -38,7 +38,7 @@ export function needs(queries: readonly Question[]): Check<never> {
 export function holdWith<Hold>(
   hold: Hold,
   until: Until,
-  queries: readonly Question[] = [],
+  queries: readonly Query[] = [],
 ): Check<Hold> {
   return { kind: "hold", hold, until, queries };
 }
@@ -51,7 +51,7 @@ export interface RuleResults<Hold> {
 }
 
 /** Runs the rules in order, and adds their queries to the plan. */
-export function runRules<Subject extends { readonly world: World }, Hold>(
+export function runRules<Subject extends { readonly context: PlanContext }, Hold>(
   { rules, stopAt }: RuleList<Subject, Hold>,
   subject: Subject,
 ): RuleResults<Hold> {
@@ -61,7 +61,7 @@ export function runRules<Subject extends { readonly world: World }, Hold>(
   for (const rule of rules) {
     const check = rule(subject);
     if (check.kind === "pass") continue;
-    requestQueries(subject.world, check.queries);
+    requestQueries(subject.context, check.queries);
     hasQueries ||= check.queries.length > 0;
     if (check.kind === "hold") {
       holds.push(check.hold);

@@ -16,9 +16,9 @@ import {
 import { idOf } from "../../object/live-object.ts";
 import { objectKey } from "../../object/object-id.ts";
 import { parseQuantity } from "../../object/quantity.ts";
-import { findParty, type World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import type { WriteRefusal } from "../model/look.ts";
+import { type PlanContext, resolveEndpoint } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
+import type { WriteError } from "../model/look.ts";
 
 /** Claims in one message. The others are named once these are dealt with. */
 const NAMES_MAX = 10;
@@ -41,7 +41,7 @@ interface Mismatch extends Difference {
  * Holds a change of a StatefulSet's claim templates while its bound claims do not satisfy the new ones. Kubernetes uses a
  * template only for claims that do not exist yet, so recreating the StatefulSet would not change them.
  */
-export function findClaimsHold(item: ObjectCase, world: World): WriteRefusal | undefined {
+export function findClaimsHold(item: ObjectState, context: PlanContext): WriteError | undefined {
   const { live, wanted } = item;
   if (live === undefined) return undefined;
   const changed = claimTemplatesOf(wanted.expected).flatMap((template) => {
@@ -50,11 +50,11 @@ export function findClaimsHold(item: ObjectCase, world: World): WriteRefusal | u
     return difference === undefined ? [] : [{ ...difference, template }];
   });
   if (changed.length === 0) return undefined;
-  const related = findParty(world, item.manifest.id).reading?.related;
+  const related = resolveEndpoint(context, item.manifest.id).rollout?.related;
   const mismatches =
     related === undefined
       ? changed.flatMap((each) => presumeMismatches(live, each))
-      : findMismatches(live, claimTemplatesOf(wanted.expected), { related, world }).filter(
+      : findMismatches(live, claimTemplatesOf(wanted.expected), { related, context }).filter(
           ({ remedy }) => remedy !== "delete",
         );
   if (mismatches.length === 0) return undefined;
@@ -73,11 +73,14 @@ export function findClaimsHold(item: ObjectCase, world: World): WriteRefusal | u
 }
 
 /** What to do about claims that do not satisfy the templates of the live StatefulSet, as after it was replaced. */
-export function explainOutdatedClaims({ key, live }: ObjectCase, world: World): string | undefined {
+export function explainOutdatedClaims(
+  { key, live }: ObjectState,
+  context: PlanContext,
+): string | undefined {
   const templates = live === undefined ? [] : claimTemplatesOf(live);
   if (live === undefined || templates.length === 0) return undefined;
-  const related = world.look.readings.get(key)?.related ?? [];
-  const mismatches = findMismatches(live, templates, { related, world });
+  const related = context.snapshot.readings.get(key)?.related ?? [];
+  const mismatches = findMismatches(live, templates, { related, context });
   if (mismatches.length === 0) return undefined;
   const next = mismatches.some(({ remedy }) => remedy === "none")
     ? "; move the data to new claims, or make the template in Git match them"
@@ -89,7 +92,7 @@ export function explainOutdatedClaims({ key, live }: ObjectCase, world: World): 
 const IDENTITY = { selector: null, serviceName: "", podManagementPolicy: "OrderedReady" };
 
 /** Whether the pods of a StatefulSet fit its replacement, which then adopts them: it has claim templates, with the same names. */
-export function canKeepPods({ live, wanted }: ObjectCase): boolean {
+export function canKeepPods({ live, wanted }: ObjectState): boolean {
   if (live === undefined) return false;
   const [before = [], after = []] = [live, wanted.expected].map((each) =>
     claimTemplatesOf(each).map(claimNameOf).toSorted(),
@@ -120,7 +123,7 @@ function findTemplate(set: JsonObject, like: Json): Json | undefined {
 function findMismatches(
   set: JsonObject,
   templates: readonly Json[],
-  { related, world }: { readonly related: readonly JsonObject[]; readonly world: World },
+  { related, context }: { readonly related: readonly JsonObject[]; readonly context: PlanContext },
 ): readonly Mismatch[] {
   const claims = related.filter((each) => each["kind"] === "PersistentVolumeClaim");
   return templates.flatMap((template) =>
@@ -128,7 +131,7 @@ function findMismatches(
       const pod = findPodOfClaim(set, template, claimNameOf(claim));
       const difference = compare(claim, template, findTemplate(set, template));
       if (pod === undefined || difference === undefined) return [];
-      if (world.cases.has(objectKey(idOf(claim)))) return [];
+      if (context.states.has(objectKey(idOf(claim)))) return [];
       return [{ ...withRemedy(claim, difference, related), claim: claimNameOf(claim), pod }];
     }),
   );

@@ -3,7 +3,7 @@ import { isSelected } from "../../object/label-index.ts";
 import { idOf, podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey, parseKind } from "../../object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import { assessAsItIs, type World } from "../context/world.ts";
+import { assessLiveRollout, type PlanContext } from "../context/world.ts";
 import { findLive } from "../model/look.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import {
@@ -24,18 +24,18 @@ type Deadlock = readonly [key: ObjectKey, message: string];
 
 /** Objects whose change is the repair of a webhook or aggregated API, and cannot be made while that is down. */
 export function findOutageDeadlocks(
-  world: World,
+  context: PlanContext,
   orphans: readonly OrphanPlan[],
 ): readonly Deadlock[] {
-  const rejections = findRejections(world);
-  const unlisted = orphans.flatMap((each) => findUnlistedDeadlock(each, world));
+  const rejections = findRejections(context);
+  const unlisted = orphans.flatMap((each) => findUnlistedDeadlock(each, context));
   if (rejections.length === 0) return unlisted;
-  const configurations = [...world.select(selectConfiguration).values()];
+  const configurations = [...context.select(selectConfiguration).values()];
   const rejected = rejections.flatMap((rejection): readonly Deadlock[] => {
     const configuration = configurations.find((each) => findWebhook(each, rejection.webhook));
-    const backend = findBlockedBackend(rejection, configuration, world);
+    const backend = findBlockedBackend(rejection, configuration, context);
     if (backend === undefined) return [];
-    const advice = findWayOut(rejection, configuration, { world, orphans });
+    const advice = findRemedy(rejection, configuration, { context, orphans });
     const what = rejection.isOfPods ? `the pods of ${rejection.key}` : rejection.key;
     const who = backend === rejection.key ? "which is" : `which holds ${backend},`;
     const message = `admission webhook "${rejection.webhook}" does not answer and so rejects ${what}, ${who} its own backend; ${advice}`;
@@ -44,8 +44,8 @@ export function findOutageDeadlocks(
   return [...unlisted, ...rejected];
 }
 
-function selectConfiguration(key: ObjectKey, { look }: World): JsonObject | undefined {
-  const live = findLive(key, look);
+function selectConfiguration(key: ObjectKey, { snapshot }: PlanContext): JsonObject | undefined {
+  const live = findLive(key, snapshot);
   return live !== undefined && isWebhookConfiguration(idOf(live)) ? live : undefined;
 }
 
@@ -53,7 +53,7 @@ function selectConfiguration(key: ObjectKey, { look }: World): JsonObject | unde
 function findBlockedBackend(
   rejection: Rejection,
   configuration: JsonObject | undefined,
-  world: World,
+  context: PlanContext,
 ): ObjectKey | undefined {
   const webhook = findWebhook(configuration, rejection.webhook);
   // A ReplicaSet keeps its error until its next attempt, which may be minutes after the repair.
@@ -62,19 +62,19 @@ function findBlockedBackend(
   }
   const service = serviceOf(webhook) ?? rejection.service;
   if (service === undefined) return undefined;
-  const backends = world
+  const backends = context
     .findPlans(isUnfinished)
     .map(({ ref }) => objectKey(ref.id))
-    .filter((key) => key === service || isBehind(key, service, world));
-  const attempts = world.cases.get(rejection.key)?.memory.refused?.attempts ?? 0;
-  if (attempts < ATTEMPTS_MAX && backends.some((key) => mayRecover(key, world))) return undefined;
+    .filter((key) => key === service || isBackendOf(key, service, context));
+  const attempts = context.states.get(rejection.key)?.memory.refused?.attempts ?? 0;
+  if (attempts < ATTEMPTS_MAX && backends.some((key) => mayRecover(key, context))) return undefined;
   return backends.find((backend) =>
-    findRejectionsBehind(backend, world).some(({ key }) => key === rejection.key),
+    findRejectionsBehind(backend, context).some(({ key }) => key === rejection.key),
   );
 }
 
-function isBehind(key: ObjectKey, serviceKey: ObjectKey, { cases }: World): boolean {
-  const [workload, service] = [cases.get(key)?.manifest, cases.get(serviceKey)?.manifest];
+function isBackendOf(key: ObjectKey, serviceKey: ObjectKey, { states }: PlanContext): boolean {
+  const [workload, service] = [states.get(key)?.manifest, states.get(serviceKey)?.manifest];
   const matchLabels = objectAt(service?.body, "spec", "selector") ?? {};
   if (workload === undefined || workload.id.namespace !== service?.id.namespace) return false;
   const labels = objectAt(podTemplateOf(workload.body), "metadata", "labels");
@@ -82,27 +82,27 @@ function isBehind(key: ObjectKey, serviceKey: ObjectKey, { cases }: World): bool
 }
 
 /** Its pods are starting, and nothing is known to stop them. */
-function mayRecover(key: ObjectKey, world: World): boolean {
-  const reading = world.look.readings.get(key);
+function mayRecover(key: ObjectKey, context: PlanContext): boolean {
+  const rollout = context.snapshot.readings.get(key);
   return (
-    reading !== undefined &&
-    assessAsItIs(idOf(reading.object), world).kind === "waiting" &&
-    findStallCause(reading) === undefined
+    rollout !== undefined &&
+    assessLiveRollout(idOf(rollout.object), context).kind === "waiting" &&
+    findStallCause(rollout) === undefined
   );
 }
 
 /** `undefined`: this plan changes or deletes the configuration, which may end the deadlock. */
-function findWayOut(
+function findRemedy(
   { webhook }: Rejection,
   configuration: JsonObject | undefined,
-  { world, orphans }: { readonly world: World; readonly orphans: readonly OrphanPlan[] },
+  { context, orphans }: { readonly context: PlanContext; readonly orphans: readonly OrphanPlan[] },
 ): string | undefined {
   if (configuration === undefined) {
     return `set failurePolicy: Ignore on ${webhook} until the backend is repaired; to find its configuration, run: kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o 'custom-columns=KIND:.kind,NAME:.metadata.name,WEBHOOKS:.webhooks[*].name'`;
   }
   const id = idOf(configuration);
   const key = objectKey(id);
-  const plan = world.decided.get(key);
+  const plan = context.decided.get(key);
   const orphan = orphans.find(({ ref }) => objectKey(ref.id) === key);
   if (plan?.step !== undefined || orphan?.action === "prune") return undefined;
   const target = `${id.kind.toLowerCase()} ${id.name}`;
@@ -119,12 +119,15 @@ function findWayOut(
  * Nothing is pruned while a kind of the stack cannot be listed, not even the APIService or the CRD whose dead backend is the cause.
  * Its objects may hold data, so only a person may give them up.
  */
-function findUnlistedDeadlock({ ref, action }: OrphanPlan, { look }: World): readonly Deadlock[] {
-  if (action !== "hold" || look.unlisted.size === 0) return [];
+function findUnlistedDeadlock(
+  { ref, action }: OrphanPlan,
+  { snapshot }: PlanContext,
+): readonly Deadlock[] {
+  if (action !== "hold" || snapshot.unlisted.size === 0) return [];
   const key = objectKey(ref.id);
-  const live = findLive(key, look);
+  const live = findLive(key, snapshot);
   const group = textAt(live, "spec", "group");
-  const kinds = [...look.unlisted.keys()].filter((each) => parseKind(each).group === group);
+  const kinds = [...snapshot.unlisted.keys()].filter((each) => parseKind(each).group === group);
   if (kindKey(ref.id) === "APIService.apiregistration.k8s.io" && kinds.length > 0) {
     const message = `Deadlock: it serves ${kinds.join(", ")} itself; repair its backend, or give up these objects: kubectl delete apiservice ${ref.id.name}`;
     return [[key, message]];

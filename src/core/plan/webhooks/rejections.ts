@@ -2,8 +2,8 @@ import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../obje
 import { podTemplateOf } from "../../object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import type { World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import type { PlanContext } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 import { findLive, preflightKey } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import type { AdmissionRequest } from "./scope.ts";
@@ -38,10 +38,10 @@ function serviceKey(name?: string, namespace?: string): ObjectKey | undefined {
 }
 
 /** The rejections of all decided objects. */
-export function findRejections(world: World): readonly Rejection[] {
-  return world
+export function findRejections(context: PlanContext): readonly Rejection[] {
+  return context
     .findPlans(isUnfinished)
-    .flatMap(({ ref }) => findRejection(objectKey(ref.id), world) ?? []);
+    .flatMap(({ ref }) => findRejection(objectKey(ref.id), context) ?? []);
 }
 
 export function isUnfinished({ phase, step }: ObjectPlan): boolean {
@@ -49,54 +49,60 @@ export function isUnfinished({ phase, step }: ObjectPlan): boolean {
 }
 
 /** The rejections of an object and of those that it waits for, directly or not. */
-export function findRejectionsBehind(key: ObjectKey, world: World): readonly Rejection[] {
+export function findRejectionsBehind(key: ObjectKey, context: PlanContext): readonly Rejection[] {
   const keys = new Set([key]);
   for (const each of keys) {
-    const { blockers = [], step } = world.decided.get(each) ?? {};
+    const { blockers = [], step } = context.decided.get(each) ?? {};
     for (const { to } of blockers) keys.add(objectKey(to));
     for (const earlier of step?.after ?? []) keys.add(earlier);
   }
-  return [...keys].flatMap((each) => findRejection(each, world) ?? []);
+  return [...keys].flatMap((each) => findRejection(each, context) ?? []);
 }
 
-function findRejection(key: ObjectKey, world: World): Rejection | undefined {
-  const item = world.cases.get(key);
+function findRejection(key: ObjectKey, context: PlanContext): Rejection | undefined {
+  const item = context.states.get(key);
   if (item === undefined) return undefined;
-  const ofWrite = findWriteError(item, world);
-  const message = ofWrite ?? findPodError(key, world) ?? "";
+  const ofWrite = findWriteError(item, context);
+  const message = ofWrite ?? findPodError(key, context) ?? "";
   const webhook = /webhook "([^"]+)"/.exec(message)?.[1];
   if (webhook === undefined) return undefined;
   const [, name, namespace] = /https:\/\/([a-z\d-]+)\.([a-z\d-]+)\.svc[:/]/.exec(message) ?? [];
   const isOfPods = ofWrite === undefined;
-  const request = requestOf(item, isOfPods, world);
+  const request = requestOf(item, isOfPods, context);
   return { key, webhook, service: serviceKey(name, namespace), request, isOfPods };
 }
 
 /** Of its last write, or of the dry run, which is all that a preview knows. */
-function findWriteError({ key, memory, wanted }: ObjectCase, { look }: World): string | undefined {
-  const { refused } = memory;
-  const answer = look.dryRuns.get(preflightKey(key, wanted.hash));
+function findWriteError(
+  { key, memory: history, wanted }: ObjectState,
+  { snapshot }: PlanContext,
+): string | undefined {
+  const { refused } = history;
+  const answer = snapshot.dryRuns.get(preflightKey(key, wanted.hash));
   if (answer?.kind === "accepted" || refused?.isOutdated === true) return undefined;
   const refusal = answer?.refusal ?? refused?.refusal;
   return refusal?.code === "webhook-failed" ? refusal.message : undefined;
 }
 
 /** A ReplicaSet quotes the API server's error in its `ReplicaFailure` condition. */
-function findPodError(key: ObjectKey, { look }: World): string | undefined {
-  const reading = look.readings.get(key);
-  const message = reading && findStallCause(reading)?.message;
+function findPodError(key: ObjectKey, { snapshot }: PlanContext): string | undefined {
+  const rollout = snapshot.readings.get(key);
+  const message = rollout && findStallCause(rollout)?.message;
   return message?.includes("failed calling webhook") === true ? message : undefined;
 }
 
 function requestOf(
-  { manifest: { id }, live, wanted }: ObjectCase,
+  { manifest: { id }, live, wanted }: ObjectState,
   isOfPods: boolean,
-  { look }: World,
+  { snapshot }: PlanContext,
 ): AdmissionRequest {
   const { namespace } = id;
   const namespaceLabels = {
     ...labelsOf(
-      findLive(objectKey({ group: "", kind: "Namespace", namespace: "", name: namespace }), look),
+      findLive(
+        objectKey({ group: "", kind: "Namespace", namespace: "", name: namespace }),
+        snapshot,
+      ),
     ),
     "kubernetes.io/metadata.name": namespace,
   };

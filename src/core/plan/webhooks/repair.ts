@@ -10,8 +10,8 @@ import {
 import { idOf } from "../../object/live-object.ts";
 import { kindKey, objectKey } from "../../object/object-id.ts";
 import { conditionStatus } from "../../rollout/status.ts";
-import type { World } from "../context/world.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
+import type { PlanContext } from "../context/world.ts";
+import type { ObjectState } from "../desired/object-case.ts";
 import {
   findRejections,
   findRejectionsBehind,
@@ -27,18 +27,18 @@ import { failsClosed, rejectsNoMore } from "./scope.ts";
  * requests. A change that rejects no more of them has no such reason, and may be what lets the backend be repaired. It does not
  * wait for an object that its own webhooks reject either, wherever that edge comes from.
  */
-export function withoutNeedlessWaits(
-  item: ObjectCase,
+export function withoutRepairBlockingEdges(
+  item: ObjectState,
   edges: readonly Edge[],
-  world: World,
+  context: PlanContext,
 ): readonly Edge[] {
   const { live, lastApplied, manifest, wanted } = item;
   if (live === undefined || !isWebhookConfiguration(manifest.id)) return edges;
   const behind = edges.map(({ target }) =>
-    findRejectionsBehind(objectKey(target), world).filter((each) => isCausedBy(each, live)),
+    findRejectionsBehind(objectKey(target), context).filter((each) => isCausedBy(each, live)),
   );
   // The live object also has what a platform adds to its selectors.
-  const before = lastApplied.kind === "known" ? lastApplied.intent.expected : live;
+  const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
   const isHarmless = listAt(wanted.expected, "webhooks").every((next) =>
     isHarmlessChange(next, before, behind.flat()),
   );
@@ -52,13 +52,13 @@ export function withoutNeedlessWaits(
  * Whether deleting a live object ends an outage: it is an APIService that is unavailable, or a webhook configuration that is down
  * and rejects an object of the stack or its pods.
  */
-export function causesOutage(object: JsonObject, world: World): boolean {
+export function causesOutage(object: JsonObject, context: PlanContext): boolean {
   if (kindKey(idOf(object)) === "APIService.apiregistration.k8s.io") {
     return conditionStatus(object, "Available") === "False";
   }
   return (
     isWebhookConfiguration(idOf(object)) &&
-    findRejections(world).some((each) => isCausedBy(each, object))
+    findRejections(context).some((each) => isCausedBy(each, object))
   );
 }
 

@@ -1,32 +1,35 @@
 import type { Unadoptable } from "../../adopt/adoption.ts";
-import { showText } from "../../base/masking.ts";
+import { maskedName } from "../../base/masking.ts";
 import { compareText } from "../../base/text.ts";
 import { redactValue, showPath } from "../../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../../documents/status-document.ts";
-import type { Drift, DriftAction, LeavingMode } from "../../drift/drift.ts";
+import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
 import type { FightClock, ObjectFights } from "../../drift/fights/fight.ts";
-import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
+import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { objectKey } from "../../object/object-id.ts";
 
-interface ToldDrift {
+interface DriftOutcome {
   readonly action: DriftAction;
-  readonly mode?: LeavingMode;
+  readonly mode?: NonEnforcingMode;
   readonly unadoptable?: Unadoptable;
 }
 
 /** Converts a drift and its outcome to a redacted status entry. */
-export function describeDrift(drift: Drift, { action, mode, unadoptable }: ToldDrift): DriftStatus {
+export function describeDrift(
+  drift: Drift,
+  { action, mode, unadoptable }: DriftOutcome,
+): DriftStatus {
   return {
     id: objectKey(drift.id),
     class: drift.class,
     path: showPath(drift.path),
     desired: redactValue(drift, drift.desired),
     live: redactValue(drift, drift.live),
-    manager: showText(drift.manager),
+    manager: maskedName(drift.manager),
     operation: drift.operation,
     at: drift.at,
     attribution: drift.attribution,
-    ...(drift.sharedWith.length === 0 ? {} : { sharedWith: drift.sharedWith.map(showText) }),
+    ...(drift.sharedWith.length === 0 ? {} : { sharedWith: drift.sharedWith.map(maskedName) }),
     action,
     ...(drift.rule === undefined ? {} : { rule: drift.rule }),
     ...(mode === undefined ? {} : { mode }),
@@ -45,14 +48,14 @@ export function describeFights(
   fights: ReadonlyMap<string, ObjectFights>,
   at: FightClock & {
     /** The paths that are no longer reverted, by object key. */
-    readonly left: ReadonlyMap<string, LeftPlaces>;
+    readonly left: ReadonlyMap<string, UnenforcedPaths>;
     /** Formats epoch milliseconds as RFC 3339. */
     readonly timeText: (ms: number) => string;
   },
 ): readonly FightStatus[] {
   return [...fights]
     .flatMap(([id, each]) =>
-      listFights(each, { ...at, left: at.left.get(id) ?? NOTHING_LEFT }).map((row) => ({
+      listFights(each, { ...at, left: at.left.get(id) ?? NONE_UNENFORCED }).map((row) => ({
         id,
         row,
       })),
@@ -68,7 +71,7 @@ export function describeFights(
     .map(({ id, row }) => describeFight(id, row, at.timeText));
 }
 
-const NOTHING_LEFT: LeftPlaces = new Map();
+const NONE_UNENFORCED: UnenforcedPaths = new Map();
 
 function describeFight(
   id: string,
@@ -80,13 +83,13 @@ function describeFight(
   return {
     id,
     path: showPath(path),
-    managers: managers.map(showText),
+    managers: managers.map(maskedName),
     count,
     first: timeText(firstMs),
     last: timeText(lastMs),
     contested: fight.isContested,
     state: fight.state,
-    ...(left === undefined ? {} : { left: showText(left) }),
+    ...(left === undefined ? {} : { left: maskedName(left) }),
     ...(nextRevertMs === undefined ? {} : { nextRevertAt: timeText(nextRevertMs) }),
     ...(isStopped ? { stopped: true } : {}),
     ...(allow.length === 0 ? {} : { allow }),
@@ -101,7 +104,7 @@ function suggestAllowEntries(
   if (!isContested || path === "" || showPath(path) !== path) return [];
   const [kind = ""] = id.split("/");
   return managers
-    .filter((name) => showText(name) === name)
+    .filter((name) => maskedName(name) === name)
     .map(
       (name) =>
         `{ manager: ${JSON.stringify(exactPattern(name))}, kinds: [${kind}], paths: [${JSON.stringify(path)}] }`,
@@ -109,6 +112,6 @@ function suggestAllowEntries(
 }
 
 function exactPattern(manager: string): string {
-  const looksLikePattern = manager.includes("*") || manager.startsWith("/");
-  return looksLikePattern ? `/^${manager.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")}$/` : manager;
+  const hasPatternSyntax = manager.includes("*") || manager.startsWith("/");
+  return hasPatternSyntax ? `/^${manager.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")}$/` : manager;
 }

@@ -1,11 +1,13 @@
 import type { LeftOutStatus } from "../../documents/status-document.ts";
-import type { LeftOut } from "../../manifest/manifest.ts";
+import type { SkippedInput } from "../../manifest/manifest.ts";
 
 /** The most files that a document names. The rest are only counted. */
 const NAMED_MAX = 100;
 
 /** The `leftOut` field of a document, which is absent if no file was skipped. */
-export function describeLeftOut(files: readonly LeftOut[]): { readonly leftOut?: LeftOutStatus } {
+export function describeLeftOut(files: readonly SkippedInput[]): {
+  readonly leftOut?: LeftOutStatus;
+} {
   if (files.length === 0) return {};
   // Files that hold pruning come first, so that they are among those named.
   const sorted = files.toSorted((a, b) => Number(a.fault === null) - Number(b.fault === null));

@@ -10,12 +10,12 @@ import {
   parseVersion,
   type Version,
 } from "../versions/version.ts";
-import type { EdgeEnd, SkewWrite } from "./edge-end.ts";
-import { type GateFinding, gateOfVerdict, OPEN, shutGate, unknownVersionGate } from "./finding.ts";
+import type { ResolvedEdge, SkewWrite } from "./edge-end.ts";
+import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./finding.ts";
 import { assessPresence } from "./rolled-out.ts";
-import { type Bound, ceilOf, knownVersions, wantedVersion } from "./version-bounds.ts";
+import { knownVersions, maxVersionOf, type VersionBound, wantedVersion } from "./version-bounds.ts";
 
-type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isMadeAnew">;
+type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
 
 /**
  * The downgrade rule (see `checkSkew`): a write that lowers the target's lowest version is held
@@ -26,64 +26,68 @@ type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isMadeAnew">;
  */
 export function checkDependent(
   write: LoweringWrite,
-  end: EdgeEnd,
+  end: ResolvedEdge,
   paths: VersionPaths,
-): GateFinding {
-  const { edge, party } = end;
+): GateResult {
+  const { edge, endpoint } = end;
   const text = declaredVersion(write.body, paths);
   const written = parseVersion(text);
-  const ceil = ceilOf(party, options(paths));
-  if (ceil.kind === "lowest" || !mayLower(write, edge, written, paths)) return OPEN;
-  if (party.sighting === "unreadable") {
-    return gateOfVerdict(edge, party, assessPresence(party), text ?? ANY_VERSION);
+  const maxVersion = maxVersionOf(endpoint, options(paths));
+  if (maxVersion.kind === "lowest" || !mayLower(write, edge, written, paths)) return OPEN;
+  if (endpoint.observation === "unreadable") {
+    return gateOfVerdict(edge, endpoint, assessPresence(endpoint), text ?? ANY_VERSION);
   }
-  const known = highestOf(knownVersions(party, options(paths)));
+  const known = highestOf(knownVersions(endpoint, options(paths)));
   return written === undefined
     ? unknownTargetGate(end, text, known)
-    : checkLowering({ write, end, paths, written }, ceil, known);
+    : checkDowngrade({ write, end, paths, written }, maxVersion, known);
 }
 
-interface Downward {
+interface Downgrade {
   readonly write: LoweringWrite;
-  readonly end: EdgeEnd;
+  readonly end: ResolvedEdge;
   readonly paths: VersionPaths;
   readonly written: Version;
 }
 
-function checkLowering(downward: Downward, ceil: Bound, known: Version | undefined): GateFinding {
-  const { end, paths, written } = downward;
-  const { edge, party } = end;
+function checkDowngrade(
+  downgrade: Downgrade,
+  maxVersion: VersionBound,
+  known: Version | undefined,
+): GateResult {
+  const { end, paths, written } = downgrade;
+  const { edge, endpoint } = end;
   const want = written.text;
-  if (isNeverSatisfiable(downward)) {
-    const have = wantedVersion(party, paths) ?? "";
-    return shutGate(edge, party, { reason: "VersionUnsatisfiable", want, have });
+  if (isNeverSatisfiable(downgrade)) {
+    const have = wantedVersion(endpoint, paths) ?? "";
+    return closedGate(edge, endpoint, { reason: "VersionUnsatisfiable", want, have });
   }
   if (known !== undefined && compareVersions(known, written, edge.compare) > 0) {
-    return shutGate(edge, party, { reason: "VersionAhead", want, have: known.text });
+    return closedGate(edge, endpoint, { reason: "VersionAhead", want, have: known.text });
   }
-  const finding = checkCeil(downward, ceil);
+  const finding = checkMaxVersion(downgrade, maxVersion);
   if (finding !== OPEN || known === undefined || !mayExceed(known, written, edge.compare)) {
     return finding;
   }
-  return unknownVersionGate(edge, party, want, explainBareMajor(known, written));
+  return unknownVersionGate(edge, endpoint, want, explainBareMajor(known, written));
 }
 
 /** Whether a write may set a version below one that the object runs, or removes its version. */
 export function mayBeLower(
-  { self, body, isMadeAnew }: LoweringWrite,
+  { self, body, isRecreate }: LoweringWrite,
   paths: VersionPaths,
 ): boolean {
   const highest = highestOf(knownVersions(self, options(paths)));
   const written = parseVersion(declaredVersion(body, paths));
   if (written === undefined) return highest !== undefined;
-  if (highest === undefined || isMadeAnew === true) return self.reading !== undefined;
+  if (highest === undefined || isRecreate === true) return self.rollout !== undefined;
   return mayExceed(highest, written, "full");
 }
 
 /**
  * Whether a write may lower the object's lowest version, under any `compare` and `trust` setting.
  */
-export function lowersFloor(write: LoweringWrite, paths: VersionPaths): boolean {
+export function lowersMinVersion(write: LoweringWrite, paths: VersionPaths): boolean {
   const written = parseVersion(declaredVersion(write.body, paths));
   return (["status", "pods"] as const).some((trust) =>
     mayLower(write, { compare: "full", trust }, written, paths),
@@ -101,14 +105,14 @@ function options(paths: VersionPaths): VersionOptions {
  */
 function mayLower(
   write: LoweringWrite,
-  edge: Pick<EdgeEnd["edge"], "compare" | "trust">,
+  edge: Pick<ResolvedEdge["edge"], "compare" | "trust">,
   written: Version | undefined,
   paths: VersionPaths,
 ): boolean {
-  if (write.self.reading === undefined && write.self.change !== "sent") return false;
+  if (write.self.rollout === undefined && write.self.change !== "sent") return false;
   const known = lowestOf(knownVersions(write.self, { paths, trust: edge.trust }));
   if (written === undefined) return known !== undefined;
-  if (known === undefined || write.isMadeAnew === true) return true;
+  if (known === undefined || write.isRecreate === true) return true;
   return mayExceed(known, written, edge.compare);
 }
 
@@ -117,48 +121,48 @@ function mayLower(
  * dependent's.
  */
 function unknownTargetGate(
-  { edge, party }: EdgeEnd,
+  { edge, endpoint }: ResolvedEdge,
   text: string | undefined,
   known: Version | undefined,
-): GateFinding {
+): GateResult {
   if (known === undefined) return OPEN;
   const detail = `it runs ${known.text}, but ${newVersion(text)} is not a valid version to compare with`;
-  return unknownVersionGate(edge, party, ANY_VERSION, detail);
+  return unknownVersionGate(edge, endpoint, ANY_VERSION, detail);
 }
 
 function newVersion(text: string | undefined): string {
   return text === undefined ? "this object's value in Git" : `${text}, this object's value in Git,`;
 }
 
-function isNeverSatisfiable({ write, end, paths, written }: Downward): boolean {
-  const { edge, party } = end;
-  if (write.kind !== "change" || party.intent === undefined) return false;
-  const wanted = parseVersion(declaredVersion(party.intent, paths));
+function isNeverSatisfiable({ write, end, paths, written }: Downgrade): boolean {
+  const { edge, endpoint } = end;
+  if (write.kind !== "change" || endpoint.desired === undefined) return false;
+  const wanted = parseVersion(declaredVersion(endpoint.desired, paths));
   return wanted !== undefined && compareVersions(wanted, written, edge.compare) > 0;
 }
 
 /** A dependent without a declared version does not limit its target's version. */
-function declaresVersion({ party }: EdgeEnd, paths: VersionPaths): boolean {
-  const live = party.reading?.object ?? party.intent;
+function declaresVersion({ endpoint }: ResolvedEdge, paths: VersionPaths): boolean {
+  const live = endpoint.rollout?.object ?? endpoint.desired;
   return live !== undefined && parseVersion(declaredVersion(live, paths)) !== undefined;
 }
 
-function checkCeil({ end, paths, written }: Downward, ceil: Bound): GateFinding {
-  const { edge, party } = end;
+function checkMaxVersion({ end, paths, written }: Downgrade, maxVersion: VersionBound): GateResult {
+  const { edge, endpoint } = end;
   const want = written.text;
-  switch (ceil.kind) {
+  switch (maxVersion.kind) {
     case "lowest":
     case "version":
       return OPEN;
     case "highest":
-      return shutGate(edge, party, {
+      return closedGate(edge, endpoint, {
         reason: "RollingOut",
         want,
         have: "not rolled out, so its highest version is not known",
       });
     case "unknown":
       return declaresVersion(end, paths)
-        ? shutGate(edge, party, { reason: "VersionUnknown", want, have: ceil.detail })
+        ? closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: maxVersion.detail })
         : OPEN;
   }
 }

@@ -1,13 +1,13 @@
 import { type Edge, gateText } from "../../graph/model/edge.ts";
 import type { ObjectId } from "../../object/object-id.ts";
-import type { Party } from "../party.ts";
+import type { EdgeEndpoint } from "../party.ts";
 import { reasonInfo } from "../reasons.ts";
 import type { Blocker, ReasonCode, Verdict } from "../verdict.ts";
 
 /**
  * The result of checking gates: those that are closed, and those that are open only by an override.
  */
-export interface GateFinding {
+export interface GateResult {
   /** At most one for each edge. */
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
@@ -22,9 +22,9 @@ export interface GateOverride {
   readonly detail: string;
 }
 
-export const OPEN: GateFinding = { blockers: [], overrides: [] };
+export const OPEN: GateResult = { blockers: [], overrides: [] };
 
-export interface ShutGate {
+export interface ClosedGate {
   readonly reason: ReasonCode;
   readonly want: string;
   readonly have: string;
@@ -34,31 +34,36 @@ export interface ShutGate {
  * A closed gate to the edge's far endpoint. If that endpoint is stalled, the reason may become
  * `Stalled`.
  */
-export function shutGate(edge: Edge, party: Party, gate: ShutGate): GateFinding {
-  const { stall } = party;
-  const essence = { to: party.id, gate: gateText(edge.gate), origin: edge.origin, want: gate.want };
+export function closedGate(edge: Edge, endpoint: EdgeEndpoint, gate: ClosedGate): GateResult {
+  const { stall } = endpoint;
+  const common = {
+    to: endpoint.id,
+    gate: gateText(edge.gate),
+    origin: edge.origin,
+    want: gate.want,
+  };
   const blocker: Blocker =
     stall !== undefined && reasonInfo(gate.reason).becomesStalled
-      ? { ...essence, reason: "Stalled", have: `${gate.have}; ${stall}` }
-      : { ...essence, reason: gate.reason, have: gate.have };
+      ? { ...common, reason: "Stalled", have: `${gate.have}; ${stall}` }
+      : { ...common, reason: gate.reason, have: gate.have };
   return { blockers: [blocker], overrides: [] };
 }
 
 /** Converts a verdict to a gate result. Only `ok` is open. */
 export function gateOfVerdict(
   edge: Edge,
-  party: Party,
+  endpoint: EdgeEndpoint,
   verdict: Verdict,
   want: string,
-): GateFinding {
+): GateResult {
   switch (verdict.kind) {
     case "ok":
       return OPEN;
     case "waiting":
-      return shutGate(edge, party, { reason: verdict.reason, want, have: verdict.message });
+      return closedGate(edge, endpoint, { reason: verdict.reason, want, have: verdict.message });
     case "failed": {
-      const reason = party.mayRecover === true ? "NotReady" : "Stalled";
-      return shutGate(edge, party, { reason, want, have: verdict.message });
+      const reason = endpoint.mayRecover === true ? "NotReady" : "Stalled";
+      return closedGate(edge, endpoint, { reason, want, have: verdict.message });
     }
   }
 }
@@ -66,18 +71,18 @@ export function gateOfVerdict(
 /** An unknown version closes the gate, unless the edge has `unknownVersion: allow`. */
 export function unknownVersionGate(
   edge: Edge,
-  party: Party,
+  endpoint: EdgeEndpoint,
   want: string,
   detail: string,
-): GateFinding {
+): GateResult {
   if (edge.unknownVersion === "hold") {
-    return shutGate(edge, party, { reason: "VersionUnknown", want, have: detail });
+    return closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: detail });
   }
-  const override = { to: party.id, gate: gateText(edge.gate), origin: edge.origin };
+  const override = { to: endpoint.id, gate: gateText(edge.gate), origin: edge.origin };
   return { blockers: [], overrides: [{ ...override, detail }] };
 }
 
 /** The gate to a target whose write, or whose whole component, was rejected. */
-export function refusedGate(edge: Edge, target: Party, refusal: string): GateFinding {
-  return shutGate(edge, target, { reason: "Refused", want: "applied", have: refusal });
+export function rejectedGate(edge: Edge, target: EdgeEndpoint, refusal: string): GateResult {
+  return closedGate(edge, target, { reason: "Refused", want: "applied", have: refusal });
 }

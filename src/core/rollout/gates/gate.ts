@@ -2,28 +2,28 @@ import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import type { Edge, Gate } from "../../graph/model/edge.ts";
 import { notObservedText } from "../observed-generation.ts";
-import type { Party } from "../party.ts";
+import type { EdgeEndpoint } from "../party.ts";
 import { type Verdict, waiting } from "../verdict.ts";
 import { readVersions } from "../versions/running.ts";
 import {
+  hasNoUpperBound,
   isInRange,
-  isOpenUpwards,
   isOutOfRange,
   parseVersion,
   parseVersions,
 } from "../versions/version.ts";
-import type { EdgeEnd } from "./edge-end.ts";
+import type { ResolvedEdge } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
 import {
-  type GateFinding,
+  closedGate,
+  type GateResult,
   gateOfVerdict,
   OPEN,
-  refusedGate,
-  shutGate,
+  rejectedGate,
   unknownVersionGate,
 } from "./finding.ts";
 import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
-import { ceilOf, sentVersion, wantedVersion } from "./version-bounds.ts";
+import { maxVersionOf, sentVersion, wantedVersion } from "./version-bounds.ts";
 
 /**
  * Checks the gate of one edge before a change of its dependent. Informational edges are always
@@ -32,12 +32,12 @@ import { ceilOf, sentVersion, wantedVersion } from "./version-bounds.ts";
  * @param end The edge and its target. The caller must make sure that the rollout status is fresh
  * before it acts on an open gate.
  */
-export function evaluateGate(end: EdgeEnd, paths: VersionPaths): GateFinding {
-  const { edge, party: target } = end;
+export function evaluateGate(end: ResolvedEdge, paths: VersionPaths): GateResult {
+  const { edge, endpoint: target } = end;
   const { gate } = edge;
   if (edge.informational || gate.kind === "lockstep") return OPEN;
-  if (target.refusal !== undefined) return refusedGate(edge, target, target.refusal);
-  if (isNotAwaited(end)) return OPEN;
+  if (target.refusal !== undefined) return rejectedGate(edge, target, target.refusal);
+  if (canSkipWaiting(end)) return OPEN;
   if (edge.external !== "") return externalGate(end, gate);
   switch (gate.kind) {
     case "exists":
@@ -56,22 +56,22 @@ export function evaluateGate(end: EdgeEnd, paths: VersionPaths): GateFinding {
  * dependent goes first. The rollout rule has the same exception. It does not apply to a range,
  * which is about the running version.
  */
-function isNotAwaited({ edge, party }: EdgeEnd): boolean {
-  if (party.isDone === true || edge.gate.kind === "range") return party.isDone === true;
-  return party.isHeldBelow === true && assessPresence(party).kind === "ok";
+function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
+  if (endpoint.isDone === true || edge.gate.kind === "range") return endpoint.isDone === true;
+  return endpoint.isDowngradeHeld === true && assessPresence(endpoint).kind === "ok";
 }
 
-function externalGate(end: EdgeEnd, gate: Gate): GateFinding {
+function externalGate(end: ResolvedEdge, gate: Gate): GateResult {
   const range = gate.kind === "range" ? gate.range : undefined;
   return checkExternal(end, {
     want: range,
     reason: "VersionOutOfRange",
-    isUnfit: (version) => range !== undefined && !isInRange(version, range),
+    failsRequirement: (version) => range !== undefined && !isInRange(version, range),
   });
 }
 
 /** Checks the gate `rolled-out`. For a target without a declared version it equals `ready`. */
-export function rolledOutGate(edge: Edge, target: Party, paths: VersionPaths): GateFinding {
+export function rolledOutGate(edge: Edge, target: EdgeEndpoint, paths: VersionPaths): GateResult {
   const want = wantedVersion(target, paths) ?? "ready";
   const verdict = assessRolledOut(target, { paths, trust: edge.trust });
   if (verdict.kind === "waiting" && verdict.reason === "VersionUnknown") {
@@ -80,7 +80,7 @@ export function rolledOutGate(edge: Edge, target: Party, paths: VersionPaths): G
   return gateOfVerdict(edge, target, verdict, want);
 }
 
-function assessExists(target: Party): Verdict {
+function assessExists(target: EdgeEndpoint): Verdict {
   const presence = assessPresence(target);
   if (presence.kind !== "ok" || target.change !== "pending") return presence;
   return waiting("TargetNotApplied", "its own change is not applied yet");
@@ -91,38 +91,45 @@ function assessExists(target: Party): Verdict {
  * the range.
  */
 function rangeGate(
-  { edge, party: target }: EdgeEnd,
+  { edge, endpoint: target }: ResolvedEdge,
   range: string,
   paths: VersionPaths,
-): GateFinding {
+): GateResult {
   const want = range;
   const presence = assessPresence(target);
   if (presence.kind !== "ok") return gateOfVerdict(edge, target, presence, want);
-  if (target.reading === undefined) {
+  if (target.rollout === undefined) {
     const verdict = waiting("RollingOut", "applied just now; not observed yet");
     return gateOfVerdict(edge, target, verdict, want);
   }
-  const versions = readVersions(target.reading, { paths, trust: edge.trust }, target.memos);
+  const versions = readVersions(target.rollout, { paths, trust: edge.trust }, target.memos);
   const sentText = sentVersion(target, paths);
   const texts = sentText === undefined ? versions.all : [...versions.all, sentText];
-  const outside = texts.filter((text) => isOutside(text, range));
-  if (outside.length > 0) {
-    return shutGate(edge, target, { reason: "VersionOutOfRange", want, have: outside.join(", ") });
+  const outOfRange = texts.filter((text) => isTextOutOfRange(text, range));
+  if (outOfRange.length > 0) {
+    return closedGate(edge, target, {
+      reason: "VersionOutOfRange",
+      want,
+      have: outOfRange.join(", "),
+    });
   }
   if (versions.isOutdated) {
-    const have = notObservedText(target.reading.object);
-    return shutGate(edge, target, { reason: "NotObserved", want, have });
+    const have = notObservedText(target.rollout.object);
+    return closedGate(edge, target, { reason: "NotObserved", want, have });
   }
   // A status reports only the lowest version, so higher ones are unknown until the rollout ends.
-  if (!isOpenUpwards(range) && ceilOf(target, { paths, trust: edge.trust }).kind === "highest") {
+  if (
+    !hasNoUpperBound(range) &&
+    maxVersionOf(target, { paths, trust: edge.trust }).kind === "highest"
+  ) {
     const have = "not rolled out, so its highest version is not known";
-    return shutGate(edge, target, { reason: "RollingOut", want, have });
+    return closedGate(edge, target, { reason: "RollingOut", want, have });
   }
-  const detail = silenceOf(versions.unknown, texts) ?? findPartlyInRange(texts, range);
+  const detail = explainUnknownVersion(versions.unknown, texts) ?? findPartlyInRange(texts, range);
   return detail === undefined ? OPEN : unknownVersionGate(edge, target, want, detail);
 }
 
-function isOutside(text: string, range: string): boolean {
+function isTextOutOfRange(text: string, range: string): boolean {
   const version = parseVersion(text);
   return version !== undefined && isOutOfRange(version, range);
 }
@@ -132,9 +139,12 @@ function findPartlyInRange(texts: readonly string[], range: string): string | un
   return bare && `only some versions of ${bare.text} are in the range; use a more specific version`;
 }
 
-function silenceOf(unknown: readonly string[], texts: readonly string[]): string | undefined {
-  const strange = texts.find((text) => parseVersion(text) === undefined);
-  if (strange !== undefined) return `${strange} is not a valid version`;
+function explainUnknownVersion(
+  unknown: readonly string[],
+  texts: readonly string[],
+): string | undefined {
+  const invalid = texts.find((text) => parseVersion(text) === undefined);
+  if (invalid !== undefined) return `${invalid} is not a valid version`;
   if (texts.length === 0) return "it declares no version";
   return unknown[0] === undefined ? undefined : `${unknown[0]} ${REPORTS_NO_VERSION}`;
 }

@@ -5,10 +5,10 @@ import { isBuiltInKind } from "../../object/kind-family.ts";
 import { idOf, isTerminating } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { assessHealth } from "../health/health.ts";
-import type { Party } from "../party.ts";
-import type { RolloutReading } from "../reading.ts";
-import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
-import { readVersions, type VersionOptions, type VersionReading } from "../versions/running.ts";
+import type { EdgeEndpoint } from "../party.ts";
+import type { RolloutStatus } from "../reading.ts";
+import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
+import { readVersions, type VersionOptions, type VersionStatus } from "../versions/running.ts";
 import {
   compareVersions,
   isSameVersion,
@@ -20,31 +20,31 @@ import {
 /**
  * Whether a target exists and is not being deleted. One created in this pass counts as existing.
  */
-export function assessPresence(party: Party): Verdict {
-  switch (party.sighting) {
+export function assessPresence(endpoint: EdgeEndpoint): Verdict {
+  switch (endpoint.observation) {
     case "unreadable":
-      return waiting("Unreadable", party.denial ?? "it could not be read");
+      return waiting("Unreadable", endpoint.missingPermission ?? "it could not be read");
     case "not-served":
       return waiting("NotServed", "the cluster does not serve this kind yet");
     case "absent":
-      return assessAbsence(party);
+      return assessAbsence(endpoint);
     case "present":
-      return assessStay(party);
+      return assessTermination(endpoint);
   }
 }
 
-function assessStay({ isLeaving, reading }: Party): Verdict {
-  if (isLeaving === true) {
+function assessTermination({ isBeingRecreated, rollout }: EdgeEndpoint): Verdict {
+  if (isBeingRecreated === true) {
     return waiting("TargetTerminating", "it is about to be recreated");
   }
-  return reading !== undefined && isTerminating(reading.object)
+  return rollout !== undefined && isTerminating(rollout.object)
     ? waiting("TargetTerminating", "it is being deleted")
     : OK;
 }
 
-function assessAbsence(party: Party): Verdict {
-  if (party.change === "sent" || party.isDone === true) return OK;
-  return party.intent === undefined
+function assessAbsence(endpoint: EdgeEndpoint): Verdict {
+  if (endpoint.change === "sent" || endpoint.isDone === true) return OK;
+  return endpoint.desired === undefined
     ? waiting("TargetNotFound", "it is neither in the cluster nor in Git")
     : waiting("TargetNotApplied", "it is in Git and not in the cluster yet");
 }
@@ -53,24 +53,25 @@ function assessAbsence(party: Party): Verdict {
  * Whether a target exists, matches Git and is ready, according to a read made after our last write.
  * Versions are not checked.
  */
-export function assessReady(party: Party): Verdict {
-  if (party.hookVerdict !== undefined) return party.hookVerdict;
-  const presence = assessPresence(party);
+export function assessReady(endpoint: EdgeEndpoint): Verdict {
+  if (endpoint.hookVerdict !== undefined) return endpoint.hookVerdict;
+  const presence = assessPresence(endpoint);
   if (presence.kind !== "ok") return presence;
-  if (party.isDone === true) return OK;
-  if (party.change === "pending") {
+  if (endpoint.isDone === true) return OK;
+  if (endpoint.change === "pending") {
     return waiting("TargetNotApplied", "its own change is not applied yet");
   }
-  if (party.change === "sent" || party.reading === undefined) {
+  if (endpoint.change === "sent" || endpoint.rollout === undefined) {
     return waiting("RollingOut", "applied just now; not observed yet");
   }
-  if (party.isDrifted) {
+  if (endpoint.isDrifted) {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
   }
-  const health = party.memos.call(assessHealth, party.reading);
+  const health = endpoint.memos.call(assessHealth, endpoint.rollout);
   // While the operator lags, its pods are those of the previous spec, whether they are ready or failing.
-  const isOfPods = health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
-  return withRecreation(party, isOfPods ? (party.lag ?? health) : health);
+  const dependsOnPods =
+    health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
+  return withRecreation(endpoint, dependsOnPods ? (endpoint.lag ?? health) : health);
 }
 
 /**
@@ -78,18 +79,18 @@ export function assessReady(party: Party): Verdict {
  * declared version only has to be ready. For a version reason, the message is the running version
  * that differs.
  */
-export function assessRolledOut(party: Party, options: VersionOptions): Verdict {
-  const ready = assessReady(party);
-  if (ready.kind !== "ok" || party.reading === undefined) return ready;
-  return withRecreation(party, assessVersions(party.reading, options, party.memos));
+export function assessRolledOut(endpoint: EdgeEndpoint, options: VersionOptions): Verdict {
+  const ready = assessReady(endpoint);
+  if (ready.kind !== "ok" || endpoint.rollout === undefined) return ready;
+  return withRecreation(endpoint, assessVersions(endpoint.rollout, options, endpoint.memos));
 }
 
-function assessVersions(reading: RolloutReading, options: VersionOptions, memos: Memos): Verdict {
-  const versions = readVersions(reading, options, memos);
+function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: Memos): Verdict {
+  const versions = readVersions(rollout, options, memos);
   const { declared } = versions;
   if (declared === undefined) return OK;
   const others = versions.running.filter((text) => !isSameVersion(text, declared));
-  if (others.length > 0 && versions.statusBehindPods && !versions.seesPods) {
+  if (others.length > 0 && versions.statusBehindPods && !versions.hasVisiblePods) {
     return waiting(
       "StatusBehindPods",
       `status reports ${others.join(", ")}, but its pods run a newer version`,
@@ -99,9 +100,11 @@ function assessVersions(reading: RolloutReading, options: VersionOptions, memos:
   if (wanted === undefined && others.length > 0) {
     return waiting("RollingOut", `it runs ${others.join(", ")}`);
   }
-  return firstShut([
-    wanted === undefined ? OK : assessDistance(others, wanted),
-    versions.seesPods || reportsVersion(reading, options) ? assessSilence(versions) : OK,
+  return firstNotOk([
+    wanted === undefined ? OK : assessVersionGap(others, wanted),
+    versions.hasVisiblePods || reportsVersion(rollout, options)
+      ? assessMissingVersions(versions)
+      : OK,
   ]);
 }
 
@@ -109,7 +112,7 @@ function assessVersions(reading: RolloutReading, options: VersionOptions, memos:
  * Known differences are reported before unknown versions, because only the latter can be
  * overridden.
  */
-function assessDistance(others: readonly string[], wanted: Version): Verdict {
+function assessVersionGap(others: readonly string[], wanted: Version): Verdict {
   const byVersion = parseVersions(others).toSorted((a, b) => compareVersions(a, b, "full"));
   const [lowest, highest] = [byVersion[0], byVersion.at(-1)];
   if (lowest !== undefined && compareVersions(lowest, wanted, "full") < 0) {
@@ -125,21 +128,21 @@ function assessDistance(others: readonly string[], wanted: Version): Verdict {
 }
 
 /** Many kinds have a `spec.version` and no field for the running one. If the CRD cannot be read, we expect one. */
-function reportsVersion({ object, facts }: RolloutReading, { paths }: VersionOptions): boolean {
+function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOptions): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
   const field = versionRuleOf(object, paths).running?.steps[1];
   if (isBuiltInKind(object) || field?.kind !== "key") return false;
   return facts.statusSchema?.fields.includes(field.key) ?? true;
 }
 
-function assessSilence({ unknown }: VersionReading): Verdict {
+function assessMissingVersions({ unknown }: VersionStatus): Verdict {
   return unknown[0] === undefined
     ? OK
     : waiting("VersionUnknown", `${unknown[0]} ${REPORTS_NO_VERSION}`);
 }
 
-function withRecreation(party: Party, verdict: Verdict): Verdict {
-  if (!party.isRecreated || verdict.kind === "ok") return verdict;
+function withRecreation(endpoint: EdgeEndpoint, verdict: Verdict): Verdict {
+  if (!endpoint.isRecreated || verdict.kind === "ok") return verdict;
   const message = `${verdict.message} (recreated since it was applied)`;
   return verdict.kind === "failed"
     ? failed(message, verdict.cause)

@@ -1,7 +1,7 @@
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import { checkDependent } from "./dependent-skew.ts";
-import type { EdgeEnd, SkewWrite } from "./edge-end.ts";
-import type { GateFinding } from "./finding.ts";
+import type { ResolvedEdge, SkewWrite } from "./edge-end.ts";
+import type { GateResult } from "./finding.ts";
 import { checkTarget } from "./target-skew.ts";
 
 /**
@@ -14,7 +14,7 @@ import { checkTarget } from "./target-skew.ts";
  * - Rollout rule: a dependent's change waits until the target's own change is rolled out.
  * - Downgrade rule: a target's version is lowered only once no live dependent runs a higher one.
  */
-export function checkSkew(write: SkewWrite, paths: VersionPaths): GateFinding {
+export function checkSkew(write: SkewWrite, paths: VersionPaths): GateResult {
   const findings = [
     ...write.targets.filter(isSkewEdge).map((end) => checkTarget(write, end, paths)),
     ...write.dependents.filter(isSkewEdge).map((end) => checkDependent(write, end, paths)),
@@ -25,6 +25,6 @@ export function checkSkew(write: SkewWrite, paths: VersionPaths): GateFinding {
   };
 }
 
-function isSkewEdge({ edge }: EdgeEnd): boolean {
+function isSkewEdge({ edge }: ResolvedEdge): boolean {
   return edge.gate.kind === "lockstep" && !edge.informational;
 }

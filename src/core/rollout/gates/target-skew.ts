@@ -12,23 +12,28 @@ import {
   type Version,
 } from "../versions/version.ts";
 import { checkDependent } from "./dependent-skew.ts";
-import type { EdgeEnd, SkewWrite } from "./edge-end.ts";
+import type { ResolvedEdge, SkewWrite } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
 import {
-  type GateFinding,
+  closedGate,
+  type GateResult,
   gateOfVerdict,
   OPEN,
-  refusedGate,
-  shutGate,
+  rejectedGate,
   unknownVersionGate,
 } from "./finding.ts";
 import { rolledOutGate } from "./gate.ts";
 import { assessPresence } from "./rolled-out.ts";
-import { floorOf, knownVersions, surelyHighest, wantedVersion } from "./version-bounds.ts";
+import {
+  highestCertainVersion,
+  knownVersions,
+  minVersionOf,
+  wantedVersion,
+} from "./version-bounds.ts";
 
-interface Upward {
+interface TargetCheck {
   readonly write: SkewWrite;
-  readonly end: EdgeEnd;
+  readonly end: ResolvedEdge;
   readonly paths: VersionPaths;
   readonly written: Version;
   readonly direction: Direction;
@@ -40,19 +45,19 @@ interface Upward {
  * @param write The write of the dependent.
  * @param end An edge that starts at the dependent, with its target.
  */
-export function checkTarget(write: SkewWrite, end: EdgeEnd, paths: VersionPaths): GateFinding {
-  const { edge, party } = end;
+export function checkTarget(write: SkewWrite, end: ResolvedEdge, paths: VersionPaths): GateResult {
+  const { edge, endpoint } = end;
   const isChange = write.kind === "change";
   const written = parseVersion(declaredVersion(write.body, paths));
   const direction = findDirection(write, written, edge.compare, paths);
-  const refusal = isChange ? findRefusal(end, direction, paths) : undefined;
-  if (refusal !== undefined) return refusedGate(edge, party, refusal);
-  if (party.isDone === true) return OPEN;
+  const refusal = isChange ? findBlockingError(end, direction, paths) : undefined;
+  if (refusal !== undefined) return rejectedGate(edge, endpoint, refusal);
+  if (endpoint.isDone === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
-  if (edge.external !== "") return checkOutside(end, written, direction);
-  if (written === undefined) return rolledOutGate(edge, party, paths);
-  const upward = { write, end, paths, written, direction };
-  return isChange ? checkChange(upward) : checkRise(upward);
+  if (edge.external !== "") return checkExternalTarget(end, written, direction);
+  if (written === undefined) return rolledOutGate(edge, endpoint, paths);
+  const check = { write, end, paths, written, direction };
+  return isChange ? checkChange(check) : checkUpgrade(check);
 }
 
 /**
@@ -60,15 +65,15 @@ export function checkTarget(write: SkewWrite, end: EdgeEnd, paths: VersionPaths)
  * the server rejects the target's change, unless that change is a downgrade too: then the dependent
  * would be downgraded for nothing.
  */
-function findRefusal(
-  { edge, party }: EdgeEnd,
+function findBlockingError(
+  { edge, endpoint }: ResolvedEdge,
   direction: Direction,
   paths: VersionPaths,
 ): string | undefined {
-  const { refusal } = party;
-  if (direction !== "lowers" || party.isRefusedInGit === true) return refusal;
-  const wanted = parseVersion(wantedVersion(party, paths));
-  const lowest = lowestOf(knownVersions(party, { paths, trust: edge.trust }));
+  const { refusal } = endpoint;
+  if (direction !== "lowers" || endpoint.isRejectedInGit === true) return refusal;
+  const wanted = parseVersion(wantedVersion(endpoint, paths));
+  const lowest = lowestOf(knownVersions(endpoint, { paths, trust: edge.trust }));
   if (wanted === undefined || lowest === undefined) return refusal;
   return compareVersions(wanted, lowest, edge.compare) < 0 ? refusal : undefined;
 }
@@ -77,60 +82,60 @@ function findRefusal(
  * The upgrade rule for a target outside the cluster. Lockstep never changes it, so the rollout rule
  * does not apply.
  */
-function checkOutside(
-  end: EdgeEnd,
+function checkExternalTarget(
+  end: ResolvedEdge,
   written: Version | undefined,
   direction: Direction,
-): GateFinding {
+): GateResult {
   if (direction === "lowers") return OPEN;
   return checkExternal(end, {
     want: written?.text,
     reason: "VersionBehind",
-    isUnfit: (version) =>
+    failsRequirement: (version) =>
       written !== undefined &&
       direction === "raises" &&
       mayExceed(written, version, end.edge.compare),
   });
 }
 
-function checkChange(upward: Upward): GateFinding {
-  const { write, end, paths, written, direction } = upward;
-  const { edge, party } = end;
-  const wanted = parseVersion(wantedVersion(party, paths));
-  const isOurs = party.intent !== undefined;
-  if (isOurs && wanted !== undefined && compareVersions(written, wanted, edge.compare) > 0) {
-    return shutGate(edge, party, {
+function checkChange(check: TargetCheck): GateResult {
+  const { write, end, paths, written, direction } = check;
+  const { edge, endpoint } = end;
+  const wanted = parseVersion(wantedVersion(endpoint, paths));
+  const isManaged = endpoint.desired !== undefined;
+  if (isManaged && wanted !== undefined && compareVersions(written, wanted, edge.compare) > 0) {
+    return closedGate(edge, endpoint, {
       reason: "VersionUnsatisfiable",
       want: written.text,
       have: wanted.text,
     });
   }
   if (direction === "lowers") return OPEN;
-  const rise = checkRise(upward);
-  if (rise.blockers.length > 0 || isHeldByDependents(write, end, paths)) return rise;
-  return mergeOverrides(rise, checkRollout(upward));
+  const upgrade = checkUpgrade(check);
+  if (upgrade.blockers.length > 0 || isHeldByDependents(write, end, paths)) return upgrade;
+  return mergeOverrides(upgrade, checkRollout(check));
 }
 
 /** The upgrade rule, for a write that raises the dependent's highest version. */
-function checkRise(upward: Upward): GateFinding {
-  const { end, paths, written, direction } = upward;
-  const { edge, party } = end;
+function checkUpgrade(check: TargetCheck): GateResult {
+  const { end, paths, written, direction } = check;
+  const { edge, endpoint } = end;
   const want = written.text;
   if (direction !== "raises") return OPEN;
-  const presence = assessPresence(party);
-  if (presence.kind !== "ok") return gateOfVerdict(edge, party, presence, want);
-  const floor = floorOf(party, { paths, trust: edge.trust });
-  switch (floor.kind) {
+  const presence = assessPresence(endpoint);
+  if (presence.kind !== "ok") return gateOfVerdict(edge, endpoint, presence, want);
+  const minVersion = minVersionOf(endpoint, { paths, trust: edge.trust });
+  switch (minVersion.kind) {
     case "version":
-      if (!mayExceed(written, floor.version, edge.compare)) return observedGate(upward);
-      return compareVersions(written, floor.version, edge.compare) > 0
-        ? behindGate(upward, floor.version)
-        : unknownFloorGate(upward, explainBareMajor(written, floor.version));
+      if (!mayExceed(written, minVersion.version, edge.compare)) return observedGate(check);
+      return compareVersions(written, minVersion.version, edge.compare) > 0
+        ? behindGate(check, minVersion.version)
+        : unknownMinVersionGate(check, explainBareMajor(written, minVersion.version));
     case "lowest":
     case "highest":
-      return shutGate(edge, party, { reason: "RollingOut", want, have: "applied just now" });
+      return closedGate(edge, endpoint, { reason: "RollingOut", want, have: "applied just now" });
     case "unknown":
-      return unknownFloorGate(upward, floor.detail);
+      return unknownMinVersionGate(check, minVersion.detail);
   }
 }
 
@@ -138,15 +143,15 @@ function checkRise(upward: Upward): GateFinding {
  * A status from an older generation is not trusted: the target may have been downgraded and
  * upgraded since.
  */
-function observedGate({ end, written, paths }: Upward): GateFinding {
-  const { edge, party } = end;
-  const { reading, memos } = party;
+function observedGate({ end, written, paths }: TargetCheck): GateResult {
+  const { edge, endpoint } = end;
+  const { rollout, memos } = endpoint;
   const options = { paths, trust: edge.trust };
-  if (reading === undefined || !readVersions(reading, options, memos).isOutdated) return OPEN;
-  return shutGate(edge, party, {
+  if (rollout === undefined || !readVersions(rollout, options, memos).isOutdated) return OPEN;
+  return closedGate(edge, endpoint, {
     reason: "NotObserved",
     want: written.text,
-    have: notObservedText(reading.object),
+    have: notObservedText(rollout.object),
   });
 }
 
@@ -154,43 +159,44 @@ function observedGate({ end, written, paths }: Upward): GateFinding {
  * A version known to be too low is reported even if others are unknown, because only unknown
  * versions can be overridden.
  */
-function unknownFloorGate({ end, written, paths }: Upward, detail: string): GateFinding {
-  const { edge, party } = end;
+function unknownMinVersionGate({ end, written, paths }: TargetCheck, detail: string): GateResult {
+  const { edge, endpoint } = end;
   const want = written.text;
-  const known = knownVersions(party, { paths, trust: edge.trust });
+  const known = knownVersions(endpoint, { paths, trust: edge.trust });
   const low = known.find((each) => compareVersions(each, written, edge.compare) < 0);
   return low === undefined
-    ? unknownVersionGate(edge, party, want, detail)
-    : shutGate(edge, party, { reason: "VersionBehind", want, have: low.text });
+    ? unknownVersionGate(edge, endpoint, want, detail)
+    : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: low.text });
 }
 
-function behindGate({ end, written, paths }: Upward, floor: Version): GateFinding {
-  const { edge, party } = end;
+function behindGate({ end, written, paths }: TargetCheck, minVersion: Version): GateResult {
+  const { edge, endpoint } = end;
   const want = written.text;
   const versions =
-    party.reading && readVersions(party.reading, { paths, trust: edge.trust }, party.memos);
+    endpoint.rollout &&
+    readVersions(endpoint.rollout, { paths, trust: edge.trust }, endpoint.memos);
   const isStatusOnly =
     versions?.statusBehindPods === true &&
-    !versions.seesPods &&
-    versions.running.includes(floor.text);
+    !versions.hasVisiblePods &&
+    versions.running.includes(minVersion.text);
   return isStatusOnly
-    ? shutGate(edge, party, {
+    ? closedGate(edge, endpoint, {
         reason: "StatusBehindPods",
         want,
-        have: `status reports ${floor.text}, but its pods run a newer version`,
+        have: `status reports ${minVersion.text}, but its pods run a newer version`,
       })
-    : shutGate(edge, party, { reason: "VersionBehind", want, have: floor.text });
+    : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: minVersion.text });
 }
 
 /** The rollout rule: the target's own change must be rolled out. */
-function checkRollout({ end, paths }: Upward): GateFinding {
-  const { edge, party } = end;
-  const rollout = rolledOutGate(edge, party, paths);
+function checkRollout({ end, paths }: TargetCheck): GateResult {
+  const { edge, endpoint } = end;
+  const rollout = rolledOutGate(edge, endpoint, paths);
   if (rollout.blockers.length > 0) return rollout;
-  const text = wantedVersion(party, paths);
+  const text = wantedVersion(endpoint, paths);
   if (parseVersion(text) !== undefined) return rollout;
   const detail = text === undefined ? "it declares no version" : `${text} is not a valid version`;
-  return unknownVersionGate(edge, party, ANY_VERSION, detail);
+  return unknownVersionGate(edge, endpoint, ANY_VERSION, detail);
 }
 
 /**
@@ -199,19 +205,20 @@ function checkRollout({ end, paths }: Upward): GateFinding {
  */
 function isHeldByDependents(
   write: SkewWrite,
-  { edge, party }: EdgeEnd,
+  { edge, endpoint }: ResolvedEdge,
   paths: VersionPaths,
 ): boolean {
-  if (party.isHeldBelow === true) return true;
-  const isToBeWritten = party.change === "pending" || (party.change === "none" && party.isDrifted);
-  if (!isToBeWritten || party.intent === undefined || party.reading === undefined) return false;
-  const targetWrite = { kind: "revert", self: party, body: party.intent } as const;
-  return checkDependent(targetWrite, { edge, party: write.self }, paths).blockers.length > 0;
+  if (endpoint.isDowngradeHeld === true) return true;
+  const needsWrite =
+    endpoint.change === "pending" || (endpoint.change === "none" && endpoint.isDrifted);
+  if (!needsWrite || endpoint.desired === undefined || endpoint.rollout === undefined) return false;
+  const targetWrite = { kind: "revert", self: endpoint, body: endpoint.desired } as const;
+  return checkDependent(targetWrite, { edge, endpoint: write.self }, paths).blockers.length > 0;
 }
 
-function mergeOverrides(rise: GateFinding, rollout: GateFinding): GateFinding {
+function mergeOverrides(upgrade: GateResult, rollout: GateResult): GateResult {
   if (rollout.blockers.length > 0) return rollout;
-  return rise.overrides.length > 0 ? rise : rollout;
+  return upgrade.overrides.length > 0 ? upgrade : rollout;
 }
 
 /** What a write does to the highest version of its object. */
@@ -228,8 +235,8 @@ function findDirection(
   paths: VersionPaths,
 ): Direction {
   if (written === undefined) return "keeps";
-  if (write.isMadeAnew === true) return "raises";
-  const highest = surelyHighest(write.self, { paths, trust: "status" });
+  if (write.isRecreate === true) return "raises";
+  const highest = highestCertainVersion(write.self, { paths, trust: "status" });
   if (highest === undefined) return "raises";
   if (mayExceed(written, highest, compare)) return "raises";
   return compareVersions(written, highest, "full") < 0 ? "lowers" : "keeps";

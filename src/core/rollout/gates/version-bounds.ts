@@ -1,8 +1,8 @@
 import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
 import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
-import type { Party } from "../party.ts";
-import { readVersions, type VersionOptions, type VersionReading } from "../versions/running.ts";
+import type { EdgeEndpoint } from "../party.ts";
+import { readVersions, type VersionOptions, type VersionStatus } from "../versions/running.ts";
 import {
   highestOf,
   isSameVersion,
@@ -13,7 +13,7 @@ import {
 } from "../versions/version.ts";
 
 /** The lowest or highest version that an object runs or is about to run. */
-export type Bound =
+export type VersionBound =
   | { readonly kind: "version"; readonly version: Version }
   /** The object does not exist, which ranks below every version. */
   | { readonly kind: "lowest" }
@@ -23,52 +23,59 @@ export type Bound =
   | { readonly kind: "unknown"; readonly detail: string };
 
 /** The lowest version of a target. `unknown` counts as below every version. */
-export function floorOf(party: Party, options: VersionOptions): Bound {
-  if (party.sighting === "unreadable") return { kind: "unknown", detail: "it could not be read" };
-  if (party.reading === undefined) return { kind: "lowest" };
-  const versions = readVersions(party.reading, options, party.memos);
-  return silenceOf(versions) ?? boundOf(textsOf(party, options), lowestOf);
+export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
+  if (endpoint.observation === "unreadable")
+    return { kind: "unknown", detail: "it could not be read" };
+  if (endpoint.rollout === undefined) return { kind: "lowest" };
+  const versions = readVersions(endpoint.rollout, options, endpoint.memos);
+  return findUnknownBound(versions) ?? boundOf(textsOf(endpoint, options), lowestOf);
 }
 
 /** The highest version of a dependent. */
-export function ceilOf(party: Party, options: VersionOptions): Bound {
-  if (party.sighting === "unreadable") return { kind: "unknown", detail: "it could not be read" };
-  if (party.reading === undefined) {
-    return party.change === "sent"
-      ? boundOf(textsOf(party, options), highestOf)
+export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
+  if (endpoint.observation === "unreadable")
+    return { kind: "unknown", detail: "it could not be read" };
+  if (endpoint.rollout === undefined) {
+    return endpoint.change === "sent"
+      ? boundOf(textsOf(endpoint, options), highestOf)
       : { kind: "lowest" };
   }
-  const versions = readVersions(party.reading, options, party.memos);
-  const isComplete = versions.seesPods || versions.nothingRuns;
+  const versions = readVersions(endpoint.rollout, options, endpoint.memos);
+  const isComplete = versions.hasVisiblePods || versions.isScaledDown;
   if (versions.declared !== undefined && !isComplete) {
-    if (party.change === "sent" || !isSettled(party, versions)) return { kind: "highest" };
+    if (endpoint.change === "sent" || !isSettled(endpoint, versions)) return { kind: "highest" };
   }
-  return silenceOf(versions) ?? boundOf(textsOf(party, options), highestOf);
+  return findUnknownBound(versions) ?? boundOf(textsOf(endpoint, options), highestOf);
 }
 
 /** The versions that an object is known to have. There may be others. */
-export function knownVersions(party: Party, options: VersionOptions): readonly Version[] {
-  return parseVersions(textsOf(party, options));
+export function knownVersions(endpoint: EdgeEndpoint, options: VersionOptions): readonly Version[] {
+  return parseVersions(textsOf(endpoint, options));
 }
 
 /**
  * The highest version that an object certainly runs or is about to run. A status may be outdated,
  * so without visible pods only the spec counts.
  */
-export function surelyHighest(party: Party, options: VersionOptions): Version | undefined {
-  const versions = party.reading && readVersions(party.reading, options, party.memos);
-  const isOfStatus = versions?.declared !== undefined && !versions.seesPods;
-  const texts = isOfStatus
-    ? [versions.declared, sentVersion(party, options.paths)]
-    : textsOf(party, options);
+export function highestCertainVersion(
+  endpoint: EdgeEndpoint,
+  options: VersionOptions,
+): Version | undefined {
+  const versions = endpoint.rollout && readVersions(endpoint.rollout, options, endpoint.memos);
+  const isStatusOnly = versions?.declared !== undefined && !versions.hasVisiblePods;
+  const texts = isStatusOnly
+    ? [versions.declared, sentVersion(endpoint, options.paths)]
+    : textsOf(endpoint, options);
   return highestOf(parseVersions(texts));
 }
 
 /** The running versions, the live spec's version, and any version written since the read. */
-function textsOf(party: Party, options: VersionOptions): readonly string[] {
+function textsOf(endpoint: EdgeEndpoint, options: VersionOptions): readonly string[] {
   const seen =
-    party.reading === undefined ? [] : readVersions(party.reading, options, party.memos).all;
-  const sentText = sentVersion(party, options.paths);
+    endpoint.rollout === undefined
+      ? []
+      : readVersions(endpoint.rollout, options, endpoint.memos).all;
+  const sentText = sentVersion(endpoint, options.paths);
   return sentText === undefined ? seen : [...seen, sentText];
 }
 
@@ -76,29 +83,32 @@ function textsOf(party: Party, options: VersionOptions): readonly string[] {
  * If the status reports only the lowest version, the highest is known only once the rollout has
  * ended.
  */
-function isSettled({ reading, memos }: Party, { declared = "", running }: VersionReading): boolean {
+function isSettled(
+  { rollout, memos }: EdgeEndpoint,
+  { declared = "", running }: VersionStatus,
+): boolean {
   return (
     running.length > 0 &&
     running.every((text) => isSameVersion(text, declared)) &&
-    reading !== undefined &&
-    memos.call(assessHealth, reading).kind === "ok"
+    rollout !== undefined &&
+    memos.call(assessHealth, rollout).kind === "ok"
   );
 }
 
-function silenceOf(versions: VersionReading): Bound | undefined {
+function findUnknownBound(versions: VersionStatus): VersionBound | undefined {
   if (versions.declared === undefined) return { kind: "unknown", detail: "it declares no version" };
-  const [silent] = versions.unknown;
-  if (silent === undefined) return undefined;
-  return { kind: "unknown", detail: `${silent} ${REPORTS_NO_VERSION}` };
+  const [unreported] = versions.unknown;
+  if (unreported === undefined) return undefined;
+  return { kind: "unknown", detail: `${unreported} ${REPORTS_NO_VERSION}` };
 }
 
 function boundOf(
   texts: readonly string[],
   choose: (versions: readonly Version[]) => Version | undefined,
-): Bound {
-  const strange = texts.find((text) => parseVersion(text) === undefined);
-  if (strange !== undefined) {
-    return { kind: "unknown", detail: `${strange} is not a valid version` };
+): VersionBound {
+  const invalid = texts.find((text) => parseVersion(text) === undefined);
+  if (invalid !== undefined) {
+    return { kind: "unknown", detail: `${invalid} is not a valid version` };
   }
   const version = choose(parseVersions(texts));
   return version === undefined
@@ -107,13 +117,13 @@ function boundOf(
 }
 
 /** The version in Git, or in the live spec of an unmanaged object. */
-export function wantedVersion(party: Party, paths: VersionPaths): string | undefined {
-  const body = party.intent ?? party.reading?.object;
+export function wantedVersion(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
+  const body = endpoint.desired ?? endpoint.rollout?.object;
   return body === undefined ? undefined : declaredVersion(body, paths);
 }
 
 /** The version of a write that was planned after the read, if there is one. */
-export function sentVersion(party: Party, paths: VersionPaths): string | undefined {
-  const body = party.planned ?? (party.change === "sent" ? party.intent : undefined);
+export function sentVersion(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
+  const body = endpoint.planned ?? (endpoint.change === "sent" ? endpoint.desired : undefined);
   return body === undefined ? undefined : declaredVersion(body, paths);
 }

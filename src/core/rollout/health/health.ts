@@ -20,12 +20,12 @@ import {
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
-import { isObserved, mayFailAtPresentSpec, notObservedText } from "../observed-generation.ts";
-import type { RolloutReading } from "../reading.ts";
+import { isObserved, mayFailAtCurrentSpec, notObservedText } from "../observed-generation.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { conditionStatus, conditionText, hasStatus, NO_STATUS } from "../status.ts";
-import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
+import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findWriteTime } from "../write-times.ts";
-import { assessByConventions, readSigns } from "./conventions/conventions.ts";
+import { assessByConventions, readSignals } from "./conventions/conventions.ts";
 import { chooseKindRule } from "./kinds.ts";
 import { assessOwned } from "./owned-workloads.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
@@ -37,20 +37,20 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
  * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules
  * that ours tighten
  */
-export function assessHealth(reading: RolloutReading): Verdict {
-  const generic = assessGeneric(reading);
-  if (isBuiltInKind(reading.object)) {
-    return generic.kind === "ok" ? withCause(reading, assessKind(reading)) : generic;
+export function assessHealth(rollout: RolloutStatus): Verdict {
+  const generic = assessGeneric(rollout);
+  if (isBuiltInKind(rollout.object)) {
+    return generic.kind === "ok" ? withCause(rollout, assessKind(rollout)) : generic;
   }
-  if (isTerminating(reading.object)) return generic;
-  const owned = assessOwned(reading, assessHealth);
-  const reported = generic.kind === "ok" ? withPause(reading, assessKind(reading)) : generic;
-  return combine(isObserved(reading) ? reported : withFailure(reading, reported, owned), owned);
+  if (isTerminating(rollout.object)) return generic;
+  const owned = assessOwned(rollout, assessHealth);
+  const reported = generic.kind === "ok" ? withPause(rollout, assessKind(rollout)) : generic;
+  return combine(isObserved(rollout) ? reported : withFailure(rollout, reported, owned), owned);
 }
 
 /** The worse of the operator's verdict and its workloads' verdict, with both messages. */
 function combine(reported: Verdict, owned: Verdict): Verdict {
-  if (reported.kind === "ok" || owned.kind === "ok") return firstShut([reported, owned]);
+  if (reported.kind === "ok" || owned.kind === "ok") return firstNotOk([reported, owned]);
   const message = `${reported.message}; ${owned.message}`;
   return { ...(owned.kind === "failed" ? owned : reported), message };
 }
@@ -59,21 +59,21 @@ function combine(reported: Verdict, owned: Verdict): Verdict {
  * Reports a failure even if the observed generation is old. While the workloads are rolling, the
  * failure counts as past.
  */
-function withFailure(reading: RolloutReading, unobserved: Verdict, owned: Verdict): Verdict {
-  const { object } = reading;
+function withFailure(rollout: RolloutStatus, unobserved: Verdict, owned: Verdict): Verdict {
+  const { object } = rollout;
   if (unobserved.kind === "ok" || conditionStatus(object, "Reconciling") === "True") {
     return unobserved;
   }
-  const verdict = firstShut([assessStalled(object), assessKind(reading)]);
+  const verdict = firstNotOk([assessStalled(object), assessKind(rollout)]);
   if (verdict.kind !== "failed") return unobserved;
-  if (owned.kind === "ok" && mayFailAtPresentSpec(object)) return verdict;
+  if (owned.kind === "ok" && mayFailAtCurrentSpec(object)) return verdict;
   const writtenAtMs = findWriteTime(object, "status");
   if (writtenAtMs === undefined) return unobserved;
   const earlier = `status of ${formatTime(writtenAtMs)}: ${verdict.message}`;
   return { ...unobserved, message: `${unobserved.message}; ${earlier}` };
 }
 
-function withPause({ object }: RolloutReading, verdict: Verdict): Verdict {
+function withPause({ object }: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind !== "waiting") return verdict;
   const { pause } = rolloutFactsOf(object);
   const when = compileExpression(pause?.when);
@@ -88,11 +88,11 @@ function assessStalled(object: JsonObject): Verdict {
     : OK;
 }
 
-function assessGeneric(reading: RolloutReading): Verdict {
-  const { object } = reading;
-  return firstShut([
+function assessGeneric(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
+  return firstNotOk([
     isTerminating(object) ? waiting("TargetTerminating", "it is being deleted") : OK,
-    isObserved(reading) ? OK : waiting("NotObserved", notObservedText(object)),
+    isObserved(rollout) ? OK : waiting("NotObserved", notObservedText(object)),
     conditionStatus(object, "Reconciling") === "True"
       ? waiting("RollingOut", conditionText(object, "Reconciling"))
       : OK,
@@ -101,30 +101,30 @@ function assessGeneric(reading: RolloutReading): Verdict {
 }
 
 /** The user's `ready` replaces what we know about a custom kind. Everything else in a rule adds to it. */
-function assessKind(reading: RolloutReading): Verdict {
-  const { object, rule } = reading;
+function assessKind(rollout: RolloutStatus): Verdict {
+  const { object, rule } = rollout;
   const byUser = rule === undefined ? OK : assessByUserRule(object, rule);
   if (byUser.kind !== "ok") return byUser;
-  if (isBuiltInKind(object)) return chooseKindRule(object)(reading);
-  return rule?.ready === undefined ? assessCustomKind(reading) : OK;
+  if (isBuiltInKind(object)) return chooseKindRule(object)(rollout);
+  return rule?.ready === undefined ? assessCustomKind(rollout) : OK;
 }
 
-function assessCustomKind(reading: RolloutReading): Verdict {
-  const { object } = reading;
+function assessCustomKind(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
   const malformed = findMalformedField(object);
   if (malformed !== undefined) return waiting("NotReady", `${malformed} has an unexpected type`);
   const rule = findCatalogueRule(object) ?? {};
   const verdict = assessByCatalogueRule(object, rule);
-  return verdict.kind === "ok" && rule.ready === undefined ? assessByConventions(reading) : verdict;
+  return verdict.kind === "ok" && rule.ready === undefined ? assessByConventions(rollout) : verdict;
 }
 
 /**
  * Adds the pod that blocks a rollout. An error that waiting cannot fix fails at once, unless the
  * workload is paused.
  */
-function withCause(reading: RolloutReading, verdict: Verdict): Verdict {
-  if (verdict.kind === "ok" || valueAt(reading.object, "spec", "paused") === true) return verdict;
-  const cause = findStallCause(reading);
+function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
+  if (verdict.kind === "ok" || valueAt(rollout.object, "spec", "paused") === true) return verdict;
+  const cause = findStallCause(rollout);
   if (cause === undefined) return verdict;
   if (verdict.kind === "failed") return { ...verdict, cause: verdict.cause ?? cause };
   return isFailFast(cause)
@@ -137,15 +137,15 @@ function withCause(reading: RolloutReading, verdict: Verdict): Verdict {
  * eventually gets the condition `HealthUnknown`. A kind in the catalogue is known to report, so it
  * stalls instead.
  */
-export function isHealthUnknown(reading: RolloutReading): boolean {
-  const { object, rule } = reading;
+export function isHealthUnknown(rollout: RolloutStatus): boolean {
+  const { object, rule } = rollout;
   if (rule?.ready !== undefined || isBuiltInKind(object)) return false;
   if (findMalformedField(object) !== undefined) return false;
-  const verdict = assessHealth(reading);
+  const verdict = assessHealth(rollout);
   if (verdict.kind !== "waiting" || verdict.reason === "RollingOut") return false;
   if (findCatalogueRule(object)?.ready !== undefined) return false;
-  if (assessOwned(reading, assessHealth).kind !== "ok") return false;
-  return !hasStatus(object) || (verdict.reason === "NotReady" && readSigns(reading).length === 0);
+  if (assessOwned(rollout, assessHealth).kind !== "ok") return false;
+  return !hasStatus(object) || (verdict.reason === "NotReady" && readSignals(rollout).length === 0);
 }
 
 type Clause = "failed" | "progressing" | "ready";

@@ -9,9 +9,9 @@ import {
 } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { awaitCondition, conditionOf, conditionStatus, conditionText } from "../status.ts";
-import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
+import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { assessJob, assessPod } from "./pods.ts";
 import {
   assessDaemonSet,
@@ -21,7 +21,7 @@ import {
 } from "./workloads.ts";
 
 /** The health check of one kind. It runs after the generic checks have passed. */
-type KindRule = (reading: RolloutReading) => Verdict;
+type KindRule = (rollout: RolloutStatus) => Verdict;
 
 /**
  * Kinds with their own health check. An Ingress is always ready, because its controller need not
@@ -34,15 +34,15 @@ const RULES: ReadonlyMap<string, KindRule> = new Map<string, KindRule>([
   ["ReplicaSet.apps", assessReplicaSet],
   ["ReplicationController", assessReplicaSet],
   ["Job.batch", assessJob],
-  ["CronJob.batch", isThere],
+  ["CronJob.batch", alwaysReady],
   ["Pod", assessPod],
   ["PersistentVolume", assessVolume],
   ["PersistentVolumeClaim", assessClaim],
   ["Service", assessService],
-  ["Ingress.networking.k8s.io", isThere],
+  ["Ingress.networking.k8s.io", alwaysReady],
   ["Namespace", assessNamespace],
-  ["ConfigMap", isThere],
-  ["Secret", isThere],
+  ["ConfigMap", alwaysReady],
+  ["Secret", alwaysReady],
   ["HorizontalPodAutoscaler.autoscaling", assessAutoscaler],
   ["PodDisruptionBudget.policy", assessDisruptionBudget],
   ["CustomResourceDefinition.apiextensions.k8s.io", assessCrd],
@@ -56,18 +56,18 @@ export function chooseKindRule(body: JsonObject): KindRule {
   return RULES.get(kindKey(idOf(body))) ?? assessByConditions;
 }
 
-function isThere(): Verdict {
+function alwaysReady(): Verdict {
   return OK;
 }
 
 /** Other built-in kinds: the condition Ready, else Available, must be true if it is there. */
-function assessByConditions({ object }: RolloutReading): Verdict {
+function assessByConditions({ object }: RolloutStatus): Verdict {
   const type = ["Ready", "Available"].find((each) => conditionOf(object, each) !== undefined);
   return type === undefined ? OK : awaitCondition(object, type);
 }
 
 /** Conditions that mean that the volume does not yet have the requested size or class. */
-const CHANGING: readonly string[] = [
+const VOLUME_CHANGE_CONDITIONS: readonly string[] = [
   "ControllerResizeError",
   "NodeResizeError",
   "ModifyVolumeError",
@@ -83,15 +83,15 @@ const CHANGING: readonly string[] = [
  * @see
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
-function assessClaim(reading: RolloutReading): Verdict {
-  const { object } = reading;
+function assessClaim(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
   const phase = textAt(object, "status", "phase");
   if (phase === "Lost") return failed("phase Lost: its volume is gone");
-  if (phase === "Pending" && waitsForFirstPod(reading)) return OK;
+  if (phase === "Pending" && waitsForFirstPod(rollout)) return OK;
   if (phase !== "Bound") return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound`);
-  const change = CHANGING.find((type) => conditionStatus(object, type) === "True");
+  const change = VOLUME_CHANGE_CONDITIONS.find((type) => conditionStatus(object, type) === "True");
   const changing = change === undefined ? OK : waiting("RollingOut", conditionText(object, change));
-  return firstShut([assessResize(object), changing]);
+  return firstNotOk([assessResize(object), changing]);
 }
 
 /** Resize states such as `NodeResizeInfeasible` are permanent failures. */
@@ -109,7 +109,7 @@ function assessResize(body: JsonObject): Verdict {
  *
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#phase
  */
-function assessVolume({ object }: RolloutReading): Verdict {
+function assessVolume({ object }: RolloutStatus): Verdict {
   const phase = textAt(object, "status", "phase");
   if (phase === "Available" || phase === "Bound") return OK;
   if (phase !== "Failed") {
@@ -125,7 +125,7 @@ function assessVolume({ object }: RolloutReading): Verdict {
  *
  * @see https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */
-function waitsForFirstPod({ object, related = [] }: RolloutReading): boolean {
+function waitsForFirstPod({ object, related = [] }: RolloutStatus): boolean {
   return (
     textAt(related[0], "volumeBindingMode") === "WaitForFirstConsumer" &&
     textAt(object, "spec", "volumeName") === undefined &&
@@ -139,7 +139,7 @@ function waitsForFirstPod({ object, related = [] }: RolloutReading): boolean {
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
  */
-function assessCrd({ object }: RolloutReading): Verdict {
+function assessCrd({ object }: RolloutStatus): Verdict {
   if (conditionStatus(object, "NamesAccepted") === "False") {
     return failed(conditionText(object, "NamesAccepted"));
   }
@@ -156,8 +156,8 @@ function assessCrd({ object }: RolloutReading): Verdict {
  *
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/
  */
-function assessApiService(reading: RolloutReading): Verdict {
-  return firstShut([awaitCondition(reading.object, "Available"), assessInjection(reading)]);
+function assessApiService(rollout: RolloutStatus): Verdict {
+  return firstNotOk([awaitCondition(rollout.object, "Available"), assessInjection(rollout)]);
 }
 
 /**
@@ -165,7 +165,7 @@ function assessApiService(reading: RolloutReading): Verdict {
  *
  * @see https://cert-manager.io/docs/concepts/ca-injector/
  */
-const ASKS_FOR_CA = [
+const CA_INJECTION_ANNOTATIONS = [
   "cert-manager.io/inject-ca-from",
   "cert-manager.io/inject-ca-from-secret",
   "cert-manager.io/inject-apiserver-ca",
@@ -176,18 +176,23 @@ const ASKS_FOR_CA = [
  * If an annotation requests a CA bundle, a webhook configuration or APIService is not ready until
  * it is injected, because every call fails until then.
  */
-function assessInjection({ object }: RolloutReading): Verdict {
+function assessInjection({ object }: RolloutStatus): Verdict {
   const annotations = objectAt(object, "metadata", "annotations") ?? {};
-  const asking = ASKS_FOR_CA.find((key) => Object.hasOwn(annotations, key));
-  const isInjected = callsOf(object).every((call) => (textAt(call, "caBundle") ?? "") !== "");
-  if (asking === undefined || isInjected) return OK;
-  return waiting("NotReady", `the CA bundle requested by annotation ${asking} is not injected yet`);
+  const annotation = CA_INJECTION_ANNOTATIONS.find((key) => Object.hasOwn(annotations, key));
+  const isInjected = clientConfigsOf(object).every(
+    (clientConfig) => (textAt(clientConfig, "caBundle") ?? "") !== "",
+  );
+  if (annotation === undefined || isInjected) return OK;
+  return waiting(
+    "NotReady",
+    `the CA bundle requested by annotation ${annotation} is not injected yet`,
+  );
 }
 
 /**
  * The objects that hold a `caBundle`: each webhook's `clientConfig`, or the spec of an APIService.
  */
-function callsOf(body: JsonObject): readonly Json[] {
+function clientConfigsOf(body: JsonObject): readonly Json[] {
   const webhooks = listAt(body, "webhooks").map((each) => objectAt(each, "clientConfig") ?? {});
   const spec = objectAt(body, "spec");
   return spec === undefined ? webhooks : [...webhooks, spec];
@@ -198,7 +203,7 @@ function callsOf(body: JsonObject): readonly Json[] {
  *
  * @see https://kubernetes.io/docs/concepts/services-networking/service/#loadbalancer
  */
-function assessService({ object }: RolloutReading): Verdict {
+function assessService({ object }: RolloutStatus): Verdict {
   if (textAt(object, "spec", "type") !== "LoadBalancer") return OK;
   if (conditionStatus(object, "LoadBalancerPortsError") === "True") {
     return waiting("NotReady", conditionText(object, "LoadBalancerPortsError"));
@@ -213,13 +218,13 @@ function assessService({ object }: RolloutReading): Verdict {
  *
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
  */
-function assessNamespace({ object }: RolloutReading): Verdict {
+function assessNamespace({ object }: RolloutStatus): Verdict {
   const phase = textAt(object, "status", "phase");
   return phase === "Active" ? OK : waiting("NotReady", `phase ${phase ?? "unknown"}, not Active`);
 }
 
 /** Reasons that keep an autoscaler from scaling until its spec changes. */
-const HOPELESS: ReadonlySet<string | undefined> = new Set([
+const PERMANENT_REASONS: ReadonlySet<string | undefined> = new Set([
   "InvalidSelector",
   "InvalidMetricSourceType",
 ]);
@@ -231,10 +236,10 @@ const HOPELESS: ReadonlySet<string | undefined> = new Set([
  * @see
  * https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/#appendix-horizontal-pod-autoscaler-status-conditions
  */
-function assessAutoscaler(reading: RolloutReading): Verdict {
-  const object = withAnnotatedConditions(reading.object);
+function assessAutoscaler(rollout: RolloutStatus): Verdict {
+  const object = withAnnotatedConditions(rollout.object);
   const active = conditionOf(object, "ScalingActive");
-  if (textAt(active, "status") === "False" && HOPELESS.has(textAt(active, "reason"))) {
+  if (textAt(active, "status") === "False" && PERMANENT_REASONS.has(textAt(active, "reason"))) {
     return failed(conditionText(object, "ScalingActive"));
   }
   return awaitCondition(object, "AbleToScale");
@@ -246,7 +251,7 @@ function assessAutoscaler(reading: RolloutReading): Verdict {
  *
  * @see https://kubernetes.io/docs/tasks/run-application/configure-pdb/
  */
-function assessDisruptionBudget({ object }: RolloutReading): Verdict {
+function assessDisruptionBudget({ object }: RolloutStatus): Verdict {
   const allowed = conditionOf(object, "DisruptionAllowed");
   return textAt(allowed, "reason") === "SyncFailed"
     ? waiting("NotReady", conditionText(object, "DisruptionAllowed"))

@@ -4,8 +4,8 @@ import { idOf } from "../../object/live-object.ts";
 import { isObserved, notObservedText } from "../observed-generation.ts";
 import { assessTemplate } from "../owned/template-source.ts";
 import { assessReplicaSets, findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
-import type { RolloutReading } from "../reading.ts";
-import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
+import type { RolloutStatus } from "../reading.ts";
+import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findStallCause } from "./stall-cause.ts";
 
 /**
@@ -13,33 +13,33 @@ import { findStallCause } from "./stall-cause.ts";
  * failure from here always has a `cause`, unlike one that the operator reports.
  */
 export function assessOwned(
-  reading: RolloutReading,
-  assessWorkload: (workload: RolloutReading) => Verdict,
+  rollout: RolloutStatus,
+  assessWorkload: (workload: RolloutStatus) => Verdict,
 ): Verdict {
-  const { owned } = reading;
+  const { owned } = rollout;
   if (owned === undefined) return OK;
   if (owned.unreadable !== undefined) {
     return waiting("Unreadable", `its workloads could not be read: ${owned.unreadable}`);
   }
-  const workloads = findWorkloads(reading);
-  const template = assessTemplate(reading, workloads);
+  const workloads = findWorkloads(rollout);
+  const template = assessTemplate(rollout, workloads);
   // Until the operator has observed a new template, its workloads still reflect the old one.
   if (template.kind === "waiting" && template.reason === "NotObserved") return template;
   const verdicts = workloads
     .filter((each) => !isOldReplicaSet(each))
     .map((each) => withName(each, assessWorkload(each)));
-  return firstShut([
+  return firstNotOk([
     ...verdicts.filter(({ kind }) => kind === "failed"),
     ...verdicts,
     assessReplicaSets(workloads),
     template,
     ...owned.objects
       .filter((each) => !isBuiltInKind(each))
-      .map((each) => assessLink(each, reading)),
+      .map((each) => assessIntermediateOwner(each, rollout)),
   ]);
 }
 
-function withName(workload: RolloutReading, verdict: Verdict): Verdict {
+function withName(workload: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind === "ok") return verdict;
   const { kind, name } = idOf(workload.object);
   const message = `${kind} ${name}: ${verdict.message}`;
@@ -53,7 +53,7 @@ function withName(workload: RolloutReading, verdict: Verdict): Verdict {
 }
 
 /** A custom resource between this one and the workloads may not have passed a change on yet. */
-function assessLink(object: JsonObject, { readAtMs, source }: RolloutReading): Verdict {
+function assessIntermediateOwner(object: JsonObject, { readAtMs, source }: RolloutStatus): Verdict {
   const hasStatusSubresource = listAt(object, "metadata", "managedFields").some(
     (entry) => textAt(entry, "subresource") === "status",
   );

@@ -1,5 +1,5 @@
 import { type JsonObject, listAt, textAt, valueAt } from "../../object/json.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { awaitCondition, conditionStatus, conditionText } from "../status.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
@@ -12,13 +12,13 @@ const RESIZES: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
  *
  * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/
  */
-export function assessPod({ object }: RolloutReading): Verdict {
+export function assessPod({ object }: RolloutStatus): Verdict {
   const phase = textAt(object, "status", "phase");
   switch (phase) {
     case "Succeeded":
       return OK;
     case "Failed":
-      return isOfJob(object)
+      return isOwnedByJob(object)
         ? OK
         : failed(`phase Failed: ${textAt(object, "status", "reason") ?? "no reason given"}`);
     case "Running":
@@ -42,7 +42,7 @@ function assessRunning(body: JsonObject): Verdict {
   return awaitCondition(body, "Ready");
 }
 
-function isOfJob(object: JsonObject): boolean {
+function isOwnedByJob(object: JsonObject): boolean {
   return listAt(object, "metadata", "ownerReferences").some(
     (each) => textAt(each, "kind") === "Job",
   );
@@ -54,7 +54,7 @@ function isOfJob(object: JsonObject): boolean {
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
-export function assessJob({ object }: RolloutReading): Verdict {
+export function assessJob({ object }: RolloutStatus): Verdict {
   const end = ["Failed", "FailureTarget"].find((type) => conditionStatus(object, type) === "True");
   if (end !== undefined) return failed(conditionText(object, end));
   if (conditionStatus(object, "Complete") === "True") return OK;

@@ -4,7 +4,7 @@ import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { findWorkloads } from "../owned/workloads.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { conditionsOf } from "../status.ts";
 import { readVersions, type VersionOptions } from "../versions/running.ts";
 import { findStateFields } from "./conventions/fields.ts";
@@ -43,9 +43,9 @@ const STATUS_FIELDS = [
  * generation, conditions and the fields in the user's rule. Pods are counted rather than named, so
  * that replacing one repeatedly is not progress.
  */
-export function assessProgress(reading: RolloutReading, options: VersionOptions): string {
-  const { object, rule } = reading;
-  const { updated, old, updatedToStay } = findPodRevisions(reading);
+export function fingerprintProgress(rollout: RolloutStatus, options: VersionOptions): string {
+  const { object, rule } = rollout;
+  const { updated, old, updatedNotTerminating } = findPodRevisions(rollout);
   return canonicalText({
     status: STATUS_FIELDS.map((field) => valueAt(object, "status", field) ?? null),
     conditions: conditionsOf(object).toSorted(),
@@ -53,13 +53,13 @@ export function assessProgress(reading: RolloutReading, options: VersionOptions)
     states: isBuiltInKind(object)
       ? []
       : findStateFields(objectAt(object, "status") ?? {}).map(({ text }) => text),
-    versions: readVersions(reading, options).running,
-    workloads: findWorkloads(reading)
-      .map((each) => assessProgress(each, options))
+    versions: readVersions(rollout, options).running,
+    workloads: findWorkloads(rollout)
+      .map((each) => fingerprintProgress(each, options))
       .toSorted(),
     pods: [
       updated.length,
-      updatedToStay,
+      updatedNotTerminating,
       old.length,
       old.filter((pod) => isTerminating(pod)).length,
     ],

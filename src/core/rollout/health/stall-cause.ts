@@ -2,8 +2,8 @@ import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 import { findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
-import { findPodRevisions, presentReplicaSet } from "../pods/revisions.ts";
-import type { RolloutReading } from "../reading.ts";
+import { currentReplicaSet, findPodRevisions } from "../pods/revisions.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { conditionOf, conditionStatus, conditionText } from "../status.ts";
 import type { StallCause } from "../verdict.ts";
 
@@ -25,20 +25,20 @@ const STUCK_CONTAINER: ReadonlySet<string> = new Set([
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#failed-deployment
  */
-export function findStallCause(reading: RolloutReading): StallCause | undefined {
-  if (workloadFamilyOf(reading.object) === undefined) return findOwnedCause(reading);
-  const pods = findPodRevisions(reading).updated;
+export function findStallCause(rollout: RolloutStatus): StallCause | undefined {
+  if (workloadFamilyOf(rollout.object) === undefined) return findOwnedCause(rollout);
+  const pods = findPodRevisions(rollout).updated;
   return (
     pods.flatMap((pod) => stuckContainerOf(pod) ?? [])[0] ??
     pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])[0] ??
-    creationFailureOf(presentReplicaSet(reading)) ??
-    creationFailureOf(reading.object)
+    creationFailureOf(currentReplicaSet(rollout)) ??
+    creationFailureOf(rollout.object)
   );
 }
 
 /** The status of a custom resource names no pod, so one that is merely not ready is worth naming too. */
-function findOwnedCause(reading: RolloutReading): StallCause | undefined {
-  const workloads = findWorkloads(reading).filter((each) => !isOldReplicaSet(each));
+function findOwnedCause(rollout: RolloutStatus): StallCause | undefined {
+  const workloads = findWorkloads(rollout).filter((each) => !isOldReplicaSet(each));
   const causes = workloads.flatMap((each) => findStallCause(each) ?? []);
   if (causes.length > 0) return causes.find(isFailFast) ?? causes[0];
   const pod = workloads

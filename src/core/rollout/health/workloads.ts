@@ -1,7 +1,7 @@
 import { countText } from "../../base/text.ts";
 import { type JsonObject, numberAt, textAt, valueAt } from "../../object/json.ts";
 import { findPodRevisions, type PodRevisions } from "../pods/revisions.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import {
   awaitCondition,
   conditionOf,
@@ -9,7 +9,7 @@ import {
   conditionText,
   statusCount,
 } from "../status.ts";
-import { failed, firstShut, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";
+import { failed, firstNotOk, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";
 
 /**
  * The `spec.progressDeadlineSeconds` value that disables the deadline and the Progressing
@@ -23,14 +23,14 @@ const NO_DEADLINE = 2_147_483_647;
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status
  */
-export function assessDeployment(reading: RolloutReading): Verdict {
-  const { object } = reading;
+export function assessDeployment(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
   const want = numberAt(object, "spec", "replicas") ?? 1;
   const count = countAssessor(object, want);
-  return firstShut([
+  return firstNotOk([
     assessPause(object),
     assessDeadline(object),
-    assessRevisions(findPodRevisions(reading), want),
+    assessRevisions(findPodRevisions(rollout), want),
     count("replicas", "created", "RollingOut"),
     count("updatedReplicas", "updated", "RollingOut"),
     assessExtra(object, want),
@@ -74,12 +74,12 @@ function assessConditions(body: JsonObject): Verdict {
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#update-strategies
  */
-export function assessStatefulSet(reading: RolloutReading): Verdict {
-  const { object } = reading;
+export function assessStatefulSet(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
   const want = numberAt(object, "spec", "replicas") ?? 1;
   const count = countAssessor(object, want);
-  const pods = findPodRevisions(reading);
-  return firstShut([
+  const pods = findPodRevisions(rollout);
+  return firstNotOk([
     textAt(object, "status", "updateRevision") === undefined
       ? waiting("NotObserved", "its status has no update revision")
       : OK,
@@ -99,14 +99,14 @@ export function assessStatefulSet(reading: RolloutReading): Verdict {
  *
  * @see https://kubernetes.io/docs/tasks/manage-daemon/update-daemon-set/
  */
-export function assessDaemonSet(reading: RolloutReading): Verdict {
-  const { object } = reading;
+export function assessDaemonSet(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
   const want = statusCount(object, "desiredNumberScheduled");
   if (want === undefined) return waiting("NotObserved", "its status has no node count yet");
   const count = countAssessor(object, want);
-  return firstShut([
+  return firstNotOk([
     count("currentNumberScheduled", "created", "RollingOut"),
-    withStrategy(object, assessRevisions(findPodRevisions(reading), want)),
+    withStrategy(object, assessRevisions(findPodRevisions(rollout), want)),
     withStrategy(object, count("updatedNumberScheduled", "updated", "RollingOut")),
     count("numberAvailable", "available", "NotReady"),
     count("numberReady", "ready", "NotReady"),
@@ -119,11 +119,11 @@ export function assessDaemonSet(reading: RolloutReading): Verdict {
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/
  */
-export function assessReplicaSet(reading: RolloutReading): Verdict {
-  const { object } = reading;
+export function assessReplicaSet(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
   const want = numberAt(object, "spec", "replicas") ?? 1;
   const count = countAssessor(object, want);
-  return firstShut([
+  return firstNotOk([
     conditionStatus(object, "ReplicaFailure") === "True"
       ? waiting("NotReady", conditionText(object, "ReplicaFailure"))
       : OK,
@@ -157,9 +157,9 @@ function assessSurplus(body: JsonObject, want: number, podCount = 0): Verdict {
  * Waits while old pods remain or there are too few updated ones. It counts the pods themselves,
  * because the status omits terminating pods.
  */
-function assessRevisions({ old, updatedToStay }: PodRevisions, want: number): Verdict {
-  if (old.length === 0 && updatedToStay >= want) return OK;
-  const updated = `${Math.min(updatedToStay, want)} of ${want} pods updated`;
+function assessRevisions({ old, updatedNotTerminating }: PodRevisions, want: number): Verdict {
+  if (old.length === 0 && updatedNotTerminating >= want) return OK;
+  const updated = `${Math.min(updatedNotTerminating, want)} of ${want} pods updated`;
   return waiting(
     "RollingOut",
     old.length === 0 ? updated : `${updated}, ${countText(old.length, "old pod")} remaining`,
@@ -172,7 +172,7 @@ function assessRevisions({ old, updatedToStay }: PodRevisions, want: number): Ve
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#update-strategies
  */
-export function restsByStrategy(body: JsonObject): boolean {
+export function isPausedByStrategy(body: JsonObject): boolean {
   if (valueAt(body, "spec", "paused") === true) return true;
   if (textAt(body, "spec", "updateStrategy", "type") === "OnDelete") return true;
   const partition = numberAt(body, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;

@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../object/json.ts";
 import { generationOf } from "../../object/live-object.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { fingerprintWorkloads } from "./workloads.ts";
 
 /** How long an operator has to update its workloads after a change of the spec. Some changes do not affect them. */
@@ -19,23 +19,23 @@ export interface AwaitedReaction {
  * the write.
  */
 export function expectReaction(
-  reading: RolloutReading | undefined,
+  rollout: RolloutStatus | undefined,
   written: JsonObject,
 ): AwaitedReaction | undefined {
-  if (reading?.owned === undefined) return undefined;
-  const workloads = fingerprintWorkloads(reading);
-  const isNewSpec = generationOf(written) !== generationOf(reading.object);
+  if (rollout?.owned === undefined) return undefined;
+  const workloads = fingerprintWorkloads(rollout);
+  const isNewSpec = generationOf(written) !== generationOf(rollout.object);
   return isNewSpec && workloads !== "" ? { workloads } : undefined;
 }
 
 /** `undefined` once a workload has changed or the time is over. */
 export function findAwaitedReaction(
   expected: AwaitedReaction | undefined,
-  reading: RolloutReading,
+  rollout: RolloutStatus,
   nowMs: number,
 ): Required<AwaitedReaction> | undefined {
   if (expected === undefined) return undefined;
   const { workloads, untilMs = nowMs + REACTION_MS } = expected;
-  const isAwaited = nowMs < untilMs && workloads === fingerprintWorkloads(reading);
+  const isAwaited = nowMs < untilMs && workloads === fingerprintWorkloads(rollout);
   return isAwaited ? { workloads, untilMs } : undefined;
 }

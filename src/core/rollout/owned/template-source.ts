@@ -11,11 +11,11 @@ import {
 } from "../../object/json.ts";
 import { generationOf, idOf, podTemplateOf } from "../../object/live-object.ts";
 import { groupOf, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { OK, type Verdict, waiting } from "../verdict.ts";
 
 /** The workload from which a custom resource takes its pod template. */
-export function findTemplateSource(object: JsonObject): ObjectKey | undefined {
+export function findTemplateWorkload(object: JsonObject): ObjectKey | undefined {
   const reference = objectAt(object, "spec", rolloutFactsOf(object).templateRef ?? "workloadRef");
   const [kind, name] = [textAt(reference, "kind"), textAt(reference, "name")];
   if (kind === undefined || name === undefined) return undefined;
@@ -28,18 +28,18 @@ export function findTemplateSource(object: JsonObject): ObjectKey | undefined {
  * of it is up to date.
  */
 export function assessTemplate(
-  { object, owned }: RolloutReading,
-  workloads: readonly RolloutReading[],
+  { object, owned }: RolloutStatus,
+  workloads: readonly RolloutStatus[],
 ): Verdict {
-  const source = owned?.templateSource;
-  if (source === undefined) return OK;
-  const name = `${idOf(source).kind} ${idOf(source).name}`;
-  const generation = generationOf(source);
+  const original = owned?.templateWorkload;
+  if (original === undefined) return OK;
+  const name = `${idOf(original).kind} ${idOf(original).name}`;
+  const generation = generationOf(original);
   const observed = Number(valueAt(object, "status", "workloadObservedGeneration") || Number.NaN);
   if (generation !== undefined && Number.isInteger(observed) && observed !== generation) {
     return waiting("NotObserved", `generation ${generation} of ${name}, observed ${observed}`);
   }
-  const wanted = podSpecOf(source);
+  const wanted = podSpecOf(original);
   const { copySuffix = "" } = rolloutFactsOf(object);
   const outdated = workloads.find((each) => {
     const copy = podSpecOf(each.object);

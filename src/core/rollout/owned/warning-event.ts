@@ -1,4 +1,4 @@
-import { showText } from "../../base/masking.ts";
+import { maskedName } from "../../base/masking.ts";
 import { visibleText } from "../../base/text.ts";
 import { formatTime, parseTime } from "../../base/time.ts";
 import { type JsonObject, textAt } from "../../object/json.ts";
@@ -27,7 +27,7 @@ export function quoteLastWarning(
     .at(-1);
   if (last === undefined) return "";
   const text = [textAt(last, "reason"), textAt(last, "message")].filter(Boolean).join(": ");
-  return `last Warning Event (${formatTime(timeOf(last))}): ${visibleText(showText(text))}`;
+  return `last Warning Event (${formatTime(timeOf(last))}): ${visibleText(maskedName(text))}`;
 }
 
 function reporterOf(event: JsonObject): string {

@@ -5,7 +5,7 @@ import { canonicalText, type JsonObject, numberAt, objectAt, textAt } from "../.
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { annotationOf, generationOf, idOf, uidOf } from "../../object/live-object.ts";
 import { controllerUidOf, isFinished, ownPods } from "../pods/owned.ts";
-import type { KindFacts, RolloutReading } from "../reading.ts";
+import type { KindFacts, RolloutStatus } from "../reading.ts";
 import { OK, type Verdict, waiting } from "../verdict.ts";
 
 const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: true };
@@ -14,8 +14,8 @@ const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObserved
  * The rollout status of each workload and standalone pod of a custom resource. It omits pods that
  * run to completion, and ReplicaSets that are scaled down and empty or kept for a rollback.
  */
-export function findWorkloads(reading: RolloutReading): readonly RolloutReading[] {
-  const { owned, object, readAtMs, source } = reading;
+export function findWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] {
+  const { owned, object, readAtMs, source } = rollout;
   if (owned === undefined) return [];
   const pods = owned.objects.filter((each) => workloadFamilyOf(each) === "Pod");
   const replicaSets = owned.objects.filter((each) => workloadFamilyOf(each) === "ReplicaSet");
@@ -24,36 +24,36 @@ export function findWorkloads(reading: RolloutReading): readonly RolloutReading[
   const uids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
   const { keptAnnotation = "" } = rolloutFactsOf(object);
   // Without permission to list workloads, only the pods found by label can be assessed.
-  const labelled = owned.isPartial && workloads.length === 0 ? reading.pods : [];
+  const labelled = owned.isPartial && workloads.length === 0 ? rollout.pods : [];
   return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelled]
-    .map((each): RolloutReading => ({ ...parts, object: each }))
+    .map((each): RolloutStatus => ({ ...parts, object: each }))
     .filter((each) => annotationOf(each.object, keptAnnotation) === undefined && isRunning(each));
 }
 
 /** The pods that an operator keeps for a rollback, and removes after a delay. */
-export function findKeptPods({ object, owned }: RolloutReading): readonly JsonObject[] {
+export function findKeptPods({ object, owned }: RolloutStatus): readonly JsonObject[] {
   if (owned === undefined) return [];
   const { keptAnnotation = "" } = rolloutFactsOf(object);
   const kept = owned.objects.filter((each) => annotationOf(each, keptAnnotation) !== undefined);
   return kept.flatMap((set) => owned.objects.filter((pod) => controllerUidOf(pod) === uidOf(set)));
 }
 
-function isRunning(reading: RolloutReading): boolean {
-  const { object } = reading;
+function isRunning(rollout: RolloutStatus): boolean {
+  const { object } = rollout;
   const family = workloadFamilyOf(object);
-  if (family !== "Pod") return !isOldReplicaSet(reading) || ownPods(reading).length > 0;
+  if (family !== "Pod") return !isOldReplicaSet(rollout) || ownPods(rollout).length > 0;
   return !isFinished(object) && (textAt(object, "spec", "restartPolicy") ?? "Always") === "Always";
 }
 
 /**
  * A ReplicaSet scaled to zero. Its pods only have to terminate, so their health does not matter.
  */
-export function isOldReplicaSet({ object }: RolloutReading): boolean {
+export function isOldReplicaSet({ object }: RolloutStatus): boolean {
   return workloadFamilyOf(object) === "ReplicaSet" && numberAt(object, "spec", "replicas") === 0;
 }
 
 /** An operator that manages ReplicaSets itself has rolled out when each selector is left with the pods of one template. */
-export function assessReplicaSets(workloads: readonly RolloutReading[]): Verdict {
+export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict {
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
   const old = replicaSets.find(isOldReplicaSet);
   if (old !== undefined) {
@@ -71,15 +71,15 @@ export function assessReplicaSets(workloads: readonly RolloutReading[]): Verdict
  * The owner and selector, without the label that differs between templates, such as
  * `pod-template-hash`.
  */
-function selectorOf({ object }: RolloutReading): string {
+function selectorOf({ object }: RolloutStatus): string {
   const labels = Object.entries(objectAt(object, "spec", "selector", "matchLabels") ?? {});
   const shared = labels.filter(([key]) => !/(?:hash|revision)$/i.test(key));
   return canonicalText([controllerUidOf(object), Object.fromEntries(shared)]);
 }
 
 /** Changes when the operator creates, updates or deletes a workload. Empty if there are none. */
-export function fingerprintWorkloads(reading: RolloutReading): string {
-  return findWorkloads(reading)
+export function fingerprintWorkloads(rollout: RolloutStatus): string {
+  return findWorkloads(rollout)
     .map(({ object }) => `${uidOf(object)} ${generationOf(object)}`)
     .join();
 }

@@ -10,7 +10,7 @@ import {
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { isSelected } from "../../object/label-index.ts";
 import { idOf, labelOf, uidOf } from "../../object/live-object.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 
 /**
  * A workload's pods that may still run, sorted by name. They match its selector and are owned by
@@ -18,15 +18,15 @@ import type { RolloutReading } from "../reading.ts";
  * count because they may still serve. A custom resource's pods are found by its `podLabel`, or else
  * by owner references.
  */
-export function ownPods(reading: RolloutReading, paths?: VersionPaths): readonly JsonObject[] {
-  return ownedPods(reading, paths)
+export function ownPods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
+  return ownedPods(rollout, paths)
     .filter((pod) => !isFinished(pod))
     .toSorted((a, b) => (idOf(a).name < idOf(b).name ? -1 : 1));
 }
 
 /** The ReplicaSets that a Deployment owns by its uid. */
-export function ownReplicaSets(reading: RolloutReading): readonly JsonObject[] {
-  return reading.replicaSets.filter((each) => controllerUidOf(each) === uidOf(reading.object));
+export function ownReplicaSets(rollout: RolloutStatus): readonly JsonObject[] {
+  return rollout.replicaSets.filter((each) => controllerUidOf(each) === uidOf(rollout.object));
 }
 
 /** The uid of the controller that owns an object; empty when there is none. */
@@ -34,33 +34,33 @@ export function controllerUidOf(body: JsonObject): string {
   return textAt(controllerOf(body), "uid") ?? "";
 }
 
-function ownedPods(reading: RolloutReading, paths?: VersionPaths): readonly JsonObject[] {
-  switch (workloadFamilyOf(reading.object)) {
+function ownedPods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
+  switch (workloadFamilyOf(rollout.object)) {
     case "Pod":
-      return [reading.object];
+      return [rollout.object];
     case "CronJob":
-      return reading.pods.filter((pod) => isOfCronJob(pod, reading.object));
+      return rollout.pods.filter((pod) => belongsToCronJob(pod, rollout.object));
     case "Deployment":
-      return selectedPods(reading).filter((pod) => isOwnedThroughReplicaSet(pod, reading));
+      return selectedPods(rollout).filter((pod) => isOwnedThroughReplicaSet(pod, rollout));
     case "StatefulSet":
     case "DaemonSet":
     case "ReplicaSet":
     case "Job":
-      return selectedPods(reading).filter((pod) => controllerUidOf(pod) === uidOf(reading.object));
+      return selectedPods(rollout).filter((pod) => controllerUidOf(pod) === uidOf(rollout.object));
     case undefined:
-      return podsOfCustomKind(reading, paths);
+      return podsOfCustomKind(rollout, paths);
   }
 }
 
 /** A workload without a selector selects nothing. */
-function selectedPods(reading: RolloutReading): readonly JsonObject[] {
-  const selector = objectAt(reading.object, "spec", "selector");
+function selectedPods(rollout: RolloutStatus): readonly JsonObject[] {
+  const selector = objectAt(rollout.object, "spec", "selector");
   if (selector === undefined) return [];
-  return reading.pods.filter((pod) => isSelected(objectAt(pod, "metadata", "labels"), selector));
+  return rollout.pods.filter((pod) => isSelected(objectAt(pod, "metadata", "labels"), selector));
 }
 
 function podsOfCustomKind(
-  { object, pods, related }: RolloutReading,
+  { object, pods, related }: RolloutStatus,
   paths?: VersionPaths,
 ): readonly JsonObject[] {
   const { podLabel } = versionRuleOf(object, paths);
@@ -74,15 +74,15 @@ function podsOfCustomKind(
  * With a short revision history, a ReplicaSet can be deleted while its last pods still terminate.
  * Such a pod is matched to the Deployment by its owner's name.
  */
-function isOwnedThroughReplicaSet(pod: JsonObject, reading: RolloutReading): boolean {
+function isOwnedThroughReplicaSet(pod: JsonObject, rollout: RolloutStatus): boolean {
   const owner = controllerOf(pod);
   const uid = textAt(owner, "uid");
-  const replicaSet = reading.replicaSets.find((each) => uidOf(each) === uid);
-  if (replicaSet !== undefined) return controllerUidOf(replicaSet) === uidOf(reading.object);
+  const replicaSet = rollout.replicaSets.find((each) => uidOf(each) === uid);
+  if (replicaSet !== undefined) return controllerUidOf(replicaSet) === uidOf(rollout.object);
   const name = textAt(owner, "name") ?? "";
   return (
     textAt(owner, "kind") === "ReplicaSet" &&
-    name.slice(0, name.lastIndexOf("-")) === idOf(reading.object).name
+    name.slice(0, name.lastIndexOf("-")) === idOf(rollout.object).name
   );
 }
 
@@ -92,17 +92,19 @@ function isOwnedThroughReplicaSet(pod: JsonObject, reading: RolloutReading): boo
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#job-name
  */
-function isOfCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
+function belongsToCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
   const owner = controllerOf(pod);
   if (textAt(owner, "kind") !== "Job") return false;
   const [uid, name = ""] = [textAt(owner, "uid"), textAt(owner, "name")];
   const isActive = listAt(cronJob, "status", "active").some((each) => textAt(each, "uid") === uid);
   const ownName = idOf(cronJob).name;
-  return isActive || (name.startsWith(`${ownName}-`) && MINUTES.test(name.slice(ownName.length)));
+  return (
+    isActive || (name.startsWith(`${ownName}-`) && SCHEDULE_SUFFIX.test(name.slice(ownName.length)))
+  );
 }
 
 /** The CronJob controller appends the scheduled time, in minutes since 1970, to each Job's name. */
-const MINUTES = /^-\d{8,}$/;
+const SCHEDULE_SUFFIX = /^-\d{8,}$/;
 
 function controllerOf(body: JsonObject): Json | undefined {
   return listAt(body, "metadata", "ownerReferences").find(

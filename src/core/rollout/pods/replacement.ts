@@ -3,7 +3,7 @@ import { type JsonObject, numberAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf, isTerminating } from "../../object/live-object.ts";
 import { isObserved } from "../observed-generation.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { conditionStatus } from "../status.ts";
 import { findPodRevisions } from "./revisions.ts";
 
@@ -24,14 +24,14 @@ export interface UnreplacedPods {
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
  */
-export function findUnreplacedPods(reading: RolloutReading): UnreplacedPods | undefined {
-  const { object } = reading;
+export function findUnreplacedPods(rollout: RolloutStatus): UnreplacedPods | undefined {
+  const { object } = rollout;
   const isOnDelete = textAt(object, "spec", "updateStrategy", "type") === "OnDelete";
   const family = workloadFamilyOf(object);
   const isOrdered =
     family === "StatefulSet" && textAt(object, "spec", "podManagementPolicy") !== "Parallel";
-  if (family === undefined || !(isOnDelete || isOrdered) || !isObserved(reading)) return undefined;
-  const old = findPodRevisions(reading).old.filter((pod) => !isTerminating(pod));
+  if (family === undefined || !(isOnDelete || isOrdered) || !isObserved(rollout)) return undefined;
+  const old = findPodRevisions(rollout).old.filter((pod) => !isTerminating(pod));
   const unready = old.filter((pod) => conditionStatus(pod, "Ready") !== "True");
   if (isOnDelete) {
     const pods = [...unready, ...old.filter((pod) => !unready.includes(pod)).toReversed()];

@@ -19,7 +19,7 @@ import {
 } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { isObserved } from "../observed-generation.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { statusCount } from "../status.ts";
 import { controllerUidOf, ownPods, ownReplicaSets } from "./owned.ts";
 
@@ -28,7 +28,7 @@ export interface PodRevisions {
   readonly updated: readonly JsonObject[];
   readonly old: readonly JsonObject[];
   /** Updated pods that are not being deleted. */
-  readonly updatedToStay: number;
+  readonly updatedNotTerminating: number;
 }
 
 const REVISION_HASH = "controller-revision-hash";
@@ -36,14 +36,14 @@ const TEMPLATE_GENERATION = "pod-template-generation";
 const DAEMON_SET_GENERATION = "deprecated.daemonset.template.generation";
 
 /** Which live pods were made from the present template and which from an older one. */
-export function findPodRevisions(reading: RolloutReading): PodRevisions {
-  const pods = ownPods(reading);
-  const isUpdated = updatedTest(reading, pods);
+export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
+  const pods = ownPods(rollout);
+  const isUpdated = updatedTest(rollout, pods);
   const updated = pods.filter(isUpdated);
   return {
     updated,
     old: pods.filter((pod) => !isUpdated(pod)),
-    updatedToStay: updated.filter((pod) => !isTerminating(pod)).length,
+    updatedNotTerminating: updated.filter((pod) => !isTerminating(pod)).length,
   };
 }
 
@@ -54,21 +54,21 @@ export function findPodRevisions(reading: RolloutReading): PodRevisions {
  * @see
  * https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#pod-template-hash-label
  */
-export function presentReplicaSet(reading: RolloutReading): JsonObject | undefined {
-  const template = podTemplateOf(reading.object);
-  return ownReplicaSets(reading)
+export function currentReplicaSet(rollout: RolloutStatus): JsonObject | undefined {
+  const template = podTemplateOf(rollout.object);
+  return ownReplicaSets(rollout)
     .filter((each) => isJsonEqual(withoutHash(podTemplateOf(each)), withoutHash(template)))
     .toSorted((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1))[0];
 }
 
 function updatedTest(
-  reading: RolloutReading,
+  rollout: RolloutStatus,
   pods: readonly JsonObject[],
 ): (pod: JsonObject) => boolean {
-  const { object } = reading;
+  const { object } = rollout;
   switch (workloadFamilyOf(object)) {
     case "Deployment": {
-      const replicaSet = presentReplicaSet(reading);
+      const replicaSet = currentReplicaSet(rollout);
       return (pod) => replicaSet !== undefined && controllerUidOf(pod) === uidOf(replicaSet);
     }
     case "StatefulSet": {
@@ -76,7 +76,7 @@ function updatedTest(
       return (pod) => revision !== undefined && labelOf(pod, REVISION_HASH) === revision;
     }
     case "DaemonSet": {
-      const hash = newestDaemonHash(reading, pods);
+      const hash = newestDaemonHash(rollout, pods);
       return (pod) => labelOf(pod, REVISION_HASH) === hash;
     }
     case "ReplicaSet":
@@ -94,31 +94,30 @@ function updatedTest(
  * newest pod decides. A rolled-back template has a new generation but reuses the old revision and
  * its pods, so then the status decides.
  */
-function newestDaemonHash(
-  reading: RolloutReading,
-  pods: readonly JsonObject[],
-): string | undefined {
-  const generation = annotationOf(reading.object, DAEMON_SET_GENERATION);
+function newestDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): string | undefined {
+  const generation = annotationOf(rollout.object, DAEMON_SET_GENERATION);
   const labelled = pods.some((pod) => labelOf(pod, TEMPLATE_GENERATION) !== undefined);
   if (generation === undefined || !labelled) {
     const newest = pods.toSorted((a, b) => (createdAt(a) > createdAt(b) ? -1 : 1))[0];
     return newest === undefined ? "" : labelOf(newest, REVISION_HASH);
   }
-  const made = pods.find((pod) => labelOf(pod, TEMPLATE_GENERATION) === generation);
-  return made === undefined ? keptDaemonHash(reading, pods) : labelOf(made, REVISION_HASH);
+  const currentPod = pods.find((pod) => labelOf(pod, TEMPLATE_GENERATION) === generation);
+  return currentPod === undefined
+    ? reusedDaemonHash(rollout, pods)
+    : labelOf(currentPod, REVISION_HASH);
 }
 
 /**
  * The revision that all pods share, if the controller has observed the template and counts them all
  * as updated. Otherwise empty.
  */
-function keptDaemonHash(reading: RolloutReading, pods: readonly JsonObject[]): string | undefined {
-  const { object } = reading;
+function reusedDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): string | undefined {
+  const { object } = rollout;
   const updated = statusCount(object, "updatedNumberScheduled") ?? 0;
-  const isWhole = updated > 0 && updated === statusCount(object, "desiredNumberScheduled");
+  const isFullyUpdated = updated > 0 && updated === statusCount(object, "desiredNumberScheduled");
   const staying = pods.filter((pod) => !isTerminating(pod));
   const [hash, ...more] = new Set(staying.map((pod) => labelOf(pod, REVISION_HASH)));
-  return isObserved(reading) && isWhole && more.length === 0 ? hash : "";
+  return isObserved(rollout) && isFullyUpdated && more.length === 0 ? hash : "";
 }
 
 function withoutHash(template: JsonObject | undefined): Json {
@@ -141,21 +140,21 @@ function withoutNulls(body: JsonObject): JsonObject {
 }
 
 /** Whether anything made from an earlier spec of the object may still run, or be started. */
-export function mayRunOlderSpec(reading: RolloutReading): boolean {
-  const { object } = reading;
+export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
+  const { object } = rollout;
   if (!ROLLING_KINDS.has(kindKey(idOf(object)))) {
     return workloadFamilyOf(object) !== "Job" && numberAt(object, "metadata", "generation") !== 1;
   }
-  const present = presentReplicaSet(reading);
+  const present = currentReplicaSet(rollout);
   // A StatefulSet recreates its pods from the old revision until the rollout reaches them.
   const [current, update] = ["currentRevision", "updateRevision"].map((key) =>
     textAt(object, "status", key),
   );
   return (
-    !isObserved(reading) ||
+    !isObserved(rollout) ||
     current !== update ||
-    findPodRevisions(reading).old.length > 0 ||
-    ownReplicaSets(reading).some(
+    findPodRevisions(rollout).old.length > 0 ||
+    ownReplicaSets(rollout).some(
       (each) => each !== present && numberAt(each, "spec", "replicas") !== 0,
     )
   );

@@ -18,9 +18,9 @@ export interface PodSelection {
 export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSelection | undefined {
   const family = workloadFamilyOf(object);
   if (family === "Pod") return undefined;
-  if (family === "CronJob") return { selector: OF_A_JOB, hasReplicaSets: false };
+  if (family === "CronJob") return { selector: JOB_PODS, hasReplicaSets: false };
   if (family !== undefined) {
-    const selector = objectAt(object, "spec", "selector") ?? NOTHING;
+    const selector = objectAt(object, "spec", "selector") ?? MATCH_NOTHING;
     return { selector, hasReplicaSets: family === "Deployment" };
   }
   const { podLabel } = versionRuleOf(object, paths);
@@ -29,10 +29,10 @@ export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSel
 }
 
 /** A CronJob has no selector; its pods are those of its Jobs. */
-const OF_A_JOB: JsonObject = { matchExpressions: [{ key: "job-name", operator: "Exists" }] };
+const JOB_PODS: JsonObject = { matchExpressions: [{ key: "job-name", operator: "Exists" }] };
 
 /** No label has an empty key. */
-const NOTHING: JsonObject = { matchExpressions: [{ key: "", operator: "Exists" }] };
+const MATCH_NOTHING: JsonObject = { matchExpressions: [{ key: "", operator: "Exists" }] };
 
 /**
  * A `metav1.LabelSelector` as the text of a `labelSelector` query.

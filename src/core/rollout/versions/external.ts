@@ -19,7 +19,7 @@ export interface ExternalTarget {
  * Why an external target's version could not be read. The messages are fixed, so they never leak
  * the Secret or the response.
  */
-export const EXTERNAL_FAULTS = {
+export const EXTERNAL_ERRORS = {
   "not-allowed": "its host is not in external.allow",
   "address-refused": "its host resolves to a loopback or link-local address, or to the API server",
   "too-many": "the stack has more than 100 targets outside the cluster",
@@ -39,19 +39,19 @@ export const EXTERNAL_FAULTS = {
   "no-version": "its response contains no version",
 } as const;
 
-export type ExternalFault = keyof typeof EXTERNAL_FAULTS;
+export type ExternalErrorCode = keyof typeof EXTERNAL_ERRORS;
 
 /** The result of polling a target outside the cluster. */
-export type ExternalAnswer =
+export type ExternalResult =
   /** It has not been polled yet, or its Secret cannot be read. */
   | { readonly kind: "unpolled" }
   /** A version, or `serverless`. */
   | { readonly kind: "version"; readonly version: string }
-  | { readonly kind: "unreachable"; readonly fault: ExternalFault };
+  | { readonly kind: "unreachable"; readonly fault: ExternalErrorCode };
 
 /** A poll result, with what the planner needs to decide whether it is still valid. */
-export interface ExternalReading {
-  readonly answer: ExternalAnswer;
+export interface ExternalStatus {
+  readonly answer: ExternalResult;
   /** The version of the Secret that the poll used. Empty if the Secret could not be read. */
   readonly secretVersion: string;
   /** `fresh` means recent enough to open a gate. */
@@ -72,7 +72,7 @@ const ENDPOINTS = CATALOGUE.flatMap(({ external }) => external?.endpoints ?? [])
  * Accepts only a strict version format, so that a server cannot echo other text, such as
  * credentials, into the status.
  */
-const RELEASE =
+const VERSION_PATTERN =
   /^(\d{1,5}\.\d{1,5}\.\d{1,5}(?:-(?:alpha|beta|rc)\d{1,3})?(?:-SNAPSHOT)?)(?:\+.*)?$/;
 
 /** Where a kind reports its version. A configured entry replaces the catalogue's. */
@@ -84,11 +84,13 @@ export function findEndpoint(
 }
 
 /** The version in a response, or `serverless`; `undefined` when it holds neither. */
-export function readExternalVersion(endpoint: EndpointEntry, answer: Json): string | undefined {
+export function readExternalVersion(endpoint: EndpointEntry, response: Json): string | undefined {
   const serverless = compileExpression(endpoint.serverless);
-  if (serverless !== undefined && evaluateExpression(serverless, answer) === "true") {
+  if (serverless !== undefined && evaluateExpression(serverless, response) === "true") {
     return "serverless";
   }
-  const release = RELEASE.exec(textAt(fieldAt(answer, compilePath(endpoint.version))) ?? "")?.[1];
-  return parseVersion(release) === undefined ? undefined : release;
+  const version = VERSION_PATTERN.exec(
+    textAt(fieldAt(response, compilePath(endpoint.version))) ?? "",
+  )?.[1];
+  return parseVersion(version) === undefined ? undefined : version;
 }

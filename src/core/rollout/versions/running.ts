@@ -2,23 +2,23 @@ import type { Memos } from "../../base/memoize.ts";
 import { fieldAt } from "../../expression/expression.ts";
 import {
   declaredVersion,
-  findVersionPlace,
-  isScaledToNothing,
+  findVersionLocation,
+  isScaledToZero,
   isUnversioned,
   isVersionInPods,
   reportedVersion,
+  type VersionLocation,
   type VersionPaths,
-  type VersionPlace,
-  versionAtPlace,
+  versionAt,
   versionRuleOf,
 } from "../../graph/declared-version.ts";
 import type { Edge } from "../../graph/model/edge.ts";
 import { type JsonObject, listAt, numberAt, textAt } from "../../object/json.ts";
-import { podShapeOf, workloadFamilyOf } from "../../object/kind-family.ts";
+import { podTemplateOrPodOf, workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 import { isObserved } from "../observed-generation.ts";
 import { ownPods } from "../pods/owned.ts";
-import type { RolloutReading } from "../reading.ts";
+import type { RolloutStatus } from "../reading.ts";
 import { compareVersions, lowestOf, parseVersion, parseVersions } from "./version.ts";
 
 export interface VersionOptions {
@@ -28,7 +28,7 @@ export interface VersionOptions {
 }
 
 /** The versions in one rollout status. They are raw strings, and may not be valid versions. */
-export interface VersionReading {
+export interface VersionStatus {
   /** The version in the live spec. */
   readonly declared: string | undefined;
   /**
@@ -43,75 +43,75 @@ export interface VersionReading {
   /**
    * The pods are visible, so `all` is complete. Otherwise `running` has only the lowest version.
    */
-  readonly seesPods: boolean;
+  readonly hasVisiblePods: boolean;
   /** `running` comes from a status of an older generation, so it may have changed since. */
   readonly isOutdated: boolean;
   /** `status.version` is lower than that of every visible pod. */
   readonly statusBehindPods: boolean;
   /** The object is scaled to zero and no pod is left. The spec's version then counts as running. */
-  readonly nothingRuns: boolean;
+  readonly isScaledDown: boolean;
 }
 
 /** Reads the declared and running versions, both from the same field. */
 export function readVersions(
-  reading: RolloutReading,
+  rollout: RolloutStatus,
   options: VersionOptions,
   memos?: Memos,
-): VersionReading {
+): VersionStatus {
   const { paths, trust } = options;
-  return memos?.call(read, reading, paths, trust) ?? read(reading, paths, trust);
+  return memos?.call(read, rollout, paths, trust) ?? read(rollout, paths, trust);
 }
 
-function read(reading: RolloutReading, paths: VersionPaths, trust: Edge["trust"]): VersionReading {
-  return workloadFamilyOf(reading.object) === undefined
-    ? readFromStatus(reading, { paths, trust })
-    : readFromPods(reading, { paths, trust });
+function read(rollout: RolloutStatus, paths: VersionPaths, trust: Edge["trust"]): VersionStatus {
+  return workloadFamilyOf(rollout.object) === undefined
+    ? readFromStatus(rollout, { paths, trust })
+    : readFromPods(rollout, { paths, trust });
 }
 
-function readFromPods(reading: RolloutReading, options: VersionOptions): VersionReading {
-  const { object } = reading;
-  const pods = ownPods(reading);
-  const shape = podShapeOf(object);
-  const place = shape === undefined ? undefined : findVersionPlace(shape);
+function readFromPods(rollout: RolloutStatus, options: VersionOptions): VersionStatus {
+  const { object } = rollout;
+  const pods = ownPods(rollout);
+  const shape = podTemplateOrPodOf(object);
+  const location = shape === undefined ? undefined : findVersionLocation(shape);
   const declared = declaredVersion(object, options.paths);
-  const texts = place === undefined ? [] : textsOf(pods, place);
-  const rolls = workloadFamilyOf(object) === "CronJob" ? [] : pods;
+  const texts = location === undefined ? [] : textsOf(pods, location);
+  const rollingPods = workloadFamilyOf(object) === "CronJob" ? [] : pods;
   return {
     declared,
-    running: rolls.length === 0 ? [] : sortedOnce(texts),
-    all: sortedOnce([...texts, ...textIfAny(declared)]),
-    unknown: rolls.filter((pod) => isSilent(pod, place)).map((pod) => idOf(pod).name),
-    seesPods: true,
+    running: rollingPods.length === 0 ? [] : sortedUnique(texts),
+    all: sortedUnique([...texts, ...textIfAny(declared)]),
+    unknown: rollingPods.filter((pod) => lacksVersion(pod, location)).map((pod) => idOf(pod).name),
+    hasVisiblePods: true,
     isOutdated: false,
     statusBehindPods: false,
-    nothingRuns: pods.length === 0 && isScaledToNothing(object),
+    isScaledDown: pods.length === 0 && isScaledToZero(object),
   };
 }
 
-function readFromStatus(reading: RolloutReading, options: VersionOptions): VersionReading {
-  const { object } = reading;
+function readFromStatus(rollout: RolloutStatus, options: VersionOptions): VersionStatus {
+  const { object } = rollout;
   const declared = declaredVersion(object, options.paths);
   const reported = reportedVersion(object, options.paths);
-  const pods = readPodVersions(reading, options.paths);
+  const pods = readPodVersions(rollout, options.paths);
   const podTexts = pods.flatMap(({ text }) => textIfAny(text));
   const isInPods = isVersionInPods(object, options.paths);
   const statusBehindPods = isBehind(reported, podTexts);
-  const seesPods = (isInPods || options.trust === "pods") && podTexts.length > 0;
-  const nothingRuns = podTexts.length === 0 && isSettledAtNothing(reading, options.paths);
-  const seen = seesPods ? podTexts : textIfAny(reported);
-  const running = nothingRuns ? [] : seen;
-  const isSilentStatus = declared !== undefined && !nothingRuns && running.length === 0;
+  const hasVisiblePods = (isInPods || options.trust === "pods") && podTexts.length > 0;
+  const isScaledDown = podTexts.length === 0 && isSettledAtZero(rollout, options.paths);
+  const seen = hasVisiblePods ? podTexts : textIfAny(reported);
+  const running = isScaledDown ? [] : seen;
+  const statusLacksVersion = declared !== undefined && !isScaledDown && running.length === 0;
   return {
     declared,
-    running: sortedOnce(running),
-    all: sortedOnce([...running, ...textIfAny(declared)]),
-    unknown: isSilentStatus
+    running: sortedUnique(running),
+    all: sortedUnique([...running, ...textIfAny(declared)]),
+    unknown: statusLacksVersion
       ? ["status"]
       : pods.filter(({ text }) => isInPods && text === undefined).map(({ pod }) => pod),
-    seesPods,
-    isOutdated: !seesPods && running.length > 0 && !isObserved(reading),
+    hasVisiblePods,
+    isOutdated: !hasVisiblePods && running.length > 0 && !isObserved(rollout),
     statusBehindPods,
-    nothingRuns,
+    isScaledDown,
   };
 }
 
@@ -119,15 +119,15 @@ function readFromStatus(reading: RolloutReading, options: VersionOptions): Versi
  * Whether the spec asks for zero replicas, the controller has observed that, and the status counts
  * none.
  */
-function isSettledAtNothing(reading: RolloutReading, paths: VersionPaths): boolean {
-  const { object } = reading;
+function isSettledAtZero(rollout: RolloutStatus, paths: VersionPaths): boolean {
+  const { object } = rollout;
   const { runningReplicas } = versionRuleOf(object, paths);
   const counts = runningReplicas?.map((path) => fieldAt(object, path)) ?? [
     numberAt(object, "status", "replicas"),
   ];
   return (
-    isScaledToNothing(object, paths) &&
-    isObserved(reading) &&
+    isScaledToZero(object, paths) &&
+    isObserved(rollout) &&
     counts.every((count) => (count ?? 0) === 0)
   );
 }
@@ -143,41 +143,41 @@ function isBehind(reported: string | undefined, podTexts: readonly string[]): bo
 /**
  * A pod must have its version where its template does. Another location would not be comparable.
  */
-function isSilent(pod: JsonObject, place: VersionPlace | undefined): boolean {
-  return place !== undefined && versionAtPlace(pod, place) === undefined;
+function lacksVersion(pod: JsonObject, location: VersionLocation | undefined): boolean {
+  return location !== undefined && versionAt(pod, location) === undefined;
 }
 
-function textsOf(pods: readonly JsonObject[], place: VersionPlace): readonly string[] {
-  return pods.flatMap((pod) => textIfAny(versionAtPlace(pod, place)));
+function textsOf(pods: readonly JsonObject[], location: VersionLocation): readonly string[] {
+  return pods.flatMap((pod) => textIfAny(versionAt(pod, location)));
 }
 
 function textIfAny(text: string | undefined): readonly string[] {
   return text === undefined ? [] : [text];
 }
 
-function sortedOnce(texts: readonly string[]): readonly string[] {
+function sortedUnique(texts: readonly string[]): readonly string[] {
   return [...new Set(texts)].toSorted();
 }
 
 /** The version of each of a custom resource's pods; `undefined` for a pod that should have one and does not. */
 function readPodVersions(
-  reading: RolloutReading,
+  rollout: RolloutStatus,
   paths: VersionPaths,
 ): readonly { readonly pod: string; readonly text: string | undefined }[] {
-  const rule = versionRuleOf(reading.object, paths);
+  const rule = versionRuleOf(rollout.object, paths);
   const { container, declared, podField } = rule;
-  const pods = isUnversioned(reading.object, rule) ? [] : ownPods(reading, paths);
-  const image = textAt(fieldAt(reading.object, declared)) ?? "";
+  const pods = isUnversioned(rollout.object, rule) ? [] : ownPods(rollout, paths);
+  const image = textAt(fieldAt(rollout.object, declared)) ?? "";
   const names = new Set(
     container === undefined ? pods.flatMap((pod) => containersRunning(pod, image)) : [container],
   );
   return pods.flatMap((pod) => {
-    const places = names.size === 0 ? [findVersionPlace(pod)] : placesOf(pod, names);
-    return places.map((place) => ({
+    const locations = names.size === 0 ? [findVersionLocation(pod)] : locationsOf(pod, names);
+    return locations.map((location) => ({
       pod: idOf(pod).name,
       text:
         podField === undefined
-          ? place && versionAtPlace(pod, place)
+          ? location && versionAt(pod, location)
           : textAt(fieldAt(pod, podField)),
     }));
   });
@@ -193,7 +193,7 @@ function containersRunning(pod: JsonObject, image: string): readonly string[] {
     .flatMap((each) => textAt(each, "name") ?? []);
 }
 
-function placesOf(pod: JsonObject, names: ReadonlySet<string>): readonly VersionPlace[] {
+function locationsOf(pod: JsonObject, names: ReadonlySet<string>): readonly VersionLocation[] {
   return listAt(pod, "spec", "containers")
     .map((each) => textAt(each, "name") ?? "")
     .filter((name) => names.has(name))

@@ -116,23 +116,23 @@ const WITH_PRERELEASES = { includePrerelease: true } as const;
 /** Whether a version, or every version of a bare major, lies in a valid range. Prereleases count in their order. */
 export function isInRange(version: Version, range: string): boolean {
   return version.isBareMajor
-    ? semver.subset(releasesOf(version), range, WITH_PRERELEASES)
+    ? semver.subset(rangeOfMajor(version), range, WITH_PRERELEASES)
     : semver.satisfies(version.canonical, range, WITH_PRERELEASES);
 }
 
 /** Whether a version, or every version of a bare major, lies outside a valid range. */
 export function isOutOfRange(version: Version, range: string): boolean {
   return version.isBareMajor
-    ? !semver.intersects(releasesOf(version), range, WITH_PRERELEASES)
+    ? !semver.intersects(rangeOfMajor(version), range, WITH_PRERELEASES)
     : !isInRange(version, range);
 }
 
-function releasesOf({ major }: Version): string {
+function rangeOfMajor({ major }: Version): string {
   return `>=${major}.0.0 <${major + 1}.0.0-0`;
 }
 
 /** Whether the range has neither an upper bound nor gaps. */
-export function isOpenUpwards(range: string): boolean {
+export function hasNoUpperBound(range: string): boolean {
   const parts = new semver.Range(range).set;
   return parts.length === 1 && semver.satisfies(HIGHEST, range, { includePrerelease: true });
 }

@@ -8,7 +8,7 @@ import type { StackDifferences } from "../../../../src/core/documents/difference
 import { parsePath } from "../../../../src/core/ownership/fields/path.ts";
 import { CHART, OVERLAYS } from "../../../support/adopt/built-repository.ts";
 import { lockstep } from "../../../support/cli/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../../support/cli/workplace.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { pathWith } from "../../../support/real/programs.ts";
@@ -80,7 +80,7 @@ function drawRounds(seed: number): readonly (readonly Edit[])[] {
   });
 }
 
-async function run<Stack>({ folder }: Workplace, ...args: readonly string[]): Promise<Stack> {
+async function run<Stack>({ folder }: Workspace, ...args: readonly string[]): Promise<Stack> {
   const { stdout, stderr, code } = await lockstep([...args, "--output=json"], {
     folder,
     env: { PATH: pathWith("helm", "kustomize") },
@@ -89,13 +89,13 @@ async function run<Stack>({ folder }: Workplace, ...args: readonly string[]): Pr
   return JSON.parse(stdout).stacks[0];
 }
 
-async function presentDrift(place: Workplace): Promise<readonly string[]> {
+async function presentDrift(place: Workspace): Promise<readonly string[]> {
   const { differences } = await run<StackDifferences>(place, "drift");
   return differences.filter(({ state }) => state === "present").map(({ path }) => path);
 }
 
 async function expectLive(
-  { namespace }: Workplace,
+  { namespace }: Workspace,
   edited: StackAdoption["edited"],
 ): Promise<void> {
   const { stdout } = await kubectl([
@@ -123,7 +123,7 @@ describeReal("seeded live edits of overlays and charts", () => {
     async (seed) => {
       const tool = seed % 2 === 0 ? "kustomize" : "helm";
       const { files, path, stack, staging } = TOOLS[tool];
-      const place = await openWorkplace();
+      const place = await openWorkspace();
       onTestFinished(async () => place.close());
       const tree = await folderWith(files);
       const stagingBefore = await runTool(tool, staging, tree);
@@ -143,11 +143,11 @@ describeReal("seeded live edits of overlays and charts", () => {
           files: changed,
         } = await run<StackAdoption>(place, "adopt", "--folder", tree);
         const reasons = edits.flatMap(([, byTool]) => byTool?.[tool] ?? []);
-        const story = JSON.stringify({ edits, edited, refused });
-        expect(refused.map(({ reason }) => reason).toSorted(), `in ${story}`).toEqual(
+        const scenario = JSON.stringify({ edits, edited, refused });
+        expect(refused.map(({ reason }) => reason).toSorted(), `in ${scenario}`).toEqual(
           reasons.toSorted(),
         );
-        expect(edited, `in ${story}`).toHaveLength(edits.length - reasons.length);
+        expect(edited, `in ${scenario}`).toHaveLength(edits.length - reasons.length);
 
         const texts = changed.map(async (file) => [
           file.path,

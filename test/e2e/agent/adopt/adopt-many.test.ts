@@ -11,7 +11,7 @@ import {
   objectAt,
   valueAt,
 } from "../../../../src/core/object/json.ts";
-import { takeDice } from "../../../property/simulation/dice.ts";
+import { seededRandom } from "../../../property/simulation/dice.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -36,7 +36,7 @@ const BATCHES = suiteSize({ sample: 1, soak: 5 });
 const EDITS = suiteSize({ sample: 20, soak: 60 });
 const ENFORCED = suiteSize({ sample: 20, soak: 40 });
 
-interface Scene extends GiteaStack {
+interface Fixture extends GiteaStack {
   readonly clock: MovableClock;
   readonly clone: GiteaClone;
 }
@@ -45,7 +45,7 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
   const gitea = useGitea();
 
   /** Git's objects made, and then the agent in this mode. */
-  async function open(mode: string): Promise<Scene> {
+  async function open(mode: string): Promise<Fixture> {
     const clock = movableClock();
     const enforced = await openGiteaStack(gitea(), { clock });
     const clone = await openGiteaClone(gitea(), enforced.repository);
@@ -59,32 +59,32 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
   test(`B6: under observe ${BATCHES * EDITS} random edits of many styles are merged from pull requests: zero drift, and no write`, {
     timeout: 180_000,
   }, async () => {
-    const scene = await open("observe");
-    const { stack } = scene;
+    const fixture = await open("observe");
+    const { stack } = fixture;
     const mark = await auditMark();
-    const all = drawEdits(takeDice(1), BATCHES * EDITS, { namespace: stack.namespace });
+    const all = drawEdits(seededRandom(1), BATCHES * EDITS, { namespace: stack.namespace });
     expect(all).toHaveLength(BATCHES * EDITS);
     for (let batch = 0; batch < BATCHES; batch += 1) {
       const edits = all.slice(batch * EDITS, (batch + 1) * EDITS);
-      const status = await adopt(scene, edits);
+      const status = await adopt(fixture, edits);
       expect(status.drift.map(({ id, path, action }) => `${id} ${path} ${action}`)).toEqual([]);
     }
     expect(await writesSince(stack, mark)).toEqual([]);
-    expect(await scene.pulls()).toHaveLength(BATCHES);
-    await expectGitIsLive(scene);
-    expect(commentsOf(await filesOf(scene))).toEqual(commentsOf(styledFiles()));
+    expect(await fixture.pulls()).toHaveLength(BATCHES);
+    await expectGitIsLive(fixture);
+    expect(commentsOf(await filesOf(fixture))).toEqual(commentsOf(styledFiles()));
   });
 
   test("B6: under enforce random edits that were reverted are merged: each object is written once, with the adopted values", {
     timeout: 120_000,
   }, async () => {
-    const scene = await open("enforce");
-    const { stack } = scene;
+    const fixture = await open("enforce");
+    const { stack } = fixture;
     const { namespace } = stack;
-    const edits = drawEdits(takeDice(99), ENFORCED, { namespace, isMapsOnly: true });
-    await offer(scene, edits);
+    const edits = drawEdits(seededRandom(99), ENFORCED, { namespace, isMapsOnly: true });
+    await offer(fixture, edits);
     const mark = await auditMark();
-    await merge(scene);
+    await merge(fixture);
     await passes(stack, 2);
     const written = await writesSince(stack, mark);
     expect(written.length).toBeLessThanOrEqual(ENFORCED);
@@ -94,18 +94,18 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
       const live = valueAt(await admin().get(target), ...steps);
       expect(live, `${target.name} ${steps.join(".")}`).toBe(value ?? undefined);
     }
-    await expectGitIsLive(scene);
+    await expectGitIsLive(fixture);
   });
 });
 
-async function adopt(scene: Scene, edits: readonly MadeEdit[]): Promise<StackStatus> {
-  await offer(scene, edits);
-  return merge(scene);
+async function adopt(fixture: Fixture, edits: readonly MadeEdit[]): Promise<StackStatus> {
+  await offer(fixture, edits);
+  return merge(fixture);
 }
 
 /** Somebody with kubectl edits, and a pull request offers all of it. */
-async function offer(scene: Scene, edits: readonly MadeEdit[]): Promise<void> {
-  const { stack, clock } = scene;
+async function offer(fixture: Fixture, edits: readonly MadeEdit[]): Promise<void> {
+  const { stack, clock } = fixture;
   const byObject = groupBy(edits, ({ target }) => `${target.kind} ${target.name}`);
   const targets: Target[] = [];
   await Promise.all(
@@ -136,9 +136,9 @@ async function offer(scene: Scene, edits: readonly MadeEdit[]): Promise<void> {
   await settle(stack);
 }
 
-async function merge(scene: Scene): Promise<StackStatus> {
-  const { stack, person, repository, clock } = scene;
-  const open = (await scene.pulls()).filter(({ state }) => state === "open");
+async function merge(fixture: Fixture): Promise<StackStatus> {
+  const { stack, person, repository, clock } = fixture;
+  const open = (await fixture.pulls()).filter(({ state }) => state === "open");
   expect(open).toHaveLength(1);
   await person.merge(repository, open[0]?.number ?? 0);
   clock.move(EVERY_MS);
@@ -147,7 +147,7 @@ async function merge(scene: Scene): Promise<StackStatus> {
   return stack.pass();
 }
 
-async function filesOf({ clone }: Scene): Promise<Readonly<Record<string, string>>> {
+async function filesOf({ clone }: Fixture): Promise<Readonly<Record<string, string>>> {
   const texts: [string, string][] = [];
   for (const path of Object.keys(styledFiles())) {
     texts.push([path, await clone.git(["show", `main:${path}`])]);
@@ -156,24 +156,24 @@ async function filesOf({ clone }: Scene): Promise<Readonly<Record<string, string
 }
 
 /** What Git says, read by another reader than the product's, is in the cluster; and a ConfigMap has nothing else. */
-async function expectGitIsLive(scene: Scene): Promise<void> {
-  const texts = Object.values(await filesOf(scene));
+async function expectGitIsLive(fixture: Fixture): Promise<void> {
+  const texts = Object.values(await filesOf(fixture));
   const manifests = texts
     .flatMap((text) => parseAllDocuments(text))
     .map((document): unknown => document.toJS())
     .filter((each): each is JsonObject => isJsonObject(each));
   expect(manifests.length).toBeGreaterThan(30);
   for (const manifest of manifests) {
-    const { namespace } = scene.stack;
+    const { namespace } = fixture.stack;
     const live = await admin().get({ ...targetOf(manifest), namespace });
-    expect(spoken(live)).toMatchObject(spoken(manifest));
+    expect(normalize(live)).toMatchObject(normalize(manifest));
     const hasMore = Object.keys(objectAt(live, "data") ?? {}).length;
     expect(hasMore).toBe(Object.keys(objectAt(manifest, "data") ?? {}).length);
   }
 }
 
 /** Without what a read gives in another form: the version, and the order of ports. */
-function spoken(read: JsonObject): JsonObject {
+function normalize(read: JsonObject): JsonObject {
   const object = { ...read, apiVersion: "" };
   const ports = listAt(object, "spec", "ports");
   if (ports.length === 0) return object;

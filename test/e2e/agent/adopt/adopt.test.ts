@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findAdoptable } from "../../../../src/agent/operations/preview.ts";
+import { findAdoptableDrifts } from "../../../../src/agent/operations/preview.ts";
 import { planAdoption } from "../../../../src/core/adopt/plan.ts";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
@@ -98,7 +98,7 @@ async function edit(stack: TestStack, args: readonly string[]): Promise<void> {
 
 /** The adopt edit of all that differs, as a commit; and the paths that Git says now. */
 async function adopt(stack: TestStack, text: string): Promise<Adopted> {
-  const { drifts, manifests } = await findAdoptable(stack.stack);
+  const { drifts, manifests } = await findAdoptableDrifts(stack.stack);
   const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
   expect(plan.refused.map(({ drift, reason }) => [drift.path, reason])).toEqual([]);
   const edited = plan.files.get(FILE) ?? text;

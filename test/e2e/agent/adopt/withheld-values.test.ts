@@ -3,7 +3,7 @@ import { textAt } from "../../../../src/core/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { reader, secret } from "../../../support/plan/restart-scene.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -40,7 +40,7 @@ describeReal("what reports and pull requests withhold, at a real Gitea", () => {
     const opened = await openGiteaStack(gitea());
     const { namespace } = opened.stack;
     const blog = reader("blog", "db", "cache");
-    await person(["-n", namespace, "apply", "--filename=-"], {
+    await runKubectl(["-n", namespace, "apply", "--filename=-"], {
       input: [secret("db", { url: values.live }), secret("cache", { url: values.unlabelled }, {})]
         .map((each) => JSON.stringify(each))
         .join("\n"),
@@ -52,7 +52,7 @@ describeReal("what reports and pull requests withhold, at a real Gitea", () => {
     });
     await opened.pass();
 
-    await person(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${values.typed}`]);
+    await runKubectl(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${values.typed}`]);
     await untilSeen(opened.stack, targetIn(namespace, blog));
     await editNotes(opened, {
       motd: "thawed",
@@ -90,7 +90,7 @@ describeReal("what reports and pull requests withhold, at a real Gitea", () => {
     const target = { apiVersion: "v1", kind: "Namespace", name: `${opened.stack.namespace}-blog` };
     const { name, ...type } = target;
     const input = JSON.stringify({ ...type, metadata: { name } });
-    await person(["apply", "--filename=-"], { input });
+    await runKubectl(["apply", "--filename=-"], { input });
     await opened.commit({
       "ns.json": input,
       "cm.json": JSON.stringify(settings("settings", { motd: "frozen" }, { namespace: name })),
@@ -109,6 +109,6 @@ describeReal("what reports and pull requests withhold, at a real Gitea", () => {
 
 async function editNotes({ stack }: GiteaStack, data: object): Promise<void> {
   const patch = JSON.stringify({ data });
-  await person(["-n", stack.namespace, "patch", "configmap/notes", "-p", patch]);
+  await runKubectl(["-n", stack.namespace, "patch", "configmap/notes", "-p", patch]);
   await untilSeen(stack, targetIn(stack.namespace, NOTES));
 }

@@ -3,7 +3,7 @@ import { listAt, textAt, valueAt } from "../../../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   deployment,
   idIn,
@@ -126,8 +126,8 @@ describeReal("Applying", () => {
     await stack.commit(manifestFiles(both));
     await stack.sync();
     const where = [`--namespace=${stack.namespace}`, "deployment/web", "--containers=side"];
-    await person(["set", "env", ...where, "DEBUG=1"]);
-    await person(["set", "resources", ...where, "--limits=cpu=1"]);
+    await runKubectl(["set", "env", ...where, "DEBUG=1"]);
+    await runKubectl(["set", "resources", ...where, "--limits=cpu=1"]);
     await untilSeen(stack, web);
 
     await stack.commit(manifestFiles(deployment("web")));

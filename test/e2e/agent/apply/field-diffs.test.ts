@@ -2,7 +2,7 @@ import { type ExpectStatic, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { type ObjectDiff } from "../../../../src/core/documents/status-document.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
-import { type Dice, takeDice } from "../../../property/simulation/dice.ts";
+import { type Random, seededRandom } from "../../../property/simulation/dice.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
@@ -18,13 +18,13 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 20 }) }, (_, seed) => seed);
 const ROUNDS = 5;
 
-function drawMap(dice: Dice): Record<string, string> {
+function drawMap(dice: Random): Record<string, string> {
   return Object.fromEntries(
     ["a", "b", "c"].filter(() => dice.chance(0.6)).map((key) => [key, dice.pick(["red", "blue"])]),
   );
 }
 
-function drawApp(name: string, dice: Dice, annotations: JsonObject): JsonObject {
+function drawApp(name: string, dice: Random, annotations: JsonObject): JsonObject {
   const container = {
     name: "web",
     image: dice.pick(["web:1", "web:2"]),
@@ -41,7 +41,7 @@ function drawApp(name: string, dice: Dice, annotations: JsonObject): JsonObject 
   });
 }
 
-function drawObjects(dice: Dice): JsonObject[] {
+function drawObjects(dice: Random): JsonObject[] {
   return [
     drawApp("db", dice, {}),
     drawApp("web", dice, { "lockstep.dev/after": "Deployment.apps/db" }),
@@ -97,7 +97,7 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
     "seed %i",
     { timeout: 120_000 },
     async (seed, { expect, onTestFinished }) => {
-      const dice = takeDice(seed);
+      const dice = seededRandom(seed);
       const stack = await openTestStack({ whenDone: onTestFinished });
       const { namespace } = stack;
       const all = [

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ClusterPort, Following } from "../../../../src/ports/cluster-port.ts";
+import type { ClusterPort, ResourceWatch } from "../../../../src/ports/cluster-port.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -7,7 +7,7 @@ import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** Once in a year: nothing but events wakes this agent. */
-const SELDOM = 'schedule: "0 0 1 1 *"';
+const YEARLY_SCHEDULE = 'schedule: "0 0 1 1 *"';
 
 /** The first lists count as on their way until they are let in. */
 function holdLists(gate: {
@@ -16,9 +16,9 @@ function holdLists(gate: {
 }): (to: ClusterPort) => ClusterPort {
   return (cluster) => ({
     ...interpose(cluster, {}),
-    follow(selection, onChange): Following {
+    watch(selection, onChange): ResourceWatch {
       gate.handlers.push(() => onChange(undefined));
-      const following = cluster.follow(selection, onChange);
+      const following = cluster.watch(selection, onChange);
       return {
         selection,
         state: () =>
@@ -41,7 +41,7 @@ describeReal("The first look at the cluster", () => {
     const stack = await openTestStack({
       like: before,
       wrapCluster: holdLists(gate),
-      config: [SELDOM],
+      config: [YEARLY_SCHEDULE],
     });
     stack.start();
     await eventually("the agent lists", () => stack.stack.cache.watches.all.length > 0);

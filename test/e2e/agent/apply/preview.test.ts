@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { describeReal, type TestUser, takeUser } from "../../../support/cluster/real-cluster.ts";
-import { playStates, stateRanges } from "../../../support/random-states/play-states.ts";
+import { runStates, stateRanges } from "../../../support/random-states/play-states.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 
 /** States at a time, each with an agent of its own. */
@@ -21,7 +21,7 @@ describeReal("Preview", () => {
     "B3: the plan of a random repository and cluster lists exactly the writes of the pass that follows; seeds %s",
     { timeout: 300_000 },
     async (_seeds, range) => {
-      const played = await playStates(range, users);
+      const played = await runStates(range, users);
       for (const [requests, count] of played.planned) {
         planned.set(requests, (planned.get(requests) ?? 0) + count);
       }

@@ -78,10 +78,10 @@ async function settle(stack: TestStack): Promise<void> {
     const mark = await auditMark();
     await stack.pass();
     if ((await requestsSince(stack, mark)).length > 0) return false;
-    const told = textAt(await admin().get(parent), "data", "status.json") ?? "";
+    const reported = textAt(await admin().get(parent), "data", "status.json") ?? "";
     // How often this run wrote is told with the next news only.
     const { writes: _, ...present } = stack.stack.status;
-    expect(JSON.parse(told)).toMatchObject({ stacks: [present] });
+    expect(JSON.parse(reported)).toMatchObject({ stacks: [present] });
     return true;
   });
 }

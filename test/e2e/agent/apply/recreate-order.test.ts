@@ -70,8 +70,10 @@ describeReal("the order in which objects are made anew", () => {
     await stack.commit(manifestFiles(lower, marked(rolling("api", "1.0.0"), AFTER_DB)));
     expect(await stack.sync()).toMatchObject({ inSync: true });
     const entries = await auditSince(mark, { user: stack.user.name, isWrite: true });
-    const told = entries.filter(({ resource, code }) => resource === "deployments" && code < 300);
-    expect(told.map(briefEntry)).toEqual([
+    const reported = entries.filter(
+      ({ resource, code }) => resource === "deployments" && code < 300,
+    );
+    expect(reported.map(briefEntry)).toEqual([
       "patch deployments/api 200",
       "delete deployments/db 200",
       "patch deployments/db 201",

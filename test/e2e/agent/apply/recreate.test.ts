@@ -171,10 +171,10 @@ describeReal("objects that cannot be changed", () => {
       ({ user, resource, verb }) =>
         user === stack.user.name && resource === "deployments" && verb !== "watch",
     );
-    const told = own
+    const reported = own
       .filter(({ verb, code }) => !["get", "list"].includes(verb) && code < 300)
       .map(briefEntry);
-    expect(told).toEqual([
+    expect(reported).toEqual([
       "create deployments dry-run 201",
       "delete deployments/web 200",
       "patch deployments/web dry-run 201",

@@ -18,7 +18,7 @@ describeReal("ClusterPort on a real API server", () => {
       const namespace = await freshNamespace();
       await admin().create(configMap(namespace, "first"));
       let calls = 0;
-      const following = cluster.follow(
+      const following = cluster.watch(
         { ...CONFIG_MAPS, namespace, labelSelector: "app=test" },
         () => {
           calls += 1;
@@ -53,7 +53,7 @@ describeReal("ClusterPort on a real API server", () => {
       const label = "applyset.kubernetes.io/part-of";
       const heard: string[] = [];
       const stacks = Array.from({ length: 30 }, (_, index) =>
-        cluster.follow(
+        cluster.watch(
           { ...CONFIG_MAPS, namespace, labelSelector: `${label}=set-${index}` },
           (key) => {
             if (key !== undefined) heard.push(`${index}: ${namesIn(stacks[index]).join()}`);
@@ -79,7 +79,7 @@ describeReal("ClusterPort on a real API server", () => {
       await Promise.all(
         ["one", "two"].map(async (name) => admin().create(configMap(namespace, name))),
       );
-      const following = cluster.follow({ ...CONFIG_MAPS, namespace, name: "two" }, () => {});
+      const following = cluster.watch({ ...CONFIG_MAPS, namespace, name: "two" }, () => {});
       await eventually("synced", () => following.state().kind === "synced");
       expect(namesIn(following)).toEqual(["two"]);
     });
@@ -89,7 +89,7 @@ describeReal("ClusterPort on a real API server", () => {
       const namespace = await freshNamespace();
       const group = `${namespace}.example.com`;
       const apiVersion = `${group}/v1`;
-      const following = cluster.follow(
+      const following = cluster.watch(
         { ...CONFIG_MAPS, apiVersion, kind: "Late", namespace },
         () => {},
       );
@@ -123,7 +123,7 @@ describeReal("ClusterPort on a real API server", () => {
       const { cluster } = await connectTestCluster({ user });
       const namespace = await freshNamespace();
       await admin().create(configMap(namespace, "a"));
-      const following = cluster.follow({ ...CONFIG_MAPS, namespace }, () => {});
+      const following = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
       await eventually("unreadable", () => following.state().kind === "unreadable");
       expect(following.state().reason).toContain("forbidden");
       await admin().create({
@@ -141,14 +141,14 @@ describeReal("ClusterPort on a real API server", () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       let calls = 0;
-      const following = cluster.follow({ ...CONFIG_MAPS, namespace }, () => {
+      const following = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {
         calls += 1;
       });
       await eventually("synced", () => following.state().kind === "synced");
       following.stop();
       const seen = calls;
       await admin().create(configMap(namespace, "later"));
-      const other = cluster.follow({ ...CONFIG_MAPS, namespace }, () => {});
+      const other = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
       await eventually("another following saw it", () => namesIn(other).includes("later"));
       expect([calls, namesIn(following).includes("later")]).toEqual([seen, false]);
     });

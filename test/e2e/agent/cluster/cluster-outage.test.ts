@@ -5,8 +5,8 @@ import {
   CONFIG_MAPS,
   configMap,
   configMapRef,
+  errorOf,
   namesIn,
-  refusalOf,
 } from "../../../support/cluster/config-maps.ts";
 import { KubeClient } from "../../../support/cluster/kube-client.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -33,11 +33,11 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     const cluster = connect(plane.address.kubeconfig);
     await admin.create(configMap("default", "stays"));
     await admin.create(configMap("default", "goes"));
-    const following = cluster.follow({ ...CONFIG_MAPS, namespace: "default" }, () => {});
+    const following = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
     await eventually("synced", () => namesIn(following).join() === "goes,stays");
 
     await plane.stopApiServer();
-    const refused = await refusalOf(cluster.read(configMapRef("default", "stays")));
+    const refused = await errorOf(cluster.read(configMapRef("default", "stays")));
     expect(refused.code).toBe("unreachable");
     await eventually("the cache is doubtful", () => following.state().kind === "unreadable");
     expect(namesIn(following)).toEqual(["goes", "stays"]);
@@ -53,7 +53,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
   test("a watch whose past was compacted lists anew and misses no deletion", async () => {
     const cluster = connect(plane.address.kubeconfig);
     await admin.create(configMap("default", "before"));
-    const following = cluster.follow({ ...CONFIG_MAPS, namespace: "default" }, () => {});
+    const following = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
     await eventually("synced", () => namesIn(following).includes("before"));
     await plane.stopApiServer();
     await plane.startApiServer();
@@ -78,7 +78,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     const path = `${plane.address.folder}/wrong.kubeconfig`;
     const kubeconfig = await writeKubeconfig(path, { ...plane.address, token: "nonsense" });
     const cluster = connect(kubeconfig);
-    const refused = await refusalOf(cluster.list(CONFIG_MAPS));
+    const refused = await errorOf(cluster.list(CONFIG_MAPS));
     expect(`${refused.code}: ${refused.message}`).toBe(
       "unauthorized: discovery: the API server rejected the credentials",
     );
@@ -91,7 +91,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     const ca = plane.address.ca.split(/(?=-----BEGIN)/)[0] ?? "";
     const other = await writeKubeconfig(path, { ...plane.address, ca });
     const cluster = connect(other);
-    const refused = await refusalOf(cluster.findKind({ group: "", kind: "Pod" }));
+    const refused = await errorOf(cluster.findKind({ group: "", kind: "Pod" }));
     expect(refused.code).toBe("unreachable");
     expect(refused.message).toContain("the API server cannot be reached");
     await cluster.close();
@@ -101,7 +101,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     const path = `${plane.address.folder}/nobody.kubeconfig`;
     const url = "https://127.0.0.1:1";
     const cluster = connect(await writeKubeconfig(path, { ...plane.address, url }));
-    const refused = await refusalOf(cluster.findKind({ group: "", kind: "Pod" }));
+    const refused = await errorOf(cluster.findKind({ group: "", kind: "Pod" }));
     expect(`${refused.code}: ${refused.message}`).toContain(
       `unreachable: ${url}: the API server cannot`,
     );

@@ -72,8 +72,8 @@ describeReal("ClusterPort on a real API server", () => {
           apiVersion: "nowhere.example/v1",
         },
       ];
-      const sightings = await Promise.all(refs.map(async (ref) => cluster.read(ref)));
-      expect(sightings.map((each) => each.kind)).toEqual([
+      const observations = await Promise.all(refs.map(async (ref) => cluster.read(ref)));
+      expect(observations.map((each) => each.kind)).toEqual([
         "present",
         "absent",
         "absent",

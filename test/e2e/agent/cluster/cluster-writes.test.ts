@@ -5,9 +5,9 @@ import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import {
   configMap,
   configMapRef,
+  errorOf,
   guarded,
   managersOf,
-  refusalOf,
 } from "../../../support/cluster/config-maps.ts";
 import { connectTestCluster } from "../../../support/cluster/connect-test-cluster.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
@@ -69,7 +69,7 @@ describeReal("ClusterPort on a real API server", () => {
         await admin().delete(target);
       }
       if (stale === "uid") await admin().create(configMap(namespace, "raced"));
-      const refusal = await refusalOf(cluster.apply({ ref, body, isDryRun: false }));
+      const refusal = await errorOf(cluster.apply({ ref, body, isDryRun: false }));
       expect(refusal.code).toBe("conflict");
       expect((await cluster.read(ref)).kind).toBe(stale === "object" ? "absent" : "present");
     });
@@ -89,7 +89,7 @@ describeReal("ClusterPort on a real API server", () => {
         { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(seen) },
       ] as const;
       const later = await admin().patch(target, { merge: { data: { c: "3" } } }, { as: "third" });
-      expect((await refusalOf(cluster.patchOwnership({ ref, patch }))).code).toBe("conflict");
+      expect((await errorOf(cluster.patchOwnership({ ref, patch }))).code).toBe("conflict");
       expect(managersOf(await admin().get(target))).toEqual(managersOf(later));
 
       const guard = {
@@ -104,7 +104,7 @@ describeReal("ClusterPort on a real API server", () => {
     test("a missing namespace has a code of its own", async () => {
       const { cluster } = await connectTestCluster();
       const body = configMap("no-such-namespace", "a");
-      const refusal = await refusalOf(
+      const refusal = await errorOf(
         cluster.apply({ ref: configMapRef("no-such-namespace", "a"), body, isDryRun: true }),
       );
       expect(`${refusal.code}: ${refusal.message}`).toBe(

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readWatchedStatus } from "../../../../src/agent/operations/status.ts";
+import { readStatusWithLiveness } from "../../../../src/agent/operations/status.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
@@ -11,10 +11,10 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 /** What `status` says in a process of its own, the sentence and what stands below it. */
-async function saidBy(like: TestStack, clock = movableClock()): Promise<readonly string[]> {
+async function statusLinesOf(like: TestStack, clock = movableClock()): Promise<readonly string[]> {
   const asking = await openTestStack({ like, clock });
   const mark = await auditMark();
-  const status = await readWatchedStatus(asking.stack);
+  const status = await readStatusWithLiveness(asking.stack);
   expect(await auditSince(mark, { user: asking.user.name, isWrite: true })).toEqual([]);
   const stacks = status === undefined ? [] : [status];
   const text = renderStatus({ stacks }, { nowMs: clock.now(), palette: PLAIN });
@@ -27,14 +27,14 @@ describeReal("How old a status is", () => {
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     expect((await stack.sync()).inSync).toBe(true);
     // A sync gives the Lease back.
-    expect(await saidBy(stack)).toEqual([
+    expect(await statusLinesOf(stack)).toEqual([
       expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\), as of \d+s ago$/),
       expect.stringMatching(/^ {2}unwatched: no agent holds the stack's Lease: /),
       "",
     ]);
     const later = movableClock();
     later.move(180 * MINUTE_MS);
-    expect((await saidBy(stack, later))[0]).toMatch(/\(1 object\), as of 3h\d*m? ago$/);
+    expect((await statusLinesOf(stack, later))[0]).toMatch(/\(1 object\), as of 3h\d*m? ago$/);
   });
 
   test("B9, F1: an agent that finds nothing to do is seen by its Lease; one that was killed is not, after that has run out", async () => {
@@ -42,14 +42,14 @@ describeReal("How old a status is", () => {
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     stack.start();
     const current = await eventually("it is in sync", async () => {
-      const said = await saidBy(stack);
+      const said = await statusLinesOf(stack);
       return said[0]?.includes("in sync") === true ? said : undefined;
     });
     expect(current).toEqual([expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\)$/), ""]);
     // As after a kill: the Lease names its holder, and an hour has passed.
     const later = movableClock();
     later.move(60 * MINUTE_MS);
-    expect(await saidBy(stack, later)).toEqual([
+    expect(await statusLinesOf(stack, later)).toEqual([
       expect.stringMatching(/\(1 object\), as of (?:1h|59m\d*s?|1h0m) ago$/),
       expect.stringMatching(/^ {2}unwatched: /),
       "",

@@ -4,7 +4,7 @@ import { findDifferences } from "../../../../src/agent/operations/preview.ts";
 import { textAt } from "../../../../src/core/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   idIn,
   manifestFiles,
@@ -30,7 +30,7 @@ async function openWatched(): Promise<TestStack> {
 
 /** `kubectl edit` with a shell command as editor. */
 async function edit({ namespace }: TestStack, editor: string): Promise<void> {
-  await person(["edit", "configmap", "colours", `--namespace=${namespace}`], { editor });
+  await runKubectl(["edit", "configmap", "colours", `--namespace=${namespace}`], { editor });
 }
 
 async function driftOf(stack: TestStack): Promise<readonly string[]> {
@@ -107,7 +107,7 @@ describeReal("Who removed it", () => {
     ]);
     const blame = answer.kind === "found" ? answer.blame : undefined;
     expect(blame?.id).toBe(idIn(stack.namespace, COLOURS));
-    const told = (blame?.fields ?? []).flatMap(({ where, owners }) =>
+    const reported = (blame?.fields ?? []).flatMap(({ where, owners }) =>
       owners.map(
         (each) => `${where} ${each.manager} ${each.operation} ${each.standing} ${each.at}`,
       ),
@@ -118,7 +118,9 @@ describeReal("Who removed it", () => {
       ["data.moon", "kube-controller-manager Update", "allowed"],
       ["data.sun", "lockstep Apply", "own"],
     ] as const) {
-      expect(told).toContain(`${where} ${who} ${standing} ${textAt(entryOf(live, who), "time")}`);
+      expect(reported).toContain(
+        `${where} ${who} ${standing} ${textAt(entryOf(live, who), "time")}`,
+      );
     }
     expect(await writesSince(stack, mark)).toEqual([]);
   });

@@ -3,8 +3,8 @@ import type { DriftStatus, StackStatus } from "../../../../src/core/documents/st
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { drawHistory } from "../../../support/ownership/draw-history.ts";
-import { type FieldRecord, judgeNames } from "../../../support/ownership/field-record.ts";
-import { playHistory } from "../../../support/ownership/play-history.ts";
+import { checkAttribution, type FieldRecord } from "../../../support/ownership/field-record.ts";
+import { runHistory } from "../../../support/ownership/play-history.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -38,7 +38,7 @@ describeReal("Who wrote it", () => {
           const target = targetIn(synced.namespace, history.manifest);
           return [
             idIn(synced.namespace, history.manifest),
-            await playHistory(history, target, admin()),
+            await runHistory(history, target, admin()),
           ];
         }),
       ),
@@ -72,7 +72,7 @@ function faultsIn(
   return drift.flatMap((each) => {
     const record = records.get(each.id);
     if (record === undefined) return [`${each.id}: nobody wrote it`];
-    return judgeNames(record, each).map((fault) => `${each.id}: ${fault}`);
+    return checkAttribution(record, each).map((fault) => `${each.id}: ${fault}`);
   });
 }
 

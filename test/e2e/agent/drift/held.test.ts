@@ -3,7 +3,7 @@ import { type JsonObject, valueAt } from "../../../../src/core/object/json.ts";
 import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText } from "../../../support/ownership/managed-fields.ts";
 import {
@@ -70,9 +70,9 @@ async function editAll(ui: Target): Promise<void> {
   const spec = { version: NEW, count: 3, config: { theme: null, mode: "dark" } };
   const patch = JSON.stringify({ spec });
   const where = [`--namespace=${ui.namespace}`];
-  await person(["patch", "kibana", ui.name, "--type=merge", `--patch=${patch}`, ...where]);
-  await person(["label", "kibana", ui.name, "stage=next", "team=red", "--overwrite", ...where]);
-  await person(["annotate", "kibana", ui.name, "note=hotfix", ...where]);
+  await runKubectl(["patch", "kibana", ui.name, "--type=merge", `--patch=${patch}`, ...where]);
+  await runKubectl(["label", "kibana", ui.name, "stage=next", "team=red", "--overwrite", ...where]);
+  await runKubectl(["annotate", "kibana", ui.name, "note=hotfix", ...where]);
 }
 
 /** Edits the held Kibana and lets the stack look. */

@@ -10,7 +10,7 @@ import {
   web,
   withBundle,
 } from "../../../support/drift/released-scene.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   deployment,
   idIn,
@@ -45,7 +45,7 @@ describeReal("Ignored paths", () => {
     expect(ownersOf(await admin().get(target), owned)).toEqual([]);
 
     const where = `--namespace=${stack.namespace}`;
-    await person(["set", "image", "deployment/web", "web=web:1.5.0", where]);
+    await runKubectl(["set", "image", "deployment/web", "web=web:1.5.0", where]);
     await untilSeen(stack, target);
     await stack.commit(manifestFiles(web({ image: "web:1.0.0", tier: "b" })));
     const changed = await synced(stack);

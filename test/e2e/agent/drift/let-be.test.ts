@@ -47,12 +47,12 @@ describeReal("Differences that a rule lets be", () => {
       const found = await findDifferences(stack.stack);
       expect(found.open).toBe(0);
       checkSchema("differences", renderJson({ stacks: [found] }));
-      const told = renderDifferences(
+      const reported = renderDifferences(
         { stacks: [found] },
         { nowMs: Date.now(), palette: PLAIN },
       ).split("\n");
-      expect(told[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 unresolved$/);
-      for (const line of expected) expect(told.join("\n")).toContain(line);
+      expect(reported[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 unresolved$/);
+      for (const line of expected) expect(reported.join("\n")).toContain(line);
       const { drift } = await synced(stack);
       expect(drift.map(({ path, action, rule }) => [path, action, rule])).toEqual([
         ["/data/sky", "ignored", "ignore /data/sky of painter*"],

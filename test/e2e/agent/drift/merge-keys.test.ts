@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { listAt } from "../../../../src/core/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { manifestFiles, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
@@ -19,7 +19,7 @@ describeReal("Merge keys", () => {
     const before = await admin().get(target);
     const patch = JSON.stringify([{ op: "replace", path: "/spec/ports/0/port", value: 8080 }]);
     const on = ["service/web", `--namespace=${stack.namespace}`];
-    await person(["patch", ...on, "--type=json", `--patch=${patch}`]);
+    await runKubectl(["patch", ...on, "--type=json", `--patch=${patch}`]);
     expect(listAt(await admin().get(target), "spec", "ports")).toMatchObject([{ port: 8080 }]);
     await untilSeen(stack, target);
 

@@ -18,7 +18,7 @@ import {
   synced,
   web,
 } from "../../../support/drift/released-scene.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { guestObject, serveGuest } from "../../../support/manifests/guest-kinds.ts";
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
@@ -90,7 +90,7 @@ describeReal("Released paths", () => {
 
     const mark = await auditMark();
     const where = `--namespace=${stack.namespace}`;
-    await person(["autoscale", "deployment/web", "--min=1", "--max=9", where]);
+    await runKubectl(["autoscale", "deployment/web", "--min=1", "--max=9", where]);
     await passUntil(
       stack,
       "the path is released",
@@ -112,7 +112,7 @@ describeReal("Released paths", () => {
     expect(await replicasOf(target)).toBe(5);
     expect(await replicaSetsOf(target)).toHaveLength(1);
 
-    await person(["delete", "hpa/web", where]);
+    await runKubectl(["delete", "hpa/web", where]);
     const status = await passUntil(
       stack,
       "the path is Git's again",
@@ -133,7 +133,7 @@ describeReal("Released paths", () => {
     await stack.commit(manifestFiles(web()));
     const target = targetIn(stack.namespace, web());
     await synced(stack);
-    await person(["scale", "deployment/web", "--replicas=5", `--namespace=${stack.namespace}`]);
+    await runKubectl(["scale", "deployment/web", "--replicas=5", `--namespace=${stack.namespace}`]);
     await untilSeen(stack, target);
     const status = await stack.sync();
     expect(status.drift.map(briefDrift)).toEqual([
@@ -181,7 +181,7 @@ describeReal("Released paths", () => {
     expect(status.lints.map(({ where }) => where)).toEqual([
       `HorizontalPodAutoscaler.autoscaling/${namespace}`,
     ]);
-    await person(["scale", "deployment/web", "--replicas=4", `--namespace=${namespace}`]);
+    await runKubectl(["scale", "deployment/web", "--replicas=4", `--namespace=${namespace}`]);
     await untilSeen(stack, target);
     await synced(stack);
     expect(await replicasOf(target)).toBe(2);

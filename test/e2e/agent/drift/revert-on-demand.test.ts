@@ -75,8 +75,8 @@ describeReal("A revert on demand", () => {
       "patch configmaps/sky 200",
       "patch configmaps/sky 200",
     ]);
-    const told = stack.stack.status.drift.filter(({ action }) => action === "reverted");
-    expect(told.map(({ path, manager }) => `${path} ${manager}`).toSorted()).toEqual([
+    const reported = stack.stack.status.drift.filter(({ action }) => action === "reverted");
+    expect(reported.map(({ path, manager }) => `${path} ${manager}`).toSorted()).toEqual([
       "/data/cloud anna",
       "/data/day anna",
     ]);

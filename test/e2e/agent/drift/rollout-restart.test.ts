@@ -3,8 +3,8 @@ import { textAt, valueAt } from "../../../../src/core/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { readLedger } from "../../../support/git/read-ledger.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { readReportBranch } from "../../../support/git/read-ledger.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
@@ -23,7 +23,7 @@ async function openRestarted(config: readonly string[]): Promise<{
   await stack.commit(manifestFiles(WEB));
   await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
   const target = targetIn(stack.namespace, WEB);
-  await person(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
+  await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
   expect(ownersOf(await admin().get(target), `spec.template.metadata.annotations.${MARK}`)).toEqual(
     ["kubectl-rollout Update"],
   );
@@ -69,7 +69,7 @@ describeReal("kubectl rollout restart", () => {
         rollsPods,
       ]),
     ).toEqual([[PATH, "kubectl-rollout", "reverted", true]]);
-    const { markdown } = await readLedger(stack);
+    const { markdown } = await readReportBranch(stack);
     expect(markdown).toContain("reverted, which restarted its pods, `added`");
     const quiet = await auditMark();
     await untilSeen(stack, target);

@@ -4,11 +4,11 @@ import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   briefFights,
+  changeAndReconcile,
   contestOf,
-  look,
   MINUTE_MS,
   openFight,
-  take,
+  reconcile,
 } from "../../../support/drift/fight-scene.ts";
 import { idIn, service, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 
@@ -70,28 +70,28 @@ const SPECLESS: readonly {
 
 describeReal("Fights over any kind", () => {
   test.each(SPECLESS)("W3: $what: budget, slow pace, named, over", async (row) => {
-    const scene = await openFight([row.manifest], { config: BUDGET });
-    const target = targetIn(scene.stack.namespace, row.manifest);
-    const id = idIn(scene.stack.namespace, row.manifest);
+    const fixture = await openFight([row.manifest], { config: BUDGET });
+    const target = targetIn(fixture.stack.namespace, row.manifest);
+    const id = idIn(fixture.stack.namespace, row.manifest);
     const counts: number[] = [];
     for (let round = 0; round < 5; round += 1) {
       const move = { as: "rival", patch: row.patch(round) };
-      counts.push((await take(scene, target, move)).writes.length);
+      counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
     }
     expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
     // Who took something away leaves no entry.
     const isRemoval = row.what.endsWith("taken away");
-    expect(briefFights(scene.stack.stack.status.fights)).toEqual([
+    expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
       `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
     ]);
-    expect(contestOf(scene.stack.stack.status, id)).toMatch(
+    expect(contestOf(fixture.stack.stack.status, id)).toMatch(
       isRemoval ? /^somebody changed / : /^rival changed /,
     );
 
-    scene.clock.move(MINUTE_MS);
-    expect((await look(scene, target)).writes.length).toBeGreaterThan(0);
-    scene.clock.move(10 * MINUTE_MS);
-    const over = await look(scene, target);
+    fixture.clock.move(MINUTE_MS);
+    expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
+    fixture.clock.move(10 * MINUTE_MS);
+    const over = await reconcile(fixture, target);
     expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
       [],
       true,
@@ -110,17 +110,17 @@ describeReal("Fights over any kind", () => {
     };
     const core = service("web", {}, { labels: { team: "blue" } });
     await admin().create(crd);
-    const scene = await openFight([core, other], { config: BUDGET });
-    const { namespace, stack } = scene.stack;
+    const fixture = await openFight([core, other], { config: BUDGET });
+    const { namespace, stack } = fixture.stack;
     const [coreId, otherId] = [idIn(namespace, core), idIn(namespace, other)];
     const patch = { metadata: { labels: { team: "red" } } };
     for (let round = 0; round < 4; round += 1) {
-      await take(scene, targetIn(namespace, core), { as: "rival", patch });
+      await changeAndReconcile(fixture, targetIn(namespace, core), { as: "rival", patch });
     }
     expect(contestOf(stack.status, coreId)).toMatch(/^rival changed /);
     expect(contestOf(stack.status, otherId)).toBeUndefined();
 
-    const { status, writes } = await take(scene, targetIn(namespace, other), {
+    const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, other), {
       as: "visitor",
       patch,
     });

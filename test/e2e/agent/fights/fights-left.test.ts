@@ -5,12 +5,12 @@ import { numberAt, textAt } from "../../../../src/core/object/json.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  changeAndReconcile,
   contestOf,
-  type FightScene,
-  look,
+  type FightFixture,
   MINUTE_MS,
   openFight,
-  take,
+  reconcile,
 } from "../../../support/drift/fight-scene.ts";
 import { label } from "../../../support/kubectl/person-words.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
@@ -22,28 +22,31 @@ const COLOURS = settings("colours", { sky: "blue" });
 const FILE = "0/configmap-colours.yaml";
 const FIVE = "painter changed data.sky 5 times";
 
-interface Contested extends FightScene {
+interface Contested extends FightFixture {
   readonly target: Target;
   readonly id: string;
 }
 
-async function paint(scene: FightScene, target: Target, rounds: number): Promise<StackStatus> {
+async function paint(fixture: FightFixture, target: Target, rounds: number): Promise<StackStatus> {
   for (let round = 1; round < rounds; round += 1) {
-    await take(scene, target, { as: "painter", patch: { data: { sky: `grey-${round}` } } });
+    await changeAndReconcile(fixture, target, {
+      as: "painter",
+      patch: { data: { sky: `grey-${round}` } },
+    });
   }
   const last = { as: "painter", patch: { data: { sky: "grey" } } };
-  return (await take(scene, target, last)).status;
+  return (await changeAndReconcile(fixture, target, last)).status;
 }
 
 /** Five reverts, and the field is taken once more. */
 async function openContested(): Promise<Contested> {
-  const scene = await openFight([COLOURS]);
-  const target = targetIn(scene.stack.namespace, COLOURS);
-  const id = idIn(scene.stack.namespace, COLOURS);
-  expect(contestOf(await paint(scene, target, 6), id)).toBe(
+  const fixture = await openFight([COLOURS]);
+  const target = targetIn(fixture.stack.namespace, COLOURS);
+  const id = idIn(fixture.stack.namespace, COLOURS);
+  expect(contestOf(await paint(fixture, target, 6), id)).toBe(
     `${FIVE}: further reverts are rate-limited`,
   );
-  return { ...scene, target, id };
+  return { ...fixture, target, id };
 }
 
 /** Another process, as after a change of the config. */
@@ -63,7 +66,7 @@ async function reopen(
 }
 
 /** What is told of the fight, and whether the object still says that it is contested. */
-function told(status: StackStatus, id: string): readonly string[] {
+function reported(status: StackStatus, id: string): readonly string[] {
   return [...status.fights.map(explainFight), contestOf(status, id) ?? "calm"];
 }
 
@@ -88,24 +91,24 @@ describeReal("Fights that nobody answers any more", () => {
       "it has looked",
       ({ objects }) => objects.length === 1,
     );
-    expect(told(status, after.id)).toEqual([`${FIVE}: no longer reverted: ${why}`, "calm"]);
+    expect(reported(status, after.id)).toEqual([`${FIVE}: no longer reverted: ${why}`, "calm"]);
     expect(status.fights).toMatchObject([{ count: 5, contested: false, state: "left" }]);
     expect(status.fights[0]).not.toHaveProperty("nextRevertAt");
     expect(status.drift.filter(({ action }) => action === "contested")).toEqual([]);
   });
 
   test("W1: a skip, and what comes after it", async () => {
-    const scene = await openContested();
-    const { target, id, clock } = scene;
+    const fixture = await openContested();
+    const { target, id, clock } = fixture;
     await label(target, "lockstep.dev/skip-reconciliation=true");
-    const { status } = await look(scene, target);
-    expect(told(status, id)).toEqual([
+    const { status } = await reconcile(fixture, target);
+    expect(reported(status, id)).toEqual([
       expect.stringMatching(`^${FIVE}: no longer reverted: no changes are applied \\(label `),
       "calm",
     ]);
     await label(target, "lockstep.dev/skip-reconciliation-");
     clock.move(MINUTE_MS);
-    const after = await look(scene, target);
+    const after = await reconcile(fixture, target);
     expect(after.writes).toEqual(["patch configmaps/colours 200"]);
     expect(after.status.fights.map(explainFight)).toEqual([
       "painter changed data.sky 6 times: further reverts are rate-limited",
@@ -113,35 +116,35 @@ describeReal("Fights that nobody answers any more", () => {
   });
 
   test("W1: what Git drops and nobody deletes keeps its history, also over a restart", async () => {
-    const scene = await openContested();
-    await admin().patch(scene.target, {
+    const fixture = await openContested();
+    await admin().patch(fixture.target, {
       merge: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
     });
-    await scene.stack.commit({ [FILE]: null, "other.yaml": OTHER });
+    await fixture.stack.commit({ [FILE]: null, "other.yaml": OTHER });
     const dropped = `${FIVE}: no longer reverted: removed from Git`;
     const status = await passUntil(
-      scene.stack,
+      fixture.stack,
       "it is an orphan",
       ({ orphans }) => orphans.length === 1,
     );
     expect(status.fights.map(explainFight)).toEqual([dropped]);
-    const { clock } = scene;
+    const { clock } = fixture;
     clock.move(1_000);
-    await scene.stack.pass();
-    await scene.stack.stop();
-    const stack = await openTestStack({ like: scene.stack, clock });
+    await fixture.stack.pass();
+    await fixture.stack.stop();
+    const stack = await openTestStack({ like: fixture.stack, clock });
     const later = await passUntil(stack, "it is an orphan", ({ orphans }) => orphans.length === 1);
     expect(later.fights.map(explainFight)).toEqual([dropped]);
 
-    await admin().delete(scene.target);
+    await admin().delete(fixture.target);
     const gone = await passUntil(stack, "it is gone", ({ orphans }) => orphans.length === 0);
     expect(gone.fights).toEqual([]);
   });
 
   test("W1: two edits within the budget are listed, and nobody says that they were contested", async () => {
-    const scene = await openFight([COLOURS]);
-    const status = await paint(scene, targetIn(scene.stack.namespace, COLOURS), 2);
-    expect(told(status, idIn(scene.stack.namespace, COLOURS))).toEqual([
+    const fixture = await openFight([COLOURS]);
+    const status = await paint(fixture, targetIn(fixture.stack.namespace, COLOURS), 2);
+    expect(reported(status, idIn(fixture.stack.namespace, COLOURS))).toEqual([
       "painter changed data.sky 2 times: reverted each time, within the budget",
       "calm",
     ]);
@@ -151,15 +154,15 @@ describeReal("Fights that nobody answers any more", () => {
     const before = await openContested();
     const { clock, target } = before;
     clock.move(MINUTE_MS);
-    await look(before, target);
+    await reconcile(before, target);
     expect(await contestsOf(before)).toEqual([
       "2 painter changed data.sky 6 times: further reverts are rate-limited",
     ]);
     const after = await reopen(before, []);
     await passUntil(after.stack, "it has looked", ({ objects }) => objects.length === 1);
-    await take(after, target, { as: "painter", patch: { data: { sky: "black" } } });
+    await changeAndReconcile(after, target, { as: "painter", patch: { data: { sky: "black" } } });
     clock.move(2 * MINUTE_MS);
-    await look(after, target);
+    await reconcile(after, target);
     expect(await contestsOf(after)).toEqual([
       "3 painter changed data.sky 7 times: further reverts are rate-limited",
     ]);
@@ -169,7 +172,7 @@ describeReal("Fights that nobody answers any more", () => {
 const OTHER = "{apiVersion: v1, kind: ConfigMap, metadata: {name: other}, data: {x: y}}";
 
 /** `count message` of each series. */
-async function contestsOf({ stack: { namespace } }: FightScene): Promise<readonly string[]> {
+async function contestsOf({ stack: { namespace } }: FightFixture): Promise<readonly string[]> {
   const events = await admin().list({ apiVersion: "v1", kind: "Event", namespace });
   return events
     .filter((each) => textAt(each, "reason") === "Contested")

@@ -6,13 +6,13 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   briefFights,
+  changeAndReconcile,
   contestOf,
-  type FightScene,
-  look,
+  type FightFixture,
   MINUTE_MS,
   objectWrites,
   openFight,
-  take,
+  reconcile,
 } from "../../../support/drift/fight-scene.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -22,28 +22,32 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const COLOURS = settings("colours", { sky: "blue" });
 const CALM = settings("calm", { sea: "green" });
 
-async function paint(scene: FightScene, target: Target, colour: string): ReturnType<typeof take> {
-  return take(scene, target, { as: "painter", patch: { data: { sky: colour } } });
+async function paint(
+  fixture: FightFixture,
+  target: Target,
+  colour: string,
+): ReturnType<typeof changeAndReconcile> {
+  return changeAndReconcile(fixture, target, { as: "painter", patch: { data: { sky: colour } } });
 }
 
 /** The parent tells what the agent knows: it is written once a second at most. */
-async function untilTold({ stack, clock }: FightScene): Promise<void> {
+async function untilPersisted({ stack, clock }: FightFixture): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
   clock.move(1_000);
   await eventually("the parent tells of the fight", async () => {
     await stack.pass();
-    const told = textAt(await admin().get(parent), "data", "status.json") ?? "";
-    return told.includes('"contested":true');
+    const reported = textAt(await admin().get(parent), "data", "status.json") ?? "";
+    return reported.includes('"contested":true');
   });
 }
 
 /** Another process, with the clock of the one before. */
-async function restart(scene: FightScene): Promise<FightScene> {
-  await scene.stack.stop();
+async function restart(fixture: FightFixture): Promise<FightFixture> {
+  await fixture.stack.stop();
   return {
-    clock: scene.clock,
-    stack: await openTestStack({ like: scene.stack, clock: scene.clock }),
+    clock: fixture.clock,
+    stack: await openTestStack({ like: fixture.stack, clock: fixture.clock }),
   };
 }
 
@@ -55,7 +59,7 @@ describeReal("Fights and restarts", () => {
     for (let round = 1; round <= 6; round += 1) {
       await paint(before, target, `grey-${round}`);
     }
-    await untilTold(before);
+    await untilPersisted(before);
 
     const mark = await auditMark();
     const after = await restart(before);
@@ -68,12 +72,12 @@ describeReal("Fights and restarts", () => {
     expect(contestOf(after.stack.stack.status, id)).toMatch(/^painter changed data\.sky 5 times/);
 
     after.clock.move(MINUTE_MS);
-    expect((await look(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
+    expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
     expect((await paint(after, target, "grey-7")).writes).toEqual([]);
     after.clock.move(MINUTE_MS);
-    expect((await look(after, target)).writes).toEqual([]);
+    expect((await reconcile(after, target)).writes).toEqual([]);
     after.clock.move(MINUTE_MS);
-    expect((await look(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
+    expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
     expect(briefFights(after.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 7, contested",
     ]);
@@ -85,7 +89,7 @@ describeReal("Fights and restarts", () => {
     for (let round = 1; round <= 5; round += 1) {
       await paint(before, target, `grey-${round}`);
     }
-    await untilTold(before);
+    await untilPersisted(before);
     before.clock.move(20 * MINUTE_MS);
     await passes(before.stack, 2);
 
@@ -110,7 +114,7 @@ describeReal("Fights and restarts", () => {
   test("W4: a process that only watched while another one fought goes on with its counts", async () => {
     const holder = await openFight([COLOURS]);
     const target = targetIn(holder.stack.namespace, COLOURS);
-    const watcher: FightScene = {
+    const watcher: FightFixture = {
       clock: holder.clock,
       stack: await openTestStack({ like: holder.stack, clock: holder.clock }),
     };
@@ -119,10 +123,10 @@ describeReal("Fights and restarts", () => {
     for (let round = 1; round <= 6; round += 1) {
       await paint(holder, target, `grey-${round}`);
     }
-    await untilTold(holder);
+    await untilPersisted(holder);
     setLeader(watcher.stack.stack, true);
     watcher.stack.stack.state.invalidate();
-    const { status, writes } = await look(watcher, target);
+    const { status, writes } = await reconcile(watcher, target);
     expect(writes).toEqual([]);
     expect(briefFights(status.fights)).toEqual(["/data/sky by painter: 5, contested"]);
   });

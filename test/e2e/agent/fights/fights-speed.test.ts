@@ -3,7 +3,13 @@ import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/object/json.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { contestOf, look, MINUTE_MS, openFight, take } from "../../../support/drift/fight-scene.ts";
+import {
+  changeAndReconcile,
+  contestOf,
+  MINUTE_MS,
+  openFight,
+  reconcile,
+} from "../../../support/drift/fight-scene.ts";
 import {
   idIn,
   manifestFiles,
@@ -23,8 +29,8 @@ describeReal("Fights at any speed", () => {
   ])(
     "B8: somebody who rewrites every $seconds s is named, and reverted at the stated times",
     async ({ seconds, reverts }) => {
-      const scene = await openFight([COLOURS]);
-      const { stack, clock } = scene;
+      const fixture = await openFight([COLOURS]);
+      const { stack, clock } = fixture;
       const target = targetIn(stack.namespace, COLOURS);
       const id = idIn(stack.namespace, COLOURS);
       const startMs = clock.now();
@@ -35,8 +41,8 @@ describeReal("Fights at any speed", () => {
         const patch = { data: { sky: `green-${at}` } };
         const round =
           at % seconds === 0
-            ? await take(scene, target, { as: "rival", patch })
-            : await look(scene, target);
+            ? await changeAndReconcile(fixture, target, { as: "rival", patch })
+            : await reconcile(fixture, target);
         if (round.writes.length > 0) written.push(at);
         if (contestOf(round.status, id) !== undefined) warned += 1;
         // The warning begins with the first look after the budget was spent, and never blinks.
@@ -99,14 +105,17 @@ describeReal("Fights at any speed", () => {
   });
 
   test("B8: many writers of a status, and of nothing, are no fight", async () => {
-    const scene = await openFight([COLOURS]);
-    const target = targetIn(scene.stack.namespace, COLOURS);
+    const fixture = await openFight([COLOURS]);
+    const target = targetIn(fixture.stack.namespace, COLOURS);
     for (let round = 0; round < 30; round += 1) {
       const patch = { data: { sky: "blue" } };
-      const { writes, status } = await take(scene, target, { as: `peer-${round % 3}`, patch });
+      const { writes, status } = await changeAndReconcile(fixture, target, {
+        as: `peer-${round % 3}`,
+        patch,
+      });
       expect(writes).toEqual([]);
       expect(status.fights).toEqual([]);
     }
-    expect(scene.clock.now()).toBeGreaterThan(MINUTE_MS);
+    expect(fixture.clock.now()).toBeGreaterThan(MINUTE_MS);
   });
 });

@@ -4,36 +4,36 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   briefFights,
+  changeAndReconcile,
   contestOf,
-  type FightScene,
-  look,
+  type FightFixture,
   MINUTE_MS,
   openFight,
   type Round,
-  take,
+  reconcile,
 } from "../../../support/drift/fight-scene.ts";
-import { readLedger } from "../../../support/git/read-ledger.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { readReportBranch } from "../../../support/git/read-ledger.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const ONE_WRITE = ["patch configmaps/colours 200"];
 
-interface Sky extends FightScene {
+interface Sky extends FightFixture {
   readonly target: Target;
   readonly id: string;
 }
 
 async function openSky(config: readonly string[] = []): Promise<Sky> {
-  const scene = await openFight([COLOURS], { config });
-  const { namespace } = scene.stack;
-  return { ...scene, target: targetIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
+  const fixture = await openFight([COLOURS], { config });
+  const { namespace } = fixture.stack;
+  return { ...fixture, target: targetIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
 }
 
 /** Somebody paints the sky in a new colour. */
 async function paint(sky: Sky, colour: string, as = "painter"): Promise<Round> {
-  return take(sky, sky.target, { as, patch: { data: { sky: colour } } });
+  return changeAndReconcile(sky, sky.target, { as, patch: { data: { sky: colour } } });
 }
 
 /** Paints until the budget of five is spent. */
@@ -46,7 +46,7 @@ async function spend(sky: Sky): Promise<void> {
 }
 
 /** Takes the field while it is contested: it is left for so many minutes, then taken back. */
-async function playSlowRound(
+async function runSlowRound(
   sky: Sky,
   { colour, minutes }: { readonly colour: string; readonly minutes: number },
 ): Promise<void> {
@@ -61,13 +61,13 @@ async function playSlowRound(
   expect(await skyOf(sky)).toBe(colour);
 
   clock.move(dueMs - clock.now() - 5_000);
-  const early = await look(sky, sky.target);
+  const early = await reconcile(sky, sky.target);
   expect([early.writes, contestOf(early.status, id)]).toEqual([[], expect.any(String)]);
   clock.move(5_000);
-  const due = await look(sky, sky.target);
+  const due = await reconcile(sky, sky.target);
   expect(due.writes).toEqual(ONE_WRITE);
   expect(await skyOf(sky)).toBe("blue");
-  const after = await look(sky, sky.target);
+  const after = await reconcile(sky, sky.target);
   expect([after.writes, after.status.inSync]).toEqual([[], true]);
   expect(contestOf(after.status, id)).toBeDefined();
   expect(after.status.drift[0]).toMatchObject({ action: "contested" });
@@ -92,7 +92,7 @@ describeReal("Fights", () => {
     const { clock, id, stack } = sky;
     await spend(sky);
     for (const [index, minutes] of [1, 2, 5, 5].entries()) {
-      await playSlowRound(sky, { colour: `grey-${index}`, minutes });
+      await runSlowRound(sky, { colour: `grey-${index}`, minutes });
     }
     expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
     expect(await eventsOf(sky, "Contested")).toEqual([
@@ -100,17 +100,17 @@ describeReal("Fights", () => {
     ]);
 
     clock.move(10 * MINUTE_MS);
-    const over = await look(sky, sky.target);
+    const over = await reconcile(sky, sky.target);
     expect([contestOf(over.status, id), over.status.inSync]).toEqual([undefined, true]);
     expect(briefFights(over.status.fights)).toEqual(["/data/sky by painter: 9"]);
     expect((await paint(sky, "red")).writes).toEqual(ONE_WRITE);
 
     for (const _ of ["the news", "its end"]) {
-      await readLedger(stack);
+      await readReportBranch(stack);
       clock.move(5 * MINUTE_MS);
       await passes(stack, 2);
     }
-    const { report, markdown } = await readLedger(stack);
+    const { report, markdown } = await readReportBranch(stack);
     expect(listAt(report, "fights")).toMatchObject([
       { id, path: "/data/sky", managers: ["painter"], count: 10, contested: false },
     ]);
@@ -125,19 +125,22 @@ describeReal("Fights", () => {
     const written: number[] = [];
     for (let round = 0; round < 12; round += 1) {
       const patch = { data: { [`cloud-${round}`]: "white" } };
-      const { writes } = await take(sky, sky.target, { as: `painter-${round}`, patch });
+      const { writes } = await changeAndReconcile(sky, sky.target, {
+        as: `painter-${round}`,
+        patch,
+      });
       written.push(writes.length);
     }
     // The object's bucket holds four times as much as a path's. An addition is a transfer and an apply.
     expect(written).toEqual([2, 2, 2, 2, 2, 2, 2, 2, 0, 0, 0, 0]);
-    const held = await look(sky, sky.target);
+    const held = await reconcile(sky, sky.target);
     expect(contestOf(held.status, id)).toMatch(
       /painter-0 and .*painter-11 changed the whole object/,
     );
     expect(held.status.drift.filter(({ action }) => action === "contested")).toHaveLength(4);
 
     clock.move(MINUTE_MS);
-    expect((await look(sky, sky.target)).writes).toHaveLength(2);
+    expect((await reconcile(sky, sky.target)).writes).toHaveLength(2);
     const { data } = await admin().get(sky.target);
     expect(data).toEqual({ sky: "blue" });
   });
@@ -159,7 +162,7 @@ describeReal("Fights", () => {
     ]);
     await paint(sky, "blue", "peacemaker");
     clock.move(10 * MINUTE_MS);
-    expect(contestOf((await look(sky, sky.target)).status, id)).toBeUndefined();
+    expect(contestOf((await reconcile(sky, sky.target)).status, id)).toBeUndefined();
     expect((await paint(sky, "red")).writes).toEqual(ONE_WRITE);
   });
 
@@ -184,10 +187,10 @@ describeReal("Fights", () => {
         jobTemplate: { spec: { template: { spec: pod } } },
       },
     };
-    const scene = await openFight([role, nightly], {
+    const fixture = await openFight([role, nightly], {
       config: ["fights: { budget: 2, onBudget: stop }"],
     });
-    const { namespace } = scene.stack;
+    const { namespace } = fixture.stack;
     const rival = {
       Role: { rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }] },
       CronJob: {
@@ -205,12 +208,12 @@ describeReal("Fights", () => {
       const target = targetIn(namespace, manifest);
       const counts: number[] = [];
       for (let round = 0; round < 3; round += 1) {
-        const { writes } = await take(scene, target, { as: "rival", patch });
+        const { writes } = await changeAndReconcile(fixture, target, { as: "rival", patch });
         counts.push(writes.length);
       }
       expect(counts.map((each) => each > 0)).toEqual([true, true, false]);
-      scene.clock.move(MINUTE_MS);
-      expect((await look(scene, target)).writes.length).toBeGreaterThan(0);
+      fixture.clock.move(MINUTE_MS);
+      expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
     }
   });
 
@@ -219,8 +222,14 @@ describeReal("Fights", () => {
     const { stack, target, clock } = sky;
     await spend(sky);
     expect((await paint(sky, "grey")).writes).toEqual([]);
-    await person(["label", "configmap", "colours", "team=red", `--namespace=${stack.namespace}`]);
-    const { writes, status } = await look(sky, target);
+    await runKubectl([
+      "label",
+      "configmap",
+      "colours",
+      "team=red",
+      `--namespace=${stack.namespace}`,
+    ]);
+    const { writes, status } = await reconcile(sky, target);
     expect(writes).toHaveLength(2);
     expect(await skyOf(sky)).toBe("blue");
     expect(briefFights(status.fights)).toEqual(["/data/sky by painter: 6, contested"]);
@@ -232,7 +241,7 @@ describeReal("Fights", () => {
       "0/configmap-colours.yaml":
         "{apiVersion: v1, kind: ConfigMap, metadata: {name: colours}, data: {sky: blue, sea: deep}}",
     });
-    expect((await look(sky, target)).writes).toEqual(ONE_WRITE);
+    expect((await reconcile(sky, target)).writes).toEqual(ONE_WRITE);
     expect(await skyOf(sky)).toBe("blue");
     expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 7, contested"]);
   });

@@ -4,11 +4,11 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  changeAndReconcile,
   contestOf,
-  type FightScene,
+  type FightFixture,
   objectWrites,
   openFight,
-  take,
 } from "../../../support/drift/fight-scene.ts";
 import { deployment, idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
@@ -41,12 +41,12 @@ const REWRITES: readonly {
 ];
 
 /** Writes annotations of the object, each seen by a pass: nothing of it is a fight, and nothing is written. */
-async function tune(scene: FightScene, manifest: JsonObject): Promise<void> {
-  const { namespace } = scene.stack;
+async function tune(fixture: FightFixture, manifest: JsonObject): Promise<void> {
+  const { namespace } = fixture.stack;
   const id = idIn(namespace, manifest);
   for (let round = 0; round < WRITES; round += 1) {
     const patch = { metadata: { annotations: { tuned: String(round) } } };
-    const { status, writes } = await take(scene, targetIn(namespace, manifest), {
+    const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, manifest), {
       as: TUNER,
       patch,
     });
@@ -54,7 +54,7 @@ async function tune(scene: FightScene, manifest: JsonObject): Promise<void> {
     expect([status.fights, status.drift]).toEqual([[], []]);
     expect(contestOf(status, id)).toBeUndefined();
   }
-  await passUntil(scene.stack, "it is in sync", ({ inSync }) => inSync);
+  await passUntil(fixture.stack, "it is in sync", ({ inSync }) => inSync);
 }
 
 describeReal("Not a fight", () => {
@@ -62,24 +62,24 @@ describeReal("Not a fight", () => {
     const { namespace } = await openTestStack();
     await install(namespace, stored);
     const manifest = settings("web", data);
-    const scene = await openFight([manifest], { namespace, config: TUNED });
+    const fixture = await openFight([manifest], { namespace, config: TUNED });
     const { data: live } = await admin().get(targetIn(namespace, manifest));
     expect(live).toEqual(stored);
 
-    await tune(scene, manifest);
+    await tune(fixture, manifest);
     const mark = await auditMark();
-    await passes(scene.stack, 20);
-    expect(await objectWrites(scene.stack, mark)).toEqual([]);
+    await passes(fixture.stack, 20);
+    expect(await objectWrites(fixture.stack, mark)).toEqual([]);
   });
 
   test.each(REWRITES)(
     "W2: a webhook that comes later and $what on somebody else's write: no fight, no loop",
     async ({ data, stored }) => {
       const manifest = settings("web", data);
-      const scene = await openFight([manifest], { config: TUNED });
-      const { namespace } = scene.stack;
+      const fixture = await openFight([manifest], { config: TUNED });
+      const { namespace } = fixture.stack;
       await install(namespace, stored);
-      await tune(scene, manifest);
+      await tune(fixture, manifest);
       expect((await admin().get(targetIn(namespace, manifest)))["data"]).toEqual(stored);
     },
   );
@@ -88,25 +88,25 @@ describeReal("Not a fight", () => {
     const { namespace } = await openTestStack();
     await install(namespace, { interval: "1m" });
     const manifest = settings("web", { interval: "60s", mode: "fast" });
-    const scene = await openFight([manifest], { namespace, config: TUNED });
+    const fixture = await openFight([manifest], { namespace, config: TUNED });
     const target = targetIn(namespace, manifest);
     for (let round = 0; round < 3; round += 1) {
       const patch = { data: { mode: `slow-${round}` } };
-      await take(scene, target, { as: "rival", patch });
+      await changeAndReconcile(fixture, target, { as: "rival", patch });
     }
-    expect(scene.stack.stack.status.fights).toMatchObject([
+    expect(fixture.stack.stack.status.fights).toMatchObject([
       { path: "/data/mode", managers: ["rival"], count: 2, contested: true },
     ]);
   });
 
   test("W2: defaults of the server and a status that changes all the time: no fight, no write", async () => {
     const web = deployment("web");
-    const scene = await openFight([web], { config: TUNED });
-    const { namespace } = scene.stack;
+    const fixture = await openFight([web], { config: TUNED });
+    const { namespace } = fixture.stack;
     const target = targetIn(namespace, web);
     for (let round = 0; round < WRITES; round += 1) {
       const conditions = [{ type: "Busy", status: "True", reason: `round-${round}` }];
-      const { status, writes } = await take(scene, target, {
+      const { status, writes } = await changeAndReconcile(fixture, target, {
         as: "churner",
         patch: { status: { conditions } },
         subresource: "status",
@@ -114,7 +114,7 @@ describeReal("Not a fight", () => {
       expect(writes).toEqual([]);
       expect([status.fights, status.drift]).toEqual([[], []]);
     }
-    await tune(scene, web);
+    await tune(fixture, web);
     expect(textAt(await admin().get(target), "spec", "strategy", "type")).toBe("RollingUpdate");
   });
 });

@@ -5,7 +5,7 @@ import { type JsonObject, listAt, textAt } from "../../../../src/core/object/jso
 import { labelOf } from "../../../../src/core/object/live-object.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { readLedger } from "../../../support/git/read-ledger.ts";
+import { readReportBranch } from "../../../support/git/read-ledger.ts";
 import { annotate, label } from "../../../support/kubectl/person-words.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -40,7 +40,7 @@ describeReal("Skip", () => {
     const status = await stack.sync();
     const restarted = await openTestStack({ like: stack });
     await passes(restarted, 3);
-    await readLedger(restarted);
+    await readReportBranch(restarted);
 
     // B9: what is known of it is not asked again.
     const quiet = await auditMark();
@@ -75,7 +75,7 @@ describeReal("Skip", () => {
     await annotate(skyIn(stack), `${UNTIL}=${until}`);
     await skipAndPaint(stack);
     await stack.pass();
-    const { report, markdown } = await readLedger(stack);
+    const { report, markdown } = await readReportBranch(stack);
     const id = idIn(stack.namespace, SKY);
     expect(report["skipped"]).toMatchObject([{ id, label: SKIP, by: "kubectl-label", until }]);
     expect(listAt(report, "entries")).toMatchObject([{ id, action: "skipped", state: "open" }]);
@@ -193,13 +193,13 @@ describeReal("Skip", () => {
     await passUntil(stack, "the unknown label goes like any other", ({ inSync }) => inSync);
     expect(labelOf(await admin().get(skyIn(stack)), "example.org/hands-off")).toBeUndefined();
     const config = ["skipLabels: [example.org/hands-off]"];
-    const told = await openTestStack({ like: stack, config });
-    await told.pass();
-    await skipAndPaint(told, "example.org/hands-off=true");
+    const reported = await openTestStack({ like: stack, config });
+    await reported.pass();
+    await skipAndPaint(reported, "example.org/hands-off=true");
     const mark = await auditMark();
-    await passes(told, 3);
-    expect((await writesSince(told, mark)).map(briefEntry)).toEqual([]);
-    expect(skyStatus(told)).toMatchObject({
+    await passes(reported, 3);
+    expect((await writesSince(reported, mark)).map(briefEntry)).toEqual([]);
+    expect(skyStatus(reported)).toMatchObject({
       phase: "Skipped",
       skip: { label: "example.org/hands-off", by: "kubectl-label" },
     });

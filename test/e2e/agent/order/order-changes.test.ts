@@ -20,11 +20,11 @@ const NEWER = "9.2.0";
 
 describeReal("what changes while a gate is shut", () => {
   test("O20: a second commit during a hold replaces the first one: its change of Kibana is never written", async () => {
-    const scene = await openElasticStack();
-    const { stack, es, kibana, apm } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es, kibana, apm } = fixture;
     const mark = await auditMark();
     const first = await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     await passes(stack, 3);
     const second = await stack.commit(elasticFiles(NEWER, { kibanaCount: 5 }));
     await rollOut(es);
@@ -69,10 +69,10 @@ describeReal("what changes while a gate is shut", () => {
   });
 
   test("O22: a target that is deleted and comes back without status holds its dependents again", async () => {
-    const scene = await openElasticStack();
-    const { stack, es, kibana } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es, kibana } = fixture;
     await stack.commit(elasticFiles(NEW));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     // It reports the new version, and is gone and back before the agent has looked.
     await rollOut(es);
     const { metadata, spec } = await admin().get(es);
@@ -85,24 +85,24 @@ describeReal("what changes while a gate is shut", () => {
     );
     expect(textAt(again, "metadata", "uid")).not.toBe(textAt(metadata, "uid"));
     await passes(stack, 5);
-    const held = await scene.untilKibanaHeld("the new one is seen", (line) => line !== "");
+    const held = await fixture.untilKibanaHeld("the new one is seen", (line) => line !== "");
     expect(held).toBe(
       `Elasticsearch/logs VersionUnknown wants ${NEW} has status reports no version`,
     );
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark, "kibanas")).toEqual([]);
+    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
 
     await rollOut(es);
-    await scene.untilApplied("Kibana");
+    await fixture.untilApplied("Kibana");
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
   });
 
   test("O22: a target that the agent itself has to make again holds its dependents until it runs", async () => {
-    const scene = await openElasticStack();
-    const { stack, es, kibana } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es, kibana } = fixture;
     const mark = await auditMark();
     await stack.commit(elasticFiles(NEW));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     await rollOut(es);
     await admin().delete(es);
     const again = await eventually("it is made again", async () => {
@@ -111,13 +111,13 @@ describeReal("what changes while a gate is shut", () => {
     });
     expect(again["status"]).toBeUndefined();
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark)).toEqual([
+    expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch elasticsearches/logs 201",
     ]);
 
     await rollOut(es);
-    await scene.untilApplied("Kibana");
+    await fixture.untilApplied("Kibana");
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
   });
 });

@@ -38,9 +38,9 @@ describeReal("a circle that what runs closes", () => {
       "these objects block each other: " +
       `${rules} → ${es} (${range}, annotation:lockstep.dev/after) → ${kibana} (lockstep, association:spec.elasticsearchRef) → ${rules} (rolled-out, annotation:lockstep.dev/after); ` +
       `in Git, remove or relax ${es} in lockstep.dev/after of ${rules}, at least until all of them are applied`;
-    const told = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));
-    expect(deadlocks(await stack.preview())).toEqual(told);
-    expect(deadlocks(await stack.pass())).toEqual(told);
+    const reported = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));
+    expect(deadlocks(await stack.preview())).toEqual(reported);
+    expect(deadlocks(await stack.pass())).toEqual(reported);
     const since = sinceOf(stack, kibana);
     await passes(stack, 3);
     expect(sinceOf(stack, kibana)).toBe(since);

@@ -22,17 +22,17 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 
 describeReal("gates of a reference", () => {
   test("O8: a target that says no version, or none that can be read, holds with VersionUnknown, in event and status", async () => {
-    const scene = await openElasticStack();
-    const { stack, es, kibana } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es, kibana } = fixture;
     await stack.commit(elasticFiles(NEW));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     await rollOut(es);
     await admin().patch(
       es,
       { json: [{ op: "remove", path: "/status/version" }] },
       { as: "elastic-operator", subresource: "status" },
     );
-    const silent = await scene.untilKibanaHeld("the silence is seen", (line) =>
+    const silent = await fixture.untilKibanaHeld("the silence is seen", (line) =>
       line.includes("VersionUnknown"),
     );
     expect(silent).toBe(
@@ -48,7 +48,7 @@ describeReal("gates of a reference", () => {
     });
 
     await setElasticStatus(admin(), es, { version: "latest" });
-    const strange = await scene.untilKibanaHeld("the strange one is seen", (line) =>
+    const strange = await fixture.untilKibanaHeld("the strange one is seen", (line) =>
       line.includes("latest"),
     );
     expect(strange).toBe(

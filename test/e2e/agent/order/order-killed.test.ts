@@ -23,8 +23,8 @@ const LEASE = { timeoutMs: 60_000 };
 describeReal("an agent that is killed", () => {
   test("O21: SIGKILL between the tiers: the next agent goes on where it was, nothing is written twice or out of order", async () => {
     const stack = await openTestStack();
-    const scene = viewElasticStack(stack);
-    const { es, kibana, apm } = scene;
+    const fixture = viewElasticStack(stack);
+    const { es, kibana, apm } = fixture;
     await stack.commit(elasticFiles(OLD));
     const first = await startAgent(stack);
     for (const target of [es, kibana, apm]) {
@@ -52,8 +52,8 @@ describeReal("an agent that is killed", () => {
     await admin().patch(state, { merge: { data: { receipts: null } } }, { as: "kubectl-edit" });
     const restart = await auditMark();
     const third = await startAgent(stack);
-    await untilLooked(stack, restart, third);
-    expect(await patchesSince(scene, mark)).toEqual([
+    await untilDryRunsSent(stack, restart, third);
+    expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
     ]);
@@ -62,7 +62,7 @@ describeReal("an agent that is killed", () => {
     await rollOut(kibana);
     await untilVersion(apm, NEW, third);
     await rollOut(apm);
-    expect(await patchesSince(scene, mark)).toEqual([
+    expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
       "patch apmservers/traces 200",
@@ -100,7 +100,7 @@ async function untilVersion(target: Target, version: string, agent: KillableAgen
 }
 
 /** Without receipts, a restarted agent asks by one dry run for each object whether it is as it left it. */
-async function untilLooked(
+async function untilDryRunsSent(
   { namespace, user }: TestStack,
   mark: number,
   agent: KillableAgent,

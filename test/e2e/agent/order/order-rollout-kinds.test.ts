@@ -10,7 +10,7 @@ import {
   marked,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { rolloutStory } from "../../../support/rollout/rollout-story.ts";
+import { rolloutScenario } from "../../../support/rollout/rollout-story.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -54,8 +54,8 @@ describeReal("the order of workloads of each kind", () => {
       const mark = await auditMark();
       const next = await stack.commit(manifestFiles(db(kind, "2.0.0", spec), api(kind, "2.0.0")));
       await stack.until("both run the next", (status) => status.inSync && status.revision === next);
-      const story = await rolloutStory(stack, mark);
-      expect(story.slice(0, pods + 2)).toEqual([
+      const scenario = await rolloutScenario(stack, mark);
+      expect(scenario.slice(0, pods + 2)).toEqual([
         "db written",
         ...Array.from({ length: pods }, () => "a pod of db gone"),
         "api written",

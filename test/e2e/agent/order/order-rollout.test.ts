@@ -26,14 +26,14 @@ describeReal("the order of workloads that roll", () => {
     const { user } = stack;
     const seen = await auditSince(mark, { namespace: stack.namespace });
     const living = new Set(old);
-    const story = seen.flatMap((entry) => {
+    const scenario = seen.flatMap((entry) => {
       if (isPodEnd(entry) && living.delete(entry.name)) return ["an old db pod is gone"];
       const isOurs = entry.user === user.name && entry.resource === "deployments";
       return isOurs && entry.verb === "patch" && !entry.isDryRun
         ? [`${entry.name} is written`]
         : [];
     });
-    expect(story).toEqual([
+    expect(scenario).toEqual([
       "db is written",
       "an old db pod is gone",
       "an old db pod is gone",

@@ -82,12 +82,15 @@ describeReal("an upgrade that stands still", () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     await stack.commit(elasticFiles(OLD));
-    const scene = viewElasticStack(stack);
+    const fixture = viewElasticStack(stack);
     const es = elasticId("Elasticsearch", stack.namespace, "logs");
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     const mark = await auditMark();
-    await setElasticStatus(admin(), scene.es, { observedGeneration: 1, phase: "ApplyingChanges" });
-    await untilSeen(stack, scene.es);
+    await setElasticStatus(admin(), fixture.es, {
+      observedGeneration: 1,
+      phase: "ApplyingChanges",
+    });
+    await untilSeen(stack, fixture.es);
     await passes(stack, 2);
     expect(stack.object(es)?.phase).toBe("ApplyingChanges");
     clock.move(DEADLINE_MS);
@@ -99,8 +102,8 @@ describeReal("an upgrade that stands still", () => {
     expect(blockersOf(stack, elasticId("Kibana", stack.namespace, "ui"))).toEqual([
       `Elasticsearch/logs Stalled wants ${OLD} has status reports no version; phase ApplyingChanges`,
     ]);
-    await rollOut(scene.es);
-    await scene.untilApplied("Kibana");
+    await rollOut(fixture.es);
+    await fixture.untilApplied("Kibana");
     expect(stack.object(es)?.phase).toBe("Ready");
     expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["ui"]);
   });
@@ -109,23 +112,25 @@ describeReal("an upgrade that stands still", () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     await stack.commit(elasticFiles(OLD));
-    const scene = viewElasticStack(stack);
+    const fixture = viewElasticStack(stack);
     const es = elasticId("Elasticsearch", stack.namespace, "logs");
-    await scene.untilApplied("Elasticsearch");
-    await rollOut(scene.es);
+    await fixture.untilApplied("Elasticsearch");
+    await rollOut(fixture.es);
     await passUntil(stack, "it is ready", () => stack.object(es)?.phase === "Ready");
     await stack.commit(elasticFiles(NEW));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     const said = [
-      { observedGeneration: numberAt(await admin().get(scene.es), "metadata", "generation") ?? 0 },
+      {
+        observedGeneration: numberAt(await admin().get(fixture.es), "metadata", "generation") ?? 0,
+      },
       { phase: "ApplyingChanges" },
       { health: "yellow" },
       { health: "green" },
       { health: "yellow" },
     ] as const;
     for (const status of said) {
-      await setElasticStatus(admin(), scene.es, status);
-      await untilSeen(stack, scene.es);
+      await setElasticStatus(admin(), fixture.es, status);
+      await untilSeen(stack, fixture.es);
       await passes(stack, 1);
       clock.move(DEADLINE_MS * 0.9);
       await passes(stack, 1);

@@ -16,31 +16,31 @@ import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 
 describeReal("the order of tiers", () => {
   test("O3: an upgrade of all in one commit goes Elasticsearch, Kibana, ApmServer, each when the one before runs the version", async () => {
-    const scene = await openElasticStack();
-    const { stack, es, kibana, apm } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es, kibana, apm } = fixture;
     const mark = await auditMark();
     await stack.commit(elasticFiles(NEW));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark)).toEqual(["patch elasticsearches/logs 200"]);
+    expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
 
     // All that the operator can say but for the version.
     await rollOut(es, { version: OLD });
-    await scene.untilKibanaHeld("the report is seen", (line) => line.includes("VersionBehind"));
+    await fixture.untilKibanaHeld("the report is seen", (line) => line.includes("VersionBehind"));
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark)).toEqual(["patch elasticsearches/logs 200"]);
+    expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
 
     await rollOut(es);
-    await scene.untilApplied("Kibana");
+    await fixture.untilApplied("Kibana");
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark)).toEqual([
+    expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
     ]);
 
     await rollOut(kibana);
-    await scene.untilApplied("ApmServer");
-    expect(await patchesSince(scene, mark)).toEqual([
+    await fixture.untilApplied("ApmServer");
+    expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
       "patch apmservers/traces 200",
@@ -49,40 +49,40 @@ describeReal("the order of tiers", () => {
   });
 
   test("O4: another change of the same commit waits with the version: the count of Kibana stays until it is released", async () => {
-    const scene = await openElasticStack();
-    const { stack, es, kibana } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es, kibana } = fixture;
     const before = await admin().get(kibana);
     await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     await passes(stack, 5);
     expect(await admin().get(kibana)).toEqual(before);
     expect(numberAt(before, "spec", "count")).toBe(1);
 
     await rollOut(es);
-    await scene.untilApplied("Kibana");
+    await fixture.untilApplied("Kibana");
     const after = await admin().get(kibana);
     expect([numberAt(after, "spec", "count"), textAt(after, "spec", "version")]).toEqual([3, NEW]);
   });
 
   test("O5: a new version in a status that has not observed the live generation releases nothing", async () => {
-    const scene = await openElasticStack();
-    const { stack, es, kibana } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es, kibana } = fixture;
     const mark = await auditMark();
     await stack.commit(elasticFiles(NEW));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     const live = await admin().get(es);
     const observed = numberAt(live, "status", "observedGeneration") ?? 0;
     expect(numberAt(live, "metadata", "generation")).toBe(observed + 1);
 
     await setElasticStatus(admin(), es, { version: NEW });
-    const held = await scene.untilKibanaHeld("the version is seen", () =>
-      scene.running("Elasticsearch").includes(NEW),
+    const held = await fixture.untilKibanaHeld("the version is seen", () =>
+      fixture.running("Elasticsearch").includes(NEW),
     );
     expect(held).toBe(
       `Elasticsearch/logs NotObserved wants ${NEW} has generation ${observed + 1} of the Elasticsearch, observed ${observed}`,
     );
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark, "kibanas")).toEqual([]);
+    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
 
     // Somebody else bumps the generation, and the operator then reports the one before it.
     const other = await admin().patch(
@@ -92,11 +92,11 @@ describeReal("the order of tiers", () => {
     );
     expect(numberAt(other, "metadata", "generation")).toBe(observed + 2);
     await setElasticStatus(admin(), es, { observedGeneration: observed + 1 });
-    await scene.untilKibanaHeld("the report is seen", (line) =>
+    await fixture.untilKibanaHeld("the report is seen", (line) =>
       line.endsWith(`observed ${observed + 1}`),
     );
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark, "kibanas")).toEqual([]);
+    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
 
     await eventually("the live generation is observed, and Kibana released", async () => {
       await rollOut(es);
@@ -106,20 +106,20 @@ describeReal("the order of tiers", () => {
   });
 
   test("O6: an observed generation and green health do not count as a rollout while the version is old", async () => {
-    const scene = await openElasticStack();
-    const { stack, es } = scene;
+    const fixture = await openElasticStack();
+    const { stack, es } = fixture;
     const mark = await auditMark();
     await stack.commit(elasticFiles(NEW));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     await rollOut(es, { version: OLD });
     const live = await admin().get(es);
     expect(numberAt(live, "status", "observedGeneration")).toBe(
       numberAt(live, "metadata", "generation"),
     );
-    await passUntil(stack, "the report is seen", () => scene.running("Elasticsearch")[0] === OLD);
-    const held = await scene.untilKibanaHeld("held", (line) => line.includes("VersionBehind"));
+    await passUntil(stack, "the report is seen", () => fixture.running("Elasticsearch")[0] === OLD);
+    const held = await fixture.untilKibanaHeld("held", (line) => line.includes("VersionBehind"));
     expect(held).toBe(`Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`);
     await passes(stack, 5);
-    expect(await patchesSince(scene, mark, "kibanas")).toEqual([]);
+    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
   });
 });

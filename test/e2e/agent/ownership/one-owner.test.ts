@@ -3,7 +3,7 @@ import { textAt } from "../../../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../../../src/core/object/live-object.ts";
 import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   idIn,
   manifestFiles,
@@ -162,9 +162,9 @@ describeReal("One owner", () => {
     await stack.commit(manifestFiles(SHARED, service("web"), slice, endpoints, gone));
     await stack.sync();
     const where = `--namespace=${namespace}`;
-    const read = await person(["get", "configmap", "shared", "--output=yaml", where]);
+    const read = await runKubectl(["get", "configmap", "shared", "--output=yaml", where]);
     const copy = read.replace("name: shared", "name: copy").replace(/\n {2}uid: .*/, "");
-    await person(["create", "--filename=-", where], {
+    await runKubectl(["create", "--filename=-", where], {
       input: copy.replace(/\n {2}resourceVersion: .*/, ""),
     });
     const mirrored = await admin().list(

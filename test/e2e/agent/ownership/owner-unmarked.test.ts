@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { letGo } from "../../../../src/agent/operations/release/object.ts";
-import { ownersOf } from "../../../../src/agent/operations/release/stack.ts";
+import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
+import { ownershipOf } from "../../../../src/agent/operations/release/stack.ts";
 import { idOf, labelOf } from "../../../../src/core/object/live-object.ts";
 import { leavingStack } from "../../../support/agent/leaving-stack.ts";
 import {
@@ -25,7 +25,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const SHARED = settings("shared", { from: "one" });
 const OTHER = settings("shared", { from: "two" });
 
-interface Scene {
+interface Fixture {
   readonly family: StackFamily;
   readonly first: TestStack;
   readonly second: TestStack;
@@ -33,7 +33,7 @@ interface Scene {
 }
 
 /** Both have the object in Git, and the first one has applied it. */
-async function openBoth(): Promise<Scene> {
+async function openBoth(): Promise<Fixture> {
   const family = await makeFamily();
   const first = await openFirst(family);
   await first.commit(manifestFiles(SHARED));
@@ -83,7 +83,7 @@ describeReal("An object whose marks somebody takes off", () => {
     await first.stop();
     const leaving = leavingStack(first);
     const ref = { id: { ...idOf(SHARED), namespace: first.namespace }, apiVersion: "v1" };
-    await letGo(ref, { ...leaving.ports, ...ownersOf(leaving), isDryRun: false });
+    await releaseObject(ref, { ...leaving.ports, ...ownershipOf(leaving), isDryRun: false });
     expect((await second.sync()).inSync).toBe(true);
     expect((await admin().get(target))["data"]).toEqual({ from: "two" });
   });

@@ -4,7 +4,7 @@ import { type JsonObject, textAt, valueAt } from "../../../../src/core/object/js
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   deployment,
   idIn,
@@ -55,16 +55,16 @@ async function addThreeThings({ namespace, name }: Target): Promise<void> {
     volumes: [{ name: "scratch", emptyDir: {} }],
   };
   const patch = JSON.stringify({ spec: { template: { spec: pod } } });
-  await person(["patch", "deployment", name, ...where, `--patch=${patch}`]);
+  await runKubectl(["patch", "deployment", name, ...where, `--patch=${patch}`]);
   const labelled = {
     apiVersion: "apps/v1",
     kind: "Deployment",
     metadata: { name, labels: { costs: "4711" } },
   };
   const apply = ["apply", "--server-side", "--field-manager=costs", "--filename=-"];
-  await person([...apply, ...where], { input: JSON.stringify(labelled) });
+  await runKubectl([...apply, ...where], { input: JSON.stringify(labelled) });
   const editor = "sed -i 's/^  annotations:$/  annotations:\\n    note: by-hand/'";
-  await person(["edit", "deployment", name, ...where], { editor });
+  await runKubectl(["edit", "deployment", name, ...where], { editor });
 }
 
 function onSecret({ namespace, name }: Target): readonly string[] {
@@ -82,7 +82,7 @@ describeReal("Foreign field managers", () => {
     const login = targetIn(synced.namespace, LOGIN);
     await addThreeThings(web);
     const secret = JSON.stringify({ stringData: { token: "hunter2hunter2" } });
-    await person([...onSecret(login), `--patch=${secret}`]);
+    await runKubectl([...onSecret(login), `--patch=${secret}`]);
     const stack = await openTestStack({ like: synced, config: ["mode: observe"] });
     const mark = await auditMark();
 
@@ -108,9 +108,9 @@ describeReal("Foreign field managers", () => {
       idIn(stack.namespace, LOGIN),
     ]);
     expect(await writesSince(stack, mark)).toEqual([]);
-    const told = JSON.stringify([stack.stack.status, stack.logged]);
-    expect(told).not.toContain("hunter2");
-    expect(told).not.toContain(Buffer.from("hunter2hunter2").toString("base64"));
+    const reported = JSON.stringify([stack.stack.status, stack.logged]);
+    expect(reported).not.toContain("hunter2");
+    expect(reported).not.toContain(Buffer.from("hunter2hunter2").toString("base64"));
   });
 
   test("F2: additions of three managers are gone after one sync, and nothing else of the object has changed", async () => {
@@ -158,13 +158,13 @@ describeReal("Foreign field managers", () => {
       how: "an update",
       manager: "kubectl-set Update",
       change: async ({ namespace }: Target) =>
-        person(["set", "image", "deployment/web", "web=web:6.6.6", `--namespace=${namespace}`]),
+        runKubectl(["set", "image", "deployment/web", "web=web:6.6.6", `--namespace=${namespace}`]),
     },
     {
       how: "a forced apply",
       manager: "pusher Apply",
       change: async ({ namespace }: Target) =>
-        person(
+        runKubectl(
           [
             "apply",
             "--server-side",
@@ -208,7 +208,7 @@ describeReal("Foreign field managers", () => {
     const target = targetIn(stack.namespace, web);
     const byHand = service("web", { sessionAffinity: "ClientIP" }, { labels: { made: "by-hand" } });
     const where = `--namespace=${stack.namespace}`;
-    await person(["create", "--filename=-", where], { input: JSON.stringify(byHand) });
+    await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(byHand) });
     await stack.commit(manifestFiles(web));
 
     const status = await stack.sync();

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { letGo } from "../../../../src/agent/operations/release/object.ts";
-import { letGoOfStack, ownersOf } from "../../../../src/agent/operations/release/stack.ts";
+import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
+import { ownershipOf, releaseStack } from "../../../../src/agent/operations/release/stack.ts";
 import type { ReleasedObject } from "../../../../src/core/documents/release-document.ts";
 import { type JsonObject, valueAt } from "../../../../src/core/object/json.ts";
 import { annotationOf, idOf, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
@@ -31,7 +31,7 @@ async function openSky(): Promise<{ readonly stack: TestStack; readonly target: 
 }
 
 /** Lets `sky` go while somebody does something once at one moment. */
-async function letSkyGo(
+async function releaseSky(
   stack: TestStack,
   point: keyof Interposed,
   deed: () => Promise<unknown>,
@@ -46,8 +46,8 @@ async function letSkyGo(
   });
   const leaving = leavingStack(stack, cluster);
   const ref = { id: { ...idOf(SKY), namespace: stack.namespace }, apiVersion: "v1" };
-  const options = { ...leaving.ports, ...ownersOf(leaving), isDryRun: false };
-  const released = await letGo(ref, options);
+  const options = { ...leaving.ports, ...ownershipOf(leaving), isDryRun: false };
+  const released = await releaseObject(ref, options);
   expect(isDone).toBe(true);
   return released;
 }
@@ -68,7 +68,7 @@ describeReal("A second writer between two requests of a release", () => {
       const { stack, target } = await openSky();
       const keeper = entryOf(await admin().get(target), "keeper Update");
 
-      const released = await letSkyGo(stack, point, async () => writeAsOthers(target));
+      const released = await releaseSky(stack, point, async () => writeAsOthers(target));
 
       expect(released).toMatchObject({ outcome: "released", message: "" });
       const after = await admin().get(target);
@@ -93,7 +93,7 @@ describeReal("A second writer between two requests of a release", () => {
 
   test("F15: somebody takes a mark of ours off: the rest goes", async () => {
     const { stack, target } = await openSky();
-    const released = await letSkyGo(stack, "beforePatch", async () =>
+    const released = await releaseSky(stack, "beforePatch", async () =>
       admin().patch(target, { merge: { metadata: { labels: { [STACK]: null } } } }, { as: "anna" }),
     );
     expect(released.outcome).toBe("released");
@@ -105,7 +105,7 @@ describeReal("A second writer between two requests of a release", () => {
     const { namespace } = stack;
     const labels = { [STACK]: "other", [PART_OF]: "applyset-other-v1" };
     const taken = settings("sky", {}, { namespace, labels });
-    const released = await letSkyGo(stack, "beforePatch", async () =>
+    const released = await releaseSky(stack, "beforePatch", async () =>
       admin().apply(taken, { as: "other-agent", force: true }),
     );
     expect(released).toMatchObject({
@@ -118,7 +118,7 @@ describeReal("A second writer between two requests of a release", () => {
 
   test("F15: it is deleted meanwhile: that is fine, and it is not made again", async () => {
     const { stack, target } = await openSky();
-    const released = await letSkyGo(stack, "beforePatch", async () => admin().delete(target));
+    const released = await releaseSky(stack, "beforePatch", async () => admin().delete(target));
     expect(released.outcome).toBe("gone");
     expect(await admin().find(target)).toBeUndefined();
   });
@@ -127,7 +127,7 @@ describeReal("A second writer between two requests of a release", () => {
     const { stack, target } = await openSky();
     const { namespace } = stack;
     const made: JsonObject[] = [];
-    const released = await letSkyGo(stack, "beforePatch", async () => {
+    const released = await releaseSky(stack, "beforePatch", async () => {
       await admin().delete(target);
       const anew = settings("sky", { day: "grey" }, { namespace });
       made.push(await admin().create(anew, { as: "anna" }));
@@ -147,7 +147,7 @@ describeReal("A second writer between two requests of a release", () => {
       },
     });
     const leaving = leavingStack(stack, cluster);
-    const left = await letGoOfStack(leaving, {
+    const left = await releaseStack(leaving, {
       isDryRun: false,
       beforeEach: async () => undefined,
     });
@@ -156,7 +156,7 @@ describeReal("A second writer between two requests of a release", () => {
     const after = await admin().get(target);
     expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(before, "lockstep Apply"));
     expect([valueAt(after, "data", "count"), labelOf(after, STACK)]).toEqual(["5", stack.name]);
-    expect(await admin().find(parentOf(stack))).toBeDefined();
+    expect(await admin().find(stateConfigMapOf(stack))).toBeDefined();
   });
 
   test("F15: a webhook puts our marks back in the same request: it is refused, and named as such", async () => {
@@ -170,7 +170,7 @@ describeReal("A second writer between two requests of a release", () => {
         { op: "add", path: "/metadata/labels", value: { [PART_OF]: value, [STACK]: stack.name } },
       ],
     });
-    const released = await letSkyGo(stack, "beforeRead", async () => undefined);
+    const released = await releaseSky(stack, "beforeRead", async () => undefined);
     expect(released.outcome).toBe("refused");
     expect(released.message).toContain("restored during the update");
   });
@@ -190,7 +190,7 @@ describeReal("What a stack leaves in the agent's namespace", () => {
     const stranger = await admin().create(strange);
     await renamed.lease.hold(`lockstep-${name}-new`);
 
-    const left = await letGoOfStack(leavingStack(renamed), {
+    const left = await releaseStack(leavingStack(renamed), {
       isDryRun: false,
       beforeEach: async () => undefined,
     });
@@ -220,17 +220,17 @@ describeReal("What a stack leaves in the agent's namespace", () => {
       beforeDelete: async () => {
         if (isDone) return;
         isDone = true;
-        await admin().patch(parentOf(stack), { merge: { data: { note: "late" } } });
+        await admin().patch(stateConfigMapOf(stack), { merge: { data: { note: "late" } } });
       },
     });
-    const left = await letGoOfStack(leavingStack(stack, cluster), {
+    const left = await releaseStack(leavingStack(stack, cluster), {
       isDryRun: false,
       beforeEach: async () => undefined,
     });
     expect(left).toMatchObject({ objects: [{ outcome: "released" }], isUnknown: false });
     expect(isDone).toBe(true);
     await eventually("the parent is gone", async () =>
-      (await admin().find(parentOf(stack))) === undefined ? true : undefined,
+      (await admin().find(stateConfigMapOf(stack))) === undefined ? true : undefined,
     );
     expect(await leasesOf(namespace)).toEqual([`lockstep-${name}`]);
   });
@@ -245,6 +245,6 @@ async function leasesOf(namespace: string): Promise<readonly unknown[]> {
   return leases.map((each) => valueAt(each, "metadata", "name"));
 }
 
-function parentOf({ agentNamespace: namespace, name }: TestStack): Target {
+function stateConfigMapOf({ agentNamespace: namespace, name }: TestStack): Target {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
 }

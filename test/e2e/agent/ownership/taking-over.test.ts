@@ -75,9 +75,9 @@ describeReal("Taking over", () => {
         false,
         false,
       ]);
-      const told = plan.objects.map(agentIn);
+      const reported = plan.objects.map(agentIn);
       // None for a tool that does nothing by itself.
-      expect(told.map((each) => each.split(" manages ")[0])).toEqual(GIT.map(() => agent));
+      expect(reported.map((each) => each.split(" manages ")[0])).toEqual(GIT.map(() => agent));
 
       const synced = await stack.sync();
       expect(synced.inSync).toBe(true);
@@ -126,9 +126,9 @@ describeReal("Taking over", () => {
     await flux?.install(namespace, SKY);
     const stack = await openTestStack({ namespace, config: ["mode: observe"] });
     await stack.commit(manifestFiles(SKY));
-    const told =
+    const reported =
       "Flux (Kustomization flux-system/apps) manages it; suspend that tool first, or the two will overwrite each other: flux suspend kustomization apps -n flux-system";
-    expect((await stack.sync()).objects.map(agentIn)).toEqual([told]);
+    expect((await stack.sync()).objects.map(agentIn)).toEqual([reported]);
 
     const enforced = await openTestStack({ like: stack, config: [] });
     expect((await enforced.sync()).objects.map(agentIn)).toEqual([""]);
@@ -136,7 +136,7 @@ describeReal("Taking over", () => {
     const again = await passUntil(enforced, "it is named", ({ objects }) =>
       objects.some((each) => agentIn(each) !== ""),
     );
-    expect(again.objects.map(agentIn)).toEqual([told.replace("manages", "still manages")]);
+    expect(again.objects.map(agentIn)).toEqual([reported.replace("manages", "still manages")]);
     expect((await enforced.sync()).inSync).toBe(true);
     const sky = await admin().get(targetIn(namespace, SKY));
     expect(keysOf(sky).filter((key) => key.includes("fluxcd"))).toEqual([]);

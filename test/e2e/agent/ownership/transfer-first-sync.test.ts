@@ -7,7 +7,7 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   manifestFiles,
   marked,
@@ -39,13 +39,13 @@ describeReal("The first sync of what a person made", () => {
     {
       how: "kubectl apply",
       make: async (body: JsonObject, where: string) =>
-        person(["apply", "--filename=-", where], { input: JSON.stringify(body) }),
+        runKubectl(["apply", "--filename=-", where], { input: JSON.stringify(body) }),
     },
     {
       how: "kubectl create and replace",
       make: async (body: JsonObject, where: string) => {
-        await person(["create", "--filename=-", where], { input: JSON.stringify(body) });
-        await person(["replace", "--filename=-", where], {
+        await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(body) });
+        await runKubectl(["replace", "--filename=-", where], {
           input: JSON.stringify(marked(body, { labels: { replaced: "yes" } })),
         });
       },
@@ -90,7 +90,7 @@ describeReal("The first sync of what a person made", () => {
     const stack = await openTestStack();
     const group = `${stack.namespace}.example.com`;
     const body = widgetsOf(group, { shortNames: ["wd"] });
-    await person(["apply", "--filename=-"], { input: JSON.stringify(body) });
+    await runKubectl(["apply", "--filename=-"], { input: JSON.stringify(body) });
     await stack.commit(manifestFiles(widgetsOf(group, {})));
 
     const status = await stack.sync();

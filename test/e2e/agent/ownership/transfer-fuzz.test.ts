@@ -13,15 +13,15 @@ import { DEFINITIONS } from "../../../support/transfer/definitions.ts";
 import { briefCase, drawCase, type FuzzCase } from "../../../support/transfer/draw-case.ts";
 import { GROUP, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
 import {
+  type CheckedObjects,
+  checkCase,
   findRemains,
-  type JudgedObjects,
-  judgeCase,
 } from "../../../support/transfer/judge-case.ts";
 import {
   ALLOWED,
+  createInitialObject,
   EARLIER_NAME,
-  playAct,
-  playStart,
+  runAct,
   targetIn,
 } from "../../../support/transfer/play-acts.ts";
 
@@ -35,14 +35,14 @@ describeReal("the transfer, from every starting state", () => {
     { timeout: 240_000 },
     async (seeds, { onTestFinished, expect }) => {
       await defineKinds();
-      const stories = seeds.map(drawCase);
+      const scenarios = seeds.map(drawCase);
       const stack = await openTestStack({
         whenDone: onTestFinished,
         config: [`ownership: { allow: [{ manager: ${ALLOWED} }] }`],
         renamedFrom: [EARLIER_NAME],
       });
 
-      const faults = await playCases(stack, stories, { isSeenBetween: isSeen(seeds) });
+      const faults = await runCases(stack, scenarios, { isSeenBetween: isSeen(seeds) });
 
       expect(faults).toEqual([]);
     },
@@ -54,37 +54,39 @@ function isSeen([first = 0, second]: readonly number[]): boolean {
   return second === undefined || Math.floor(first / GROUP) % 2 === 0;
 }
 
-async function playCases(
+async function runCases(
   stack: TestStack,
-  stories: readonly FuzzCase[],
+  scenarios: readonly FuzzCase[],
   { isSeenBetween }: { readonly isSeenBetween: boolean },
 ): Promise<readonly string[]> {
   const limit = pLimit(CONCURRENCY);
-  const targets = stories.map((story) => targetIn(stack.namespace, story));
-  async function each(act: (story: FuzzCase) => Promise<void>): Promise<void> {
-    await Promise.all(stories.map(async (story) => limit(async () => act(story))));
+  const targets = scenarios.map((scenario) => targetIn(stack.namespace, scenario));
+  async function each(act: (scenario: FuzzCase) => Promise<void>): Promise<void> {
+    await Promise.all(scenarios.map(async (scenario) => limit(async () => act(scenario))));
   }
-  await each(async (story) => playStart(story, stack.namespace));
-  await stack.commit(manifestFiles(...stories.map(({ first }) => first)));
+  await each(async (scenario) => createInitialObject(scenario, stack.namespace));
+  await stack.commit(manifestFiles(...scenarios.map(({ first }) => first)));
   await settle(stack, targets);
-  await each(async (story) => {
-    for (const drawn of story.acts) {
-      await playAct(drawn, story, stack.namespace);
+  await each(async (scenario) => {
+    for (const drawn of scenario.acts) {
+      await runAct(drawn, scenario, stack.namespace);
     }
   });
   await untilSeen(stack, ...targets);
   if (isSeenBetween) await settle(stack, targets);
   const befores = await readAll(targets);
-  await stack.commit(manifestFiles(...stories.map(({ last }) => last)));
-  const seen = { stories, befores };
+  await stack.commit(manifestFiles(...scenarios.map(({ last }) => last)));
+  const seen = { stories: scenarios, befores };
   const slow = await dropInOnePass(stack, seen, hasNoOwnership);
   await untilSeen(stack, ...targets);
   const slower = await dropInOnePass(stack, seen, () => false);
   await settle(stack, targets);
   const afters = await readAll(targets);
-  const cleans = await Promise.all(stories.map(async ({ last }) => cleanOf(last, stack.namespace)));
-  const faults = stories.flatMap((story, index) =>
-    tell(stack, story, {
+  const cleans = await Promise.all(
+    scenarios.map(async ({ last }) => cleanOf(last, stack.namespace)),
+  );
+  const faults = scenarios.flatMap((scenario, index) =>
+    tell(stack, scenario, {
       before: befores[index] ?? {},
       after: afters[index] ?? {},
       clean: cleans[index] ?? {},
@@ -110,21 +112,21 @@ function hasNoOwnership(before: JsonObject): boolean {
  */
 async function dropInOnePass(
   stack: TestStack,
-  { stories, befores }: { stories: readonly FuzzCase[]; befores: readonly JsonObject[] },
+  { stories: scenarios, befores }: { stories: readonly FuzzCase[]; befores: readonly JsonObject[] },
   isExcused: (before: JsonObject) => boolean,
 ): Promise<readonly string[]> {
   const { user, namespace } = stack;
   const mark = await auditMark();
   await stack.pass();
-  const nows = await readAll(stories.map((story) => targetIn(namespace, story)));
+  const nows = await readAll(scenarios.map((scenario) => targetIn(namespace, scenario)));
   const sent = await auditSince(mark, { user: user.name, namespace });
   const raced = new Set(sent.filter(({ code }) => code === 409).map(({ name }) => name));
-  const cleans = await Promise.all(stories.map(async ({ last }) => cleanOf(last, namespace)));
-  return stories.flatMap((story, index) => {
+  const cleans = await Promise.all(scenarios.map(async ({ last }) => cleanOf(last, namespace)));
+  return scenarios.flatMap((scenario, index) => {
     const [before = {}, after = {}, clean = {}] = [befores, nows, cleans].map((all) => all[index]);
-    if (raced.has(story.name) || isExcused(before)) return [];
-    const remains = findRemains(story, { before, after, clean });
-    return remains.length === 0 ? [] : [`${briefCase(story)}: too late`, ...remains];
+    if (raced.has(scenario.name) || isExcused(before)) return [];
+    const remains = findRemains(scenario, { before, after, clean });
+    return remains.length === 0 ? [] : [`${briefCase(scenario)}: too late`, ...remains];
   });
 }
 
@@ -139,13 +141,13 @@ async function cleanOf(last: JsonObject, namespace: string): Promise<JsonObject>
   return admin().create({ ...last, metadata: { ...metadata, name } }, { isDryRun: true });
 }
 
-function tell(stack: TestStack, story: FuzzCase, objects: JudgedObjects): readonly string[] {
-  const faults = judgeCase(story, objects);
+function tell(stack: TestStack, scenario: FuzzCase, objects: CheckedObjects): readonly string[] {
+  const faults = checkCase(scenario, objects);
   if (faults.length === 0) return [];
-  const status = stack.object(idIn(stack.namespace, story.last));
+  const status = stack.object(idIn(stack.namespace, scenario.last));
   const said = stack.stack.status.refusals.find(({ id }) => id === status?.id)?.message ?? "";
   return [
-    `${briefCase(story)} ${status?.phase ?? ""} ${said}`,
+    `${briefCase(scenario)} ${status?.phase ?? ""} ${said}`,
     ...faults.map((fault) => `  ${fault}`),
   ];
 }

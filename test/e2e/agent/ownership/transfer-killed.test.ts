@@ -16,14 +16,14 @@ const CONFIG = ["ownership: { allow: [{ manager: keeper }] }"];
 const MOMENTS = ["calm", "beforePatch", "afterPatch", "beforeApply", "afterApply"] as const;
 
 /** What somebody did to the object, and what Git says by then. */
-interface Story {
+interface Scenario {
   readonly what: string;
   readonly deed: (target: Target) => Promise<void>;
   readonly git: JsonObject;
   readonly data: JsonObject;
 }
 
-const STORIES: readonly Story[] = [
+const SCENARIOS: readonly Scenario[] = [
   {
     what: "a value changed and one added by an update",
     deed: async (target) => updateAs("anna", target, { data: { one: "9", extra: "1" } }),
@@ -49,25 +49,25 @@ const STORIES: readonly Story[] = [
 ];
 
 describeReal("An agent that dies in the middle of a revert", () => {
-  test.each(STORIES)(
+  test.each(SCENARIOS)(
     "F5, W4: $what: whenever it dies, the next agent ends where one that lives ends, and is quiet then",
-    async (story) => {
-      const ends = await Promise.all(MOMENTS.map(async (moment) => endOf(story, moment)));
+    async (scenario) => {
+      const ends = await Promise.all(MOMENTS.map(async (moment) => endOf(scenario, moment)));
       const [calm] = ends;
-      expect(calm?.["data"]).toEqual(story.data);
+      expect(calm?.["data"]).toEqual(scenario.data);
       expect(ends).toEqual(MOMENTS.map(() => calm));
     },
   );
 });
 
-async function endOf(story: Story, moment: (typeof MOMENTS)[number]): Promise<JsonObject> {
+async function endOf(scenario: Scenario, moment: (typeof MOMENTS)[number]): Promise<JsonObject> {
   const first = await openTestStack({ config: CONFIG });
   await first.commit(manifestFiles(FIRST));
   await first.sync();
   const target = targetIn(first.namespace, FIRST);
   await updateAs("keeper", target, { data: { kept: "yes" } });
-  await story.deed(target);
-  await first.commit(manifestFiles(story.git));
+  await scenario.deed(target);
+  await first.commit(manifestFiles(scenario.git));
   await first.stop();
   if (moment !== "calm") await dieAt(moment, first);
   const next = await openTestStack({ like: first, config: CONFIG });

@@ -3,7 +3,7 @@ import { type JsonObject, objectAt, textAt, valueAt } from "../../../../src/core
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   deployment,
   manifestFiles,
@@ -68,12 +68,12 @@ describeReal("Starting states of ownership", () => {
     await stack.pass();
     const where = `--namespace=${stack.namespace}`;
     const on = ["deployment/web", where];
-    await person(["label", ...on, "by-label=1"]);
-    await person(["annotate", ...on, "by-annotate=1"]);
-    await person(["set", "env", ...on, "BY_SET=1"]);
-    await person(["patch", ...on, "--patch", '{"spec":{"minReadySeconds":7}}']);
-    await person(["scale", ...on, "--replicas=3"]);
-    await person(["edit", ...on], {
+    await runKubectl(["label", ...on, "by-label=1"]);
+    await runKubectl(["annotate", ...on, "by-annotate=1"]);
+    await runKubectl(["set", "env", ...on, "BY_SET=1"]);
+    await runKubectl(["patch", ...on, "--patch", '{"spec":{"minReadySeconds":7}}']);
+    await runKubectl(["scale", ...on, "--replicas=3"]);
+    await runKubectl(["edit", ...on], {
       editor: "sed -i 's/revisionHistoryLimit: 10/revisionHistoryLimit: 4/'",
     });
     const full = marked(
@@ -127,8 +127,8 @@ describeReal("Starting states of ownership", () => {
     expect(Object.keys(objectAt(after, "data") ?? {}).toSorted()).toEqual(
       ["keep", ...new Set([...staying, ...(inBucket.includes("m1") ? [] : ["m1"])])].toSorted(),
     );
-    const told = status.drift.filter(({ manager }) => manager === "ancient-changes");
-    expect(told.map((each) => `${each.path} ${each.attribution} ${each.action}`)).toEqual(
+    const reported = status.drift.filter(({ manager }) => manager === "ancient-changes");
+    expect(reported.map((each) => `${each.path} ${each.attribution} ${each.action}`)).toEqual(
       inBucket
         .map((key) => `/data/${key} unknown ${key === "m2" ? "reverted" : "observed"}`)
         .toSorted(),

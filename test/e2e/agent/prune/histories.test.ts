@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
 import type { ObjectId } from "../../../../src/core/object/object-id.ts";
-import { type Dice, takeDice } from "../../../property/simulation/dice.ts";
+import { type Random, seededRandom } from "../../../property/simulation/dice.ts";
 import { nameOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { service, settings } from "../../../support/manifests/kube-manifests.ts";
@@ -26,7 +26,7 @@ interface Commit {
 /** So few that commits also return to an earlier one. */
 const HASHES = ["2b4c5d6f7g", "8h9k2m4t5b", "6c7d8f9g2h", "4k5m6t7b8c"] as const;
 
-function nextCommit(before: Commit, dice: Dice): Commit {
+function nextCommit(before: Commit, dice: Random): Commit {
   return {
     name: dice.chance(0.4) ? dice.pick(["web", "shop", "store"]) : before.name,
     health: dice.pick(["healthy", "crashing", "pending"]),
@@ -110,7 +110,7 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
   test.concurrent.for(SEEDS)(
     "seed %i: no delete removes what a pod uses, and the last commit converges",
     async (seed, { onTestFinished }) => {
-      const dice = takeDice(seed);
+      const dice = seededRandom(seed);
       const harm: string[] = [];
       const stack = await openTestStack({
         whenDone: onTestFinished,

@@ -36,7 +36,7 @@ async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditE
 
 describeReal("Prune of orphans of two stacks that depend on each other", () => {
   test("O19: orphans of two stacks that depend on each other go one after the other", async () => {
-    const { shop, billing, mark } = await openKnot(TWO);
+    const { shop, billing, mark } = await openCycle(TWO);
     await drop(shop, "one");
     await shop.pass();
     // Its stack has it in Git still.
@@ -56,7 +56,7 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
   });
 
   test("B9: loops of two stacks whose orphans depend on each other need no other event", async () => {
-    const { shop, billing } = await openKnot(TWO);
+    const { shop, billing } = await openCycle(TWO);
     shop.start();
     billing.start();
     await Promise.all([shop, billing].map(async (each) => each.until("it runs", isInSync)));
@@ -71,7 +71,7 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
   });
 
   test("O19: so they do when two replicas hold one stack each", async () => {
-    const { shop, billing, family } = await openKnot(TWO);
+    const { shop, billing, family } = await openCycle(TWO);
     const replica = { ...family, open: new StackRegistry() };
     const [otherShop, otherBilling] = [
       await openTestStack({ like: shop, family: familyOf(replica, billing) }),
@@ -94,7 +94,7 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
 
   test("O19: an orphan that another stack's orphan depends on stays when that one stays", async () => {
     const kept = marked(TWO, { annotations: { "lockstep.dev/prune": "disabled" } });
-    const { shop, billing } = await openKnot(kept);
+    const { shop, billing } = await openCycle(kept);
     await drop(shop, "one");
     await drop(billing, "two");
     await passes(billing, 2);
@@ -117,7 +117,7 @@ function reasonsOf({ stack }: TestStack): readonly string[] {
 }
 
 /** `one` of the first stack and `two` of the second, each after the other. */
-async function openKnot(two: typeof TWO): Promise<{
+async function openCycle(two: typeof TWO): Promise<{
   readonly family: StackFamily;
   readonly shop: TestStack;
   readonly billing: TestStack;

@@ -43,19 +43,19 @@ async function drop(stack: TestStack, ...objects: readonly JsonObject[]): Promis
   await stack.commit(Object.fromEntries(files.map((file) => [file, null])), "Drop it");
 }
 
-function parentOf({ name, agentNamespace }: TestStack): Parameters<typeof targetIn>[1] {
+function stateConfigMapOf({ name, agentNamespace }: TestStack): Parameters<typeof targetIn>[1] {
   const metadata = { name: `lockstep-${name}`, namespace: agentNamespace };
   return { apiVersion: "v1", kind: "ConfigMap", metadata };
 }
 
-async function loseParent(stack: TestStack): Promise<void> {
-  await admin().delete(targetOf(parentOf(stack)));
+async function deleteStateConfigMap(stack: TestStack): Promise<void> {
+  await admin().delete(targetOf(stateConfigMapOf(stack)));
 }
 
 /** The kinds that the parent names, by what is stored. */
 async function namedKinds(stack: TestStack): Promise<readonly string[]> {
   const key = "applyset.kubernetes.io/contains-group-kinds";
-  const live = await admin().get(targetOf(parentOf(stack)));
+  const live = await admin().get(targetOf(stateConfigMapOf(stack)));
   return (annotationOf(live, key) ?? "").split(",");
 }
 
@@ -83,7 +83,9 @@ async function takeNarrowUser(): Promise<TestUser> {
 }
 
 /** A group whose own server does not answer: its Service has no endpoints. @returns its name. */
-async function serveNobody(namespace: string): Promise<{ group: string; api: JsonObject }> {
+async function createUnavailableApi(
+  namespace: string,
+): Promise<{ group: string; api: JsonObject }> {
   const group = `g${randomBytes(4).toString("hex")}.silent.lockstep.dev`;
   const service = { name: "nobody", namespace, port: 443 };
   const api = {
@@ -121,7 +123,7 @@ const PORT = { ports: [{ port: 443 }] };
 describeReal("Prune after the parent was lost", () => {
   test("O19: a parent that was lost is rebuilt before anything is deleted", async () => {
     const stack = await open(DATABASE, WEB);
-    await loseParent(stack);
+    await deleteStateConfigMap(stack);
     await drop(stack, DATABASE, WEB);
     const later = await openTestStack({ like: stack });
     expect(await later.sync()).toMatchObject({ inSync: true, orphans: [] });
@@ -135,12 +137,12 @@ describeReal("Prune after the parent was lost", () => {
     await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
     // A status that is still to be written would bring it back by itself.
     const before = await eventually("all is written", async () => {
-      const live = await admin().get(targetOf(parentOf(stack)));
+      const live = await admin().get(targetOf(stateConfigMapOf(stack)));
       return textAt(live, "data", "status.json") === renderStatusText(stack.stack.status) && live;
     });
-    await loseParent(stack);
+    await deleteStateConfigMap(stack);
     const after = await eventually("it is there again", async () =>
-      admin().find(targetOf(parentOf(stack))),
+      admin().find(targetOf(stateConfigMapOf(stack))),
     );
     expect(uidOf(after)).not.toBe(uidOf(before));
     expect(textAt(after, "data", "revision")).toBe(textAt(before, "data", "revision"));
@@ -149,7 +151,7 @@ describeReal("Prune after the parent was lost", () => {
 
   test("O19: kinds that may not be listed are not pruned, are told once, and hold nothing else", async () => {
     const stack = await open(DROPPED, SECRET);
-    await loseParent(stack);
+    await deleteStateConfigMap(stack);
     await drop(stack, DROPPED, SECRET);
     const later = await openTestStack({ like: stack, user: await takeNarrowUser() });
     const status = await later.sync();
@@ -171,8 +173,8 @@ describeReal("Prune after the parent was lost", () => {
 
   test("B11: while the server of a group is down, nobody knows what it holds: nothing is deleted, and the parent names it", async () => {
     const stack = await open(DROPPED);
-    const { group, api } = await serveNobody(stack.namespace);
-    await loseParent(stack);
+    const { group, api } = await createUnavailableApi(stack.namespace);
+    await deleteStateConfigMap(stack);
     await drop(stack, DROPPED);
     const mark = await auditMark();
     const asAdminBecause = "the rebuilt inventory would also name each kind that is forbidden";
@@ -194,9 +196,9 @@ describeReal("Prune after the parent was lost", () => {
 describeReal("Prune while the server of a group is down", () => {
   test("O19: objects of its kinds are not gone: the parent keeps naming them, and what they may need stays", async () => {
     const stack = await open(DROPPED);
-    const { group, api } = await serveNobody(stack.namespace);
+    const { group, api } = await createUnavailableApi(stack.namespace);
     // As an earlier run left it, when the group was served.
-    await admin().patch(targetOf(parentOf(stack)), {
+    await admin().patch(targetOf(stateConfigMapOf(stack)), {
       merge: {
         metadata: {
           annotations: { "applyset.kubernetes.io/contains-group-kinds": `Boat.${group},ConfigMap` },
@@ -217,8 +219,8 @@ describeReal("Prune while the server of a group is down", () => {
 
   test("B9: it is asked for less and less often: a pass at which nothing changed sends no request", async () => {
     const stack = await open();
-    const { group, api } = await serveNobody(stack.namespace);
-    await admin().patch(targetOf(parentOf(stack)), {
+    const { group, api } = await createUnavailableApi(stack.namespace);
+    await admin().patch(targetOf(stateConfigMapOf(stack)), {
       merge: {
         metadata: {
           annotations: { "applyset.kubernetes.io/contains-group-kinds": `Boat.${group},ConfigMap` },

@@ -38,8 +38,8 @@ describeReal("the drift reports at a real Gitea", () => {
     const opened = await openGiteaStack(gitea(), { ...options, clock });
     const clone = await openGiteaClone(gitea(), opened.repository);
     await passes(opened.stack, 2);
-    const ledger = `lockstep/${options.clusterName ?? "test"}/${opened.stack.name}`;
-    return { ...opened, clock, clone, ledger };
+    const reportBranch = `lockstep/${options.clusterName ?? "test"}/${opened.stack.name}`;
+    return { ...opened, clock, clone, ledger: reportBranch };
   }
 
   async function openFilled(through?: string): Promise<Reported> {
@@ -53,23 +53,23 @@ describeReal("the drift reports at a real Gitea", () => {
     async (begin) => {
       const proxy = await startInterposingProxy(gitea().gitea.url);
       const reported = await openFilled(proxy.url);
-      const { clone, ledger } = reported;
+      const { clone, ledger: reportBranch } = reported;
       if (begin === "a branch with a report") await drift(reported, "first");
       const before = await linesOf(clone, ["rev-list", "--all", "--not", "main"]);
       const foreign: string[] = [];
       proxy.before = async (request) => {
         if (foreign.length === RACES || !isMoment(request, foreign.length)) return;
-        foreign.push(await clone.push(ledger, { [`notes/${foreign.length}.md`]: "theirs" }));
+        foreign.push(await clone.push(reportBranch, { [`notes/${foreign.length}.md`]: "theirs" }));
       };
 
       await drift(reported, "raced");
 
       expect(foreign).toHaveLength(RACES);
-      const [newest, ...rest] = await linesOf(clone, ["rev-list", ledger]);
+      const [newest, ...rest] = await linesOf(clone, ["rev-list", reportBranch]);
       expect(rest).toEqual([...foreign.toReversed(), ...before]);
-      expect(await linesOf(clone, ["rev-list", "--merges", ledger])).toEqual([]);
+      expect(await linesOf(clone, ["rev-list", "--merges", reportBranch])).toEqual([]);
       expect(await pathsChangedBy(clone, newest ?? "")).toEqual(filesOf(reported));
-      expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", ledger])).toEqual([
+      expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual([
         ...filesOf(reported),
         ...foreign.map((_, index) => `notes/${index}.md`),
       ]);
@@ -81,37 +81,37 @@ describeReal("the drift reports at a real Gitea", () => {
 
   test("G3: at Gitea a ledger that somebody rewrites by force is accepted, and what they wrote is kept", async () => {
     const reported = await openFilled();
-    const { clone, ledger } = reported;
+    const { clone, ledger: reportBranch } = reported;
     await drift(reported, "first");
-    const theirs = await clone.push(ledger, { "README.md": "begun anew" }, "none");
+    const theirs = await clone.push(reportBranch, { "README.md": "begun anew" }, "none");
 
     await drift(reported, "second");
 
-    const [newest, ...rest] = await linesOf(clone, ["rev-list", ledger]);
+    const [newest, ...rest] = await linesOf(clone, ["rev-list", reportBranch]);
     expect(rest).toEqual([theirs]);
     expect(await pathsChangedBy(clone, newest ?? "")).toEqual(filesOf(reported));
-    expect(await clone.git(["show", `${ledger}:README.md`])).toBe("begun anew");
+    expect(await clone.git(["show", `${reportBranch}:README.md`])).toBe("begun anew");
     expect(briefEntries(await reportOf(reported))).toContain(entryOf("second"));
   });
 
   test("G3: at Gitea a ledger that somebody deletes is begun anew by the next report", async () => {
     const reported = await openFilled();
-    const { clone, ledger } = reported;
+    const { clone, ledger: reportBranch } = reported;
     await drift(reported, "first");
-    await clone.drop(ledger);
+    await clone.drop(reportBranch);
 
     await drift(reported, "second");
 
-    expect(await linesOf(clone, ["rev-list", ledger])).toHaveLength(1);
+    expect(await linesOf(clone, ["rev-list", reportBranch])).toHaveLength(1);
     expect(briefEntries(await reportOf(reported))).toContain(entryOf("second"));
     expect((await reported.pass()).refusals).toEqual([]);
   });
 
   test("G3: at Gitea the history of main is rewritten: the new one is applied, and reports go on on top of the old ones", async () => {
     const reported = await openFilled();
-    const { clone, ledger, stack } = reported;
+    const { clone, ledger: reportBranch, stack } = reported;
     await drift(reported, "first");
-    const before = await linesOf(clone, ["rev-list", ledger]);
+    const before = await linesOf(clone, ["rev-list", reportBranch]);
     const rewritten = await clone.push(
       "main",
       manifestFiles(settings("colours", { sky: "red" })),
@@ -124,10 +124,10 @@ describeReal("the drift reports at a real Gitea", () => {
 
     expect(status).toMatchObject({ inSync: true, revision: rewritten, refusals: [], problems: [] });
     expect((await admin().get(targetIn(stack.namespace, COLOURS)))["data"]).toEqual({ sky: "red" });
-    const after = await linesOf(clone, ["rev-list", ledger]);
+    const after = await linesOf(clone, ["rev-list", reportBranch]);
     expect(after.slice(-before.length)).toEqual(before);
     expect(after.length).toBeGreaterThan(before.length);
-    expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", ledger])).toEqual(
+    expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual(
       filesOf(reported),
     );
     expect(await clone.git(["rev-parse", "main"])).toBe(`${rewritten}\n`);
@@ -151,12 +151,12 @@ describeReal("the drift reports at a real Gitea", () => {
 
       const [first] = stacks;
       if (first === undefined) throw new Error("no stack");
-      const ledgers = [...new Set(stacks.map(({ ledger }) => ledger))];
+      const ledgers = [...new Set(stacks.map(({ ledger: reportBranch }) => reportBranch))];
       expect(await linesOf(first.clone, ["rev-list", ...ledgers])).toHaveLength(2 * ROUNDS);
       expect(await linesOf(first.clone, ["rev-list", "--merges", ...ledgers])).toEqual([]);
       for (const [index, each] of stacks.entries()) {
         const cluster = index === 0 ? "east" : "west";
-        const told = await each.clone.git([
+        const reported = await each.clone.git([
           "log",
           "--reverse",
           "--format=",
@@ -165,7 +165,7 @@ describeReal("the drift reports at a real Gitea", () => {
           "--",
           filesOf(each, cluster)[0] ?? "",
         ]);
-        const keys = told.matchAll(/^\+.*"\/data\/(drift-\d+)"/gm);
+        const keys = reported.matchAll(/^\+.*"\/data\/(drift-\d+)"/gm);
         expect([...new Set([...keys].map(([, key]) => key))]).toEqual(
           Array.from({ length: ROUNDS }, (_, round) => `drift-${round}`),
         );
@@ -220,9 +220,9 @@ function filesOf({ stack }: Reported, cluster = "test"): readonly string[] {
 }
 
 async function reportOf(reported: Reported, cluster?: string): Promise<JsonObject> {
-  const { clone, ledger } = reported;
+  const { clone, ledger: reportBranch } = reported;
   const report: unknown = JSON.parse(
-    await clone.git(["show", `${ledger}:${filesOf(reported, cluster)[0]}`]),
+    await clone.git(["show", `${reportBranch}:${filesOf(reported, cluster)[0]}`]),
   );
   if (!isJsonObject(report)) throw new Error("no report");
   return report;

@@ -10,7 +10,7 @@ import { findLeaks, type Needle, needlesOf } from "../../../support/cli/leaks.ts
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { deployment, manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../../support/real/free-ports.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -55,16 +55,16 @@ describeReal("what the agent tells of secrets, at a real Gitea", () => {
       await untilStatus(page, /"inSync":\s*(true|false)/);
       await eventually("the first sync", async () => (await statusesOf(opened, clone)) !== "");
       await disturb(stack.namespace, planted);
-      const ledger = `lockstep/test/${stack.name}`;
+      const reportBranch = `lockstep/test/${stack.name}`;
       await eventually("all is reported", async () => {
-        const text = await objectsOf(clone, [ledger, "--not", "main"]);
+        const text = await objectsOf(clone, [reportBranch, "--not", "main"]);
         return (
           KINDS.every((kind) => text.includes(`"class": "${kind}"`)) && text.includes("/data/note")
         );
       });
       await eventually("a pull request", async () => (await opened.pulls()).length > 0);
 
-      const told = {
+      const reported = {
         page: await fetchText(page, "/"),
         "status.json": await fetchText(page, "/status.json"),
         metrics: await fetchText(probes, "/metrics"),
@@ -73,17 +73,17 @@ describeReal("what the agent tells of secrets, at a real Gitea", () => {
         ...(await atForge(opened, clone)),
         all: await objectsOf(clone, ["--all"]),
       };
-      const own = { ...told, all: await objectsOf(clone, ["--all", "--not", "main"]) };
+      const own = { ...reported, all: await objectsOf(clone, ["--all", "--not", "main"]) };
 
-      expect(told.pulls).toContain("harmless");
-      expect(told.Events.includes("DriftReverted")).toBe(mode === "enforce");
-      expect(told.metrics).toContain("lockstep_");
-      expect(told.page).toContain("links");
+      expect(reported.pulls).toContain("harmless");
+      expect(reported.Events.includes("DriftReverted")).toBe(mode === "enforce");
+      expect(reported.metrics).toContain("lockstep_");
+      expect(reported.page).toContain("links");
       for (const kind of KINDS) expect(own.all).toContain(`"class": "${kind}"`);
-      expect(findLeaks(planted.live, told)).toEqual([]);
+      expect(findLeaks(planted.live, reported)).toEqual([]);
       expect(findLeaks(planted.inGit, own)).toEqual([]);
       // It would be found.
-      expect(findLeaks(planted.inGit, { all: told.all })).not.toEqual([]);
+      expect(findLeaks(planted.inGit, { all: reported.all })).not.toEqual([]);
     },
   );
 });
@@ -138,11 +138,18 @@ async function tokenAsUser(
 async function disturb(namespace: string, planted: Planted): Promise<void> {
   const where = `--namespace=${namespace}`;
   async function patch(kind: string, name: string, body: JsonObject): Promise<void> {
-    await person(["patch", kind, name, where, "--type=merge", `--patch=${JSON.stringify(body)}`]);
+    await runKubectl([
+      "patch",
+      kind,
+      name,
+      where,
+      "--type=merge",
+      `--patch=${JSON.stringify(body)}`,
+    ]);
   }
   const live = await admin().get({ apiVersion: "v1", kind: "Secret", namespace, name: "coowned" });
   const owned = { ...secret("coowned", {}), data: live["data"] ?? {} };
-  await person(
+  await runKubectl(
     [
       "apply",
       where,
@@ -158,12 +165,12 @@ async function disturb(namespace: string, planted: Planted): Promise<void> {
   await patch("secret", "changed", { data: { password: base64(planted.text("changed by hand")) } });
   await patch("secret", "added", { stringData: { more: planted.text("added by hand") } });
   await patch("secret", "removed", { data: { password: null } });
-  await person(["delete", "secret", "missing", where]);
+  await runKubectl(["delete", "secret", "missing", where]);
   const env = [
     { name: "DB", value: `postgres://web:${planted.text("environment by hand")}@db/web` },
   ];
   const spec = { template: { spec: { containers: [{ name: "web", env }] } } };
-  await person(["patch", "deployment", "web", where, `--patch=${JSON.stringify({ spec })}`]);
+  await runKubectl(["patch", "deployment", "web", where, `--patch=${JSON.stringify({ spec })}`]);
   await patch("configmap", "links", {
     metadata: { annotations: { seen: `Authorization: Bearer ${planted.text("bearer")}` } },
     data: {
@@ -228,8 +235,10 @@ async function statusesOf(
   clone: GiteaClone,
 ): Promise<string> {
   const commits = (await clone.git(["rev-list", "--all"])).trim().split("\n");
-  const told = await Promise.all(commits.map(async (each) => owner.statusesOf(repository, each)));
-  return told.flat().join("\n");
+  const reported = await Promise.all(
+    commits.map(async (each) => owner.statusesOf(repository, each)),
+  );
+  return reported.flat().join("\n");
 }
 
 /** Every object of these commits as text: commits, trees, files. */

@@ -5,11 +5,11 @@ import type { StackStatus } from "../../../../src/core/documents/status-document
 import { isJsonObject, type JsonObject, textAt } from "../../../../src/core/object/json.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import type { GiteaWorld } from "../../../support/forge/forge-world.ts";
+import type { GiteaFixture } from "../../../support/forge/forge-world.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { briefEntries } from "../../../support/git/read-ledger.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
@@ -31,17 +31,17 @@ interface Fault {
 }
 
 interface Outage extends GiteaStack {
-  readonly world: GiteaWorld;
+  readonly context: GiteaFixture;
   readonly ledger: string;
   /** Asked while Gitea answers. */
   readonly clone: GiteaClone;
-  readonly agent: Awaited<ReturnType<GiteaWorld["gitea"]["admin"]["makeUser"]>>;
+  readonly agent: Awaited<ReturnType<GiteaFixture["gitea"]["admin"]["makeUser"]>>;
 }
 
 const STOPPED: Fault = {
   fault: "Gitea is stopped",
-  begin: async ({ world }) => world.gitea.stopServer(),
-  end: async ({ world }) => world.gitea.startServer(),
+  begin: async ({ context }) => context.gitea.stopServer(),
+  end: async ({ context }) => context.gitea.startServer(),
   said: ["report unreachable", "request unreachable", "source unreachable"],
 };
 
@@ -56,19 +56,19 @@ const FAULTS: readonly Fault[] = [
   STOPPED,
   {
     fault: "the token is revoked",
-    begin: async ({ world, agent }) => world.gitea.admin.revokeTokens(agent),
+    begin: async ({ context, agent }) => context.gitea.admin.revokeTokens(agent),
     end: async (outage) =>
-      outage.setToken((await outage.world.gitea.admin.renewToken(outage.agent)).token),
+      outage.setToken((await outage.context.gitea.admin.renewToken(outage.agent)).token),
     said: ["report unauthorized", "request unauthorized", "source unauthorized"],
   },
   {
     fault: "the ledger branch is protected",
-    begin: async ({ person: owner, repository, ledger }) => {
-      const rule = { rule_name: ledger, enable_push: false };
+    begin: async ({ person: owner, repository, ledger: reportBranch }) => {
+      const rule = { rule_name: reportBranch, enable_push: false };
       await owner.ask("POST", `/repos/${repository}/branch_protections`, rule);
     },
-    end: async ({ person: owner, repository, ledger }) => {
-      const name = encodeURIComponent(ledger);
+    end: async ({ person: owner, repository, ledger: reportBranch }) => {
+      const name = encodeURIComponent(reportBranch);
       await owner.ask("DELETE", `/repos/${repository}/branch_protections/${name}`);
     },
     said: ["report push-refused"],
@@ -86,8 +86,8 @@ describeReal("Gitea takes no drift report", () => {
     const at = `/repos/${opened.repository}/collaborators/${agent.user}`;
     await opened.person.ask("PUT", at, { permission: "write" });
     await opened.setToken(agent.token);
-    const ledger = `lockstep/test/${opened.stack.name}`;
-    return { ...opened, world: gitea(), clone, agent, ledger };
+    const reportBranch = `lockstep/test/${opened.stack.name}`;
+    return { ...opened, context: gitea(), clone, agent, ledger: reportBranch };
   }
 
   test.each(FAULTS)(
@@ -115,15 +115,15 @@ describeReal("Gitea takes no drift report", () => {
       const after = await passSettled(outage);
 
       expect(after).toMatchObject({ inSync: true, refusals: [] });
-      expect(await toldBy(outage)).toEqual(BOTH_ONCE);
+      expect(await reportedBy(outage)).toEqual(BOTH_ONCE);
       clock.move(QUARTER_MS);
       await passSettled(outage);
-      expect(await toldBy(outage)).toEqual(BOTH_ONCE);
+      expect(await reportedBy(outage)).toEqual(BOTH_ONCE);
     },
   );
 
   test("G4: Gitea is stopped, and the agent is killed before it is back: the next one tells it once", async () => {
-    expect(await playKilled(await open(), STOPPED)).toEqual(ONCE);
+    expect(await runWithKill(await open(), STOPPED)).toEqual(ONCE);
   });
 
   test("G4: while the token is revoked, the ledger branch protected, the disk full, the agent is killed: the next one tells it once", async () => {
@@ -132,10 +132,10 @@ describeReal("Gitea takes no drift report", () => {
     const outages = await Promise.all(
       faults.map(async (fault) => ({ fault, outage: await open() })),
     );
-    const told = await Promise.all(
-      outages.map(async ({ fault, outage }) => playKilled(outage, fault)),
+    const reported = await Promise.all(
+      outages.map(async ({ fault, outage }) => runWithKill(outage, fault)),
     );
-    expect(told).toEqual([ONCE, ONCE, ONCE]);
+    expect(reported).toEqual([ONCE, ONCE, ONCE]);
   });
 
   test("G4: the disk of the agent is full and has room again: the sync goes on, and the same process tells it once", async () => {
@@ -152,19 +152,19 @@ describeReal("Gitea takes no drift report", () => {
       timeoutMs: 50_000,
     });
     await untilStatus(outage, '"pullRequest"');
-    expect(await toldBy(outage)).toEqual(ONCE);
+    expect(await reportedBy(outage)).toEqual(ONCE);
   });
 });
 
 /** A drift that is reverted and not told, the end of the process, the end of the fault, and another process. */
-async function playKilled(outage: Outage, { begin, end }: Fault): Promise<readonly string[]> {
+async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<readonly string[]> {
   const { stack, config } = outage;
   const first = await startAgent(stack, { lines: config });
   await untilStatus(outage, '"inSync":true');
   await begin(outage, first.pid);
   await patch(outage, { sky: "grey" });
   await eventually("it is reverted", async () => textAt(await dataOf(outage), "sky") === "blue");
-  await untilParent(outage, (data) => (textAt(data, "queue") ?? "").includes("/data/sky"));
+  await untilState(outage, (data) => (textAt(data, "queue") ?? "").includes("/data/sky"));
   // The parent has it before the repository has answered.
   await eventually("it says so", () => first.said().includes("the drift report is queued: "));
   await first.kill();
@@ -172,13 +172,13 @@ async function playKilled(outage: Outage, { begin, end }: Fault): Promise<readon
 
   const second = await startAgent(stack, { lines: config });
 
-  await untilParent(
+  await untilState(
     outage,
     (data) =>
       data["queue"] === undefined && (textAt(data, "status.json") ?? "").includes('"pullRequest"'),
   );
   expect(second.said()).not.toContain("is queued");
-  return toldBy(outage);
+  return reportedBy(outage);
 }
 
 /** What a person does with kubectl, and a pass that finds it. */
@@ -190,7 +190,7 @@ async function edit(outage: Outage, data: JsonObject): Promise<void> {
 
 async function patch({ stack }: Outage, data: JsonObject): Promise<void> {
   const change = ["--type=merge", `--patch=${JSON.stringify({ data })}`];
-  await person(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...change]);
+  await runKubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...change]);
 }
 
 async function passSettled({ stack }: Outage): Promise<StackStatus> {
@@ -221,10 +221,10 @@ async function dataOf({ stack }: Outage): Promise<JsonObject | undefined> {
 }
 
 async function untilStatus(outage: Outage, part: string): Promise<void> {
-  await untilParent(outage, (data) => (textAt(data, "status.json") ?? "").includes(part));
+  await untilState(outage, (data) => (textAt(data, "status.json") ?? "").includes(part));
 }
 
-async function untilParent({ stack }: Outage, check: (data: JsonObject) => boolean): Promise<void> {
+async function untilState({ stack }: Outage, check: (data: JsonObject) => boolean): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
   await eventually(
@@ -237,17 +237,21 @@ async function untilParent({ stack }: Outage, check: (data: JsonObject) => boole
   );
 }
 
-async function commitsOf({ clone, ledger }: Outage): Promise<readonly string[]> {
-  const tip = await clone.git(["for-each-ref", "--format=%(objectname)", `refs/heads/${ledger}`]);
+async function commitsOf({ clone, ledger: reportBranch }: Outage): Promise<readonly string[]> {
+  const tip = await clone.git([
+    "for-each-ref",
+    "--format=%(objectname)",
+    `refs/heads/${reportBranch}`,
+  ]);
   if (tip.trim() === "") return [];
-  return (await clone.git(["rev-list", ledger])).trim().split("\n");
+  return (await clone.git(["rev-list", reportBranch])).trim().split("\n");
 }
 
 /** Commits of the ledger, what the report tells, and the pull requests: a line each. */
-async function toldBy(outage: Outage): Promise<readonly string[]> {
-  const { clone, ledger, stack } = outage;
+async function reportedBy(outage: Outage): Promise<readonly string[]> {
+  const { clone, ledger: reportBranch, stack } = outage;
   const commits = await commitsOf(outage);
-  const text = await clone.git(["show", `${ledger}:drift-reports/test/${stack.name}.json`]);
+  const text = await clone.git(["show", `${reportBranch}:drift-reports/test/${stack.name}.json`]);
   const report: unknown = JSON.parse(text);
   const entries = isJsonObject(report) ? briefEntries(report) : [];
   const pulls = await outage.pulls();

@@ -8,7 +8,7 @@ import {
   type HostedRepository,
   hostRepository,
 } from "../../../support/git/hosted-repository.ts";
-import { briefEntries, readLedger } from "../../../support/git/read-ledger.ts";
+import { briefEntries, readReportBranch } from "../../../support/git/read-ledger.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -102,14 +102,14 @@ describeReal("A repository that takes no drift report", () => {
       clock.move(RETRY_MS);
       await passSettled(stack);
 
-      const { commits, report } = await readLedger(stack);
+      const { commits, report } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
       expect(briefEntries(report)).toEqual([
         'ConfigMap/colours /data/sea = "grey" by painter: reverted',
         'ConfigMap/colours /data/sky = "green" by painter: reverted',
       ]);
       expect(await passSettled(stack)).toMatchObject({ refusals: [], inSync: true });
-      expect((await readLedger(stack)).commits).toEqual(commits);
+      expect((await readReportBranch(stack)).commits).toEqual(commits);
     },
   );
 
@@ -133,7 +133,7 @@ describeReal("A repository that takes no drift report", () => {
     await repository.refusePushes(undefined);
     clock.move(RETRY_MS);
     await passSettled(stack);
-    expect((await readLedger(stack)).report["entries"]).toHaveLength(4);
+    expect((await readReportBranch(stack)).report["entries"]).toHaveLength(4);
   });
 });
 

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { git } from "../../../support/git/git-repository.ts";
 import { GIT_TOKEN, HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
-import { readLedger } from "../../../support/git/read-ledger.ts";
+import { readReportBranch } from "../../../support/git/read-ledger.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
@@ -65,7 +65,7 @@ async function refuseReports(
 }
 
 /** Everything that the agent has told anybody: one text. */
-async function allThatWasTold(stack: TestStack): Promise<string> {
+async function allOutput(stack: TestStack): Promise<string> {
   const events = await Promise.all(
     [stack.namespace, stack.agentNamespace, "default"].map(async (namespace) =>
       admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace }),
@@ -78,9 +78,9 @@ async function allThatWasTold(stack: TestStack): Promise<string> {
   });
   const preview = await stack.preview();
   const branch = `lockstep/test/${stack.name}`;
-  const ledger = await git(stack.repository, ["log", "--patch", "--format=fuller", branch]);
+  const reportBranch = await git(stack.repository, ["log", "--patch", "--format=fuller", branch]);
   const parts = [events.flat(), own, preview, stack.stack.status, stack.logged];
-  return `${parts.map((part) => JSON.stringify(part)).join("\n")}\n${ledger}`;
+  return `${parts.map((part) => JSON.stringify(part)).join("\n")}\n${reportBranch}`;
 }
 
 describeReal("What the agent tells", () => {
@@ -110,21 +110,21 @@ describeReal("What the agent tells", () => {
       await repository.refusePushes(undefined);
       clock.move(60_000);
       await passes(stack, 2);
-      const { report } = await readLedger(stack);
+      const { report } = await readReportBranch(stack);
 
-      const told = await allThatWasTold(stack);
+      const reported = await allOutput(stack);
 
       expect(report["entries"]).not.toHaveLength(0);
       for (const what of ["DriftReverted", "/data/password", "/data/added", "(secret)", "linker"]) {
-        expect(told).toContain(what);
+        expect(reported).toContain(what);
       }
-      expect(told).toContain(server === undefined ? "Secret/" : "push-refused");
+      expect(reported).toContain(server === undefined ? "Secret/" : "push-refused");
       expect(stack.stack.status.refusals.map(({ id, code }) => `${id} ${code}`)).toEqual([
         expect.stringMatching(/not-base64 invalid$/),
         expect.stringMatching(/wrong-type invalid$/),
       ]);
       const leaks = Object.entries(PLANTED).filter(
-        ([, value]) => told.includes(value) || told.includes(base64(value)),
+        ([, value]) => reported.includes(value) || reported.includes(base64(value)),
       );
       expect(leaks).toEqual([]);
     },

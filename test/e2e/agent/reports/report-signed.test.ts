@@ -7,7 +7,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { git } from "../../../support/git/git-repository.ts";
 import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
 import { makeSshKey, verifyCommit } from "../../../support/git/make-ssh-key.ts";
-import { readLedger } from "../../../support/git/read-ledger.ts";
+import { readReportBranch } from "../../../support/git/read-ledger.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -57,7 +57,7 @@ describeReal("A drift report that is signed", () => {
       await rename(kept, key.path);
       clock.move(RETRY_MS);
       await passSettled(stack);
-      const { commits } = await readLedger(stack);
+      const { commits } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
       const branch = stack.stack.setup.config.reports.branch;
       expect(await verifyCommit(repository, branch, key)).toBe(`G ${EMAIL}`);

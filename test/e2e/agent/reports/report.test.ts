@@ -6,7 +6,7 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { git } from "../../../support/git/git-repository.ts";
 import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
-import { briefEntries, readBranch, readLedger } from "../../../support/git/read-ledger.ts";
+import { briefEntries, readBranch, readReportBranch } from "../../../support/git/read-ledger.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
   idIn,
@@ -67,11 +67,11 @@ describeReal("The drift report in the repository", () => {
     async (host) => {
       const reported = await openReported(host);
       const { stack, target } = reported;
-      expect(await readLedger(stack)).toMatchObject({ commits: [] });
+      expect(await readReportBranch(stack)).toMatchObject({ commits: [] });
 
       await paint(reported, { sky: "green" });
 
-      const found = await readLedger(stack);
+      const found = await readReportBranch(stack);
       expect(found.messages).toEqual([
         `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by painter\n\n1 reverted\n\nLockstep-Report: test/${stack.name}`,
       ]);
@@ -102,12 +102,12 @@ describeReal("The drift report in the repository", () => {
 
       await rest(reported);
 
-      const closed = await readLedger(stack);
+      const closed = await readReportBranch(stack);
       expect(closed.commits).toEqual([...found.commits, expect.any(String)]);
       expect(closed.messages[1]).toMatch(`No drift of ${stack.name} on test`);
       expect(closed.report).toMatchObject({ drift: "none" });
       await rest(reported);
-      expect((await readLedger(stack)).commits).toEqual(closed.commits);
+      expect((await readReportBranch(stack)).commits).toEqual(closed.commits);
     },
   );
 
@@ -120,7 +120,7 @@ describeReal("The drift report in the repository", () => {
       const reported = { ...enforced, clock, stack };
       await stack.pass();
       await paint(reported, { sky: "green" });
-      const { commits } = await readLedger(stack);
+      const { commits } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
 
       clock.move(EVERY_MS);
@@ -135,7 +135,7 @@ describeReal("The drift report in the repository", () => {
       await paint(reported, { sky: "green" });
       await passes(stack, 3);
 
-      expect((await readLedger(stack)).commits).toEqual(commits);
+      expect((await readReportBranch(stack)).commits).toEqual(commits);
     },
   );
 
@@ -148,13 +148,13 @@ describeReal("The drift report in the repository", () => {
       await paint(reported, five, `painter-${round}`);
       clock.move(6_000);
     }
-    const first = await readLedger(stack);
+    const first = await readReportBranch(stack);
     expect(first.commits).toHaveLength(1);
     expect(briefEntries(first.report)).toHaveLength(5);
 
     await rest(reported);
 
-    const second = await readLedger(stack);
+    const second = await readReportBranch(stack);
     expect(second.commits).toHaveLength(2);
     const told = [...briefEntries(first.report), ...briefEntries(second.report)];
     expect(new Set(told)).toEqual(
@@ -183,8 +183,8 @@ describeReal("The drift report in the repository", () => {
     await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
 
     const { messages } = await eventually("the report is closed", async () => {
-      const ledger = await readBranch(folder, stack.name);
-      return ledger.report["drift"] === "none" ? ledger : undefined;
+      const reportBranch = await readBranch(folder, stack.name);
+      return reportBranch.report["drift"] === "none" ? reportBranch : undefined;
     });
     expect(messages.map((each) => each.split("\n")[0])).toEqual([
       `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by kubectl-patch`,
@@ -199,7 +199,7 @@ describeReal("The drift report in the repository", () => {
     const { stack } = reported;
     await paint(reported, { sky: "green" });
     await untilSeen(stack, reported.target);
-    const { commits } = await readLedger(stack);
+    const { commits } = await readReportBranch(stack);
     expect(commits).toHaveLength(1);
     await passes(stack, 2);
     const [mark, tip] = [await auditMark(), stack.stack.source.tip];
@@ -211,7 +211,7 @@ describeReal("The drift report in the repository", () => {
     expect(after).toEqual(before);
     expect(stack.stack.source.tip).toBe(tip);
     expect(await writesSince(stack, mark)).toEqual([]);
-    await mergeLedger(stack);
+    await mergeReportBranch(stack);
     await passes(stack, 3);
     const merged = await stack.preview();
     expect(merged.revision).not.toBe(tip);
@@ -245,16 +245,25 @@ function planOf({ objects }: StackStatus): readonly string[] {
 }
 
 /** A person merges the ledger into the source branch: a commit with both parents and the files of both. */
-async function mergeLedger({ repository, name }: TestStack): Promise<void> {
-  const ledger = `lockstep/test/${name}`;
+async function mergeReportBranch({ repository, name }: TestStack): Promise<void> {
+  const reportBranch = `lockstep/test/${name}`;
   const tree = await git(repository, [
     "merge-tree",
     "--write-tree",
     "--allow-unrelated-histories",
     "main",
-    ledger,
+    reportBranch,
   ]);
-  const merge = ["commit-tree", tree.trim(), "-p", "main", "-p", ledger, "-m", "Merge the report"];
+  const merge = [
+    "commit-tree",
+    tree.trim(),
+    "-p",
+    "main",
+    "-p",
+    reportBranch,
+    "-m",
+    "Merge the report",
+  ];
   const commit = await git(repository, merge);
   await git(repository, ["update-ref", "refs/heads/main", commit.trim()]);
 }

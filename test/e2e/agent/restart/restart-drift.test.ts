@@ -9,7 +9,7 @@ import {
   secret,
   setData,
 } from "../../../support/plan/restart-scene.ts";
-import { followTemplates } from "../../../support/rollout/follow-templates.ts";
+import { watchTemplates } from "../../../support/rollout/follow-templates.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -52,7 +52,7 @@ async function untilQuiet(stack: TestStack): Promise<void> {
 describeReal("who owns what changes, and nothing else", () => {
   test("S9: an agent under another name takes over what the pods know, and restarts nothing", async () => {
     const stack = await openRestarted();
-    const templates = await followTemplates(stack.namespace, onTestFinished);
+    const templates = await watchTemplates(stack.namespace, onTestFinished);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
     await rewriteOwners(stack, (entries) =>
       entries.map((entry) =>
@@ -83,7 +83,7 @@ describeReal("who owns what changes, and nothing else", () => {
     },
   ])("S9: the list of owners is $what: the pods do not restart", async ({ rewrite }) => {
     const stack = await openRestarted();
-    const templates = await followTemplates(stack.namespace, onTestFinished);
+    const templates = await watchTemplates(stack.namespace, onTestFinished);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
     await rewriteOwners(stack, rewrite);
     await untilQuiet(stack);
@@ -103,7 +103,7 @@ describeReal("a Secret of Git that somebody else changes", () => {
       const config = [`secrets: { window: ${window} }`];
       const own = secret("db", { a: "one" });
       const stack = await openInSync([own, WEB], [], { config });
-      const templates = await followTemplates(stack.namespace, onTestFinished);
+      const templates = await watchTemplates(stack.namespace, onTestFinished);
       await setData(stack, "db", { a: "two" });
       await untilSeen(stack, targetIn(stack.namespace, own));
       await untilQuiet(stack);
@@ -116,7 +116,7 @@ describeReal("a Secret of Git that somebody else changes", () => {
   test("S13: a consumer that was deleted meanwhile comes back with what Git says, and does not roll again", async () => {
     const own = secret("db", { a: "one" });
     const stack = await openInSync([own, WEB], []);
-    const templates = await followTemplates(stack.namespace, onTestFinished);
+    const templates = await watchTemplates(stack.namespace, onTestFinished);
     await setData(stack, "db", { a: "two" });
     await admin().delete(targetIn(stack.namespace, WEB));
     const next = await openTestStack({ like: stack, config: ["secrets: { window: 300ms }"] });

@@ -68,13 +68,13 @@ describeReal("a source that changes while a workload rolls out", () => {
     await setData(stack, "db", { a: "two" });
     await passUntil(stack, "it rolls", () => done.length === 1);
     await setData(stack, "db", { a: "three" });
-    const told = new Set<string>();
+    const reported = new Set<string>();
     await passUntil(stack, "it has rolled again", ({ inSync }) => {
-      told.add(dueOf(stack, web));
+      reported.add(dueOf(stack, web));
       return inSync && done.length === 2;
     });
     expect(done).toEqual(doneBefore);
-    expect(told.has(`${WAITS}: Secret/${stack.namespace}/db changed`)).toBe(isTold);
+    expect(reported.has(`${WAITS}: Secret/${stack.namespace}/db changed`)).toBe(isTold);
     expect(await countRollouts(stack, web)).toBe(3);
   });
 

@@ -13,8 +13,8 @@ import {
   setData,
 } from "../../../support/plan/restart-scene.ts";
 import {
-  type FollowedTemplates,
-  followTemplates,
+  type WatchedTemplates,
+  watchTemplates,
 } from "../../../support/rollout/follow-templates.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
@@ -93,7 +93,7 @@ function kill(requests: NumberedRequests): never {
 interface Stage {
   readonly whenDone: WhenDone;
   readonly clock: MovableClock;
-  readonly templates: FollowedTemplates;
+  readonly templates: WatchedTemplates;
   stack: TestStack;
   requests: NumberedRequests;
   value: number;
@@ -102,7 +102,7 @@ interface Stage {
 }
 
 /** What changes, and who restarts for it. */
-interface Scene {
+interface Fixture {
   readonly what: string;
   readonly manifests: (value: number) => readonly JsonObject[];
   readonly change: (stack: TestStack, value: number) => Promise<void>;
@@ -119,7 +119,7 @@ function web(name: string, tag: number): JsonObject {
   });
 }
 
-const SCENES: readonly Scene[] = [
+const SCENES: readonly Fixture[] = [
   {
     what: "a person changes a Secret",
     manifests: () => [web("web", 0), web("api", 0)],
@@ -137,8 +137,8 @@ const SCENES: readonly Scene[] = [
   },
 ];
 
-const CASES = SCENES.flatMap((scene) =>
-  FAULTS.map((fault) => [scene.what, fault.what, { scene, fault }] as const),
+const CASES = SCENES.flatMap((fixture) =>
+  FAULTS.map((fault) => [fixture.what, fault.what, { scene: fixture, fault }] as const),
 );
 
 describeReal("a fault at each request of a restart", () => {
@@ -146,11 +146,11 @@ describeReal("a fault at each request of a restart", () => {
     test.for(CASES)(
       "S11: %s, and a request %s: one restart, with the last content",
       { timeout: 240_000 },
-      async ([, , { scene, fault }], { onTestFinished }) => {
-        const stage = await openStage(scene, onTestFinished);
+      async ([, , { scene: fixture, fault }], { onTestFinished }) => {
+        const stage = await openStage(fixture, onTestFinished);
         const faults: string[] = [];
         for (let at = FAULTS.indexOf(fault) % STRIDE; at < REQUESTS_MAX; at += STRIDE) {
-          const outcome = await playFault(stage, fault, at);
+          const outcome = await runWithFault(stage, fault, at);
           faults.push(...outcome.faults);
           if (!outcome.hasCome) break;
         }
@@ -161,12 +161,12 @@ describeReal("a fault at each request of a restart", () => {
   });
 });
 
-async function openStage(scene: Scene, whenDone: WhenDone): Promise<Stage> {
+async function openStage(fixture: Fixture, whenDone: WhenDone): Promise<Stage> {
   const clock = movableClock();
   const requests = numberRequests();
   const options = { config: CONFIG, clock, wrapCluster: requests.wrap, whenDone };
-  const stack = await openInSync(scene.manifests(0), scene.made, options);
-  const templates = await followTemplates(stack.namespace, whenDone);
+  const stack = await openInSync(fixture.manifests(0), fixture.made, options);
+  const templates = await watchTemplates(stack.namespace, whenDone);
   const stage: Stage = {
     whenDone,
     clock,
@@ -176,14 +176,14 @@ async function openStage(scene: Scene, whenDone: WhenDone): Promise<Stage> {
     value: 0,
     async change() {
       stage.value += 1;
-      await scene.change(stage.stack, stage.value);
+      await fixture.change(stage.stack, stage.value);
     },
   };
   await untilQuiet(stage);
   return stage;
 }
 
-async function playFault(
+async function runWithFault(
   stage: Stage,
   { deed, templatesMax }: Fault,
   at: number,

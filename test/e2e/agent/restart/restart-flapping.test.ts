@@ -25,12 +25,12 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
 const CONFIG = ["secrets: { window: 0s, budget: 3 }", "fights: { window: 10m }"];
 const WEB = reader("web", "db");
 
-interface Scene {
+interface Fixture {
   readonly stack: TestStack;
   readonly clock: MovableClock;
 }
 
-async function openScene(...more: readonly JsonObject[]): Promise<Scene> {
+async function openScene(...more: readonly JsonObject[]): Promise<Fixture> {
   const clock = movableClock();
   const stack = await openInSync([WEB, ...more], [secret("db", { a: "0" })], {
     config: CONFIG,
@@ -59,7 +59,7 @@ async function flap(stack: TestStack, content: string): Promise<void> {
 }
 
 /** As many changes as the budget has, each with its restart. */
-async function spendBudget({ stack }: Scene): Promise<void> {
+async function spendBudget({ stack }: Fixture): Promise<void> {
   for (let round = 1; round <= 3; round += 1) {
     await flap(stack, String(round));
     await passUntil(stack, "it has restarted", ({ inSync }) => inSync);
@@ -69,9 +69,9 @@ async function spendBudget({ stack }: Scene): Promise<void> {
 
 describeReal("a Secret that never stops changing", () => {
   test("S10: restarts slow down beyond the budget, are told, and the last content arrives", async () => {
-    const scene = await openScene();
-    const { stack, clock } = scene;
-    await spendBudget(scene);
+    const fixture = await openScene();
+    const { stack, clock } = fixture;
+    await spendBudget(fixture);
     const db = `Secret/${stack.namespace}/db`;
     expect(conditionOf(stack, "RestartsSlowed")).toMatch(
       new RegExp(`^${db} restarted its pods 3 times since .*Z: further restarts are rate-limited$`),
@@ -111,35 +111,39 @@ describeReal("a Secret that never stops changing", () => {
   });
 
   test("S10: a restart of the agent gives no new budget", async () => {
-    const scene = await openScene();
-    await spendBudget(scene);
+    const fixture = await openScene();
+    await spendBudget(fixture);
     const parent = {
       apiVersion: "v1",
       kind: "ConfigMap",
-      namespace: scene.stack.agentNamespace,
-      name: `lockstep-${scene.stack.name}`,
+      namespace: fixture.stack.agentNamespace,
+      name: `lockstep-${fixture.stack.name}`,
     };
-    scene.clock.move(1_000);
+    fixture.clock.move(1_000);
     await eventually("the parent tells of it", async () => {
-      await scene.stack.pass();
+      await fixture.stack.pass();
       return textAt(await admin().get(parent), "data", "restarts")?.includes('"slowed"') === true;
     });
-    await scene.stack.stop();
-    const stack = await openTestStack({ like: scene.stack, config: CONFIG, clock: scene.clock });
+    await fixture.stack.stop();
+    const stack = await openTestStack({
+      like: fixture.stack,
+      config: CONFIG,
+      clock: fixture.clock,
+    });
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
     await flap(stack, "4");
     await passes(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(4);
-    scene.clock.move(MINUTE_MS);
+    fixture.clock.move(MINUTE_MS);
     await passUntil(stack, "it has the last content", ({ inSync }) => inSync);
     expect(await countRollouts(stack, WEB)).toBe(5);
   });
 
   test("S14: dependents are not held for a restart that is put off", async () => {
     const after = { annotations: { "lockstep.dev/after": "Deployment.apps/web" } };
-    const scene = await openScene(marked(settings("app", { a: "one" }), after));
-    const { stack } = scene;
-    await spendBudget(scene);
+    const fixture = await openScene(marked(settings("app", { a: "one" }), after));
+    const { stack } = fixture;
+    await spendBudget(fixture);
     await flap(stack, "4");
     await passes(stack, 2);
     const next = marked(settings("app", { a: "two" }), after);
@@ -155,8 +159,8 @@ describeReal("a Secret that never stops changing", () => {
 
   test("S10: another Secret of the workload restarts it at once, and takes the last content along", async () => {
     const both = reader("web", "db", "other");
-    const scene = await openScene();
-    const { stack } = scene;
+    const fixture = await openScene();
+    const { stack } = fixture;
     await admin().create({
       ...secret("other", { a: "one" }),
       metadata: {

@@ -19,7 +19,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const WEB = reader("web", "db");
 
 /** A place at which two meet before either goes on, so many times. */
-function meetingPlace(meetings: number): () => Promise<void> {
+function barrier(meetings: number): () => Promise<void> {
   let left = meetings;
   let other: (() => void) | undefined;
   return async () => {
@@ -73,7 +73,7 @@ describeReal("the digest keys that two agents share", () => {
     async ({ meetings, isThere }) => {
       const made = await freshNamespace("agent");
       const agentNamespace = isThere ? made : `${made}-new`;
-      const both = await openBoth(agentNamespace, meetingPlace(meetings));
+      const both = await openBoth(agentNamespace, barrier(meetings));
 
       await Promise.all(both.map(async (stack) => stack.pass()));
 

@@ -142,9 +142,9 @@ const ROWS: readonly Row[] = [
 describeReal("a Secret that changes where nothing is written", () => {
   test.each(ROWS)("S8/F13: $what: nothing restarts, and it is told", async ({ leave, says }) => {
     const stack = await leave(await openInSync([WEB], [DB]));
-    const { planned, told, writes } = await changeWatched(stack);
+    const { planned, told: reported, writes } = await changeWatched(stack);
     const expected = `its pods are not restarted ${says}: Secret/shop/db changed`;
-    expect([told, planned, writes]).toEqual([expected, expected, []]);
+    expect([reported, planned, writes]).toEqual([expected, expected, []]);
     expect(await countRollouts(stack, WEB)).toBe(1);
   });
 
@@ -154,9 +154,9 @@ describeReal("a Secret that changes where nothing is written", () => {
     await create(stack, WEB);
     await stack.commit(manifestFiles(WEB));
     await passes(stack, 2);
-    const { planned, told, writes } = await changeWatched(stack);
+    const { planned, told: reported, writes } = await changeWatched(stack);
     const expected = "its pods are not restarted in mode observe: Secret/shop/db changed";
-    expect([told, planned, writes]).toEqual([expected, expected, []]);
+    expect([reported, planned, writes]).toEqual([expected, expected, []]);
     const text = renderStatus(
       { stacks: [stack.stack.status] },
       { palette: PLAIN, nowMs: Date.now() },

@@ -3,7 +3,7 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/j
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { makeReady, podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   deployment,
   idIn,
@@ -66,7 +66,7 @@ describeReal("restarts among other changes", () => {
       },
     });
     const stack = await openInSync([web], [secret("db", { a: "one" })]);
-    await person(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
+    await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
     await setData(stack, "db", { a: "two" });
     await passUntilRolled(stack, [web], 3);
     const annotations = await annotationsOf(stack, web);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { letGo } from "../../../../src/agent/operations/release/object.ts";
-import { ownersOf } from "../../../../src/agent/operations/release/stack.ts";
+import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
+import { ownershipOf } from "../../../../src/agent/operations/release/stack.ts";
 import { objectAt } from "../../../../src/core/object/json.ts";
 import { idOf } from "../../../../src/core/object/live-object.ts";
 import { leavingStack } from "../../../support/agent/leaving-stack.ts";
@@ -52,8 +52,8 @@ async function openReleased(): Promise<TestStack> {
   );
   const leaving = leavingStack(stack);
   const ref = { id: { ...idOf(WEB), namespace: stack.namespace }, apiVersion: "apps/v1" };
-  const options = { ...leaving.ports, ...ownersOf(leaving), isDryRun: false };
-  expect(await letGo(ref, options)).toMatchObject({ outcome: "released" });
+  const options = { ...leaving.ports, ...ownershipOf(leaving), isDryRun: false };
+  expect(await releaseObject(ref, options)).toMatchObject({ outcome: "released" });
   expect(await marksOf(stack)).toEqual([]);
   await passes(stack, 2);
   return stack;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { disownSource } from "../../../../src/agent/operations/disown.ts";
+import { removeWaveOwners } from "../../../../src/agent/operations/disown.ts";
 import { type Json, type JsonObject, listAt, valueAt } from "../../../../src/core/object/json.ts";
 import { uidOf } from "../../../../src/core/object/live-object.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
@@ -80,11 +80,11 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
     const before = await readSecret(stack, "db");
     const mark = await auditMark();
     await stack.pass();
-    const dry = await disownSource(stack.stack, DB_ID, { isDryRun: true });
+    const dry = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: true });
     expect(await readSecret(stack, "db")).toEqual(before);
     expect(await writesSince(stack, mark)).toEqual([]);
 
-    const done = await disownSource(stack.stack, DB_ID, { isDryRun: false });
+    const done = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
     const { namespace } = stack;
     expect(done).toEqual({
       name: stack.name,
@@ -103,7 +103,7 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
     expect(valueAt(after, "metadata", "labels")).toEqual(valueAt(before, "metadata", "labels"));
     expect(entriesOf(after)).not.toContainEqual(expect.stringContaining("lockstep"));
 
-    await disownSource(stack.stack, DB_ID, { isDryRun: false });
+    await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
     expect(await writesSince(stack, mark)).toHaveLength(1);
   });
 
@@ -121,7 +121,7 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
     });
     const { setup } = stack.stack;
     const racing = { setup: { ...setup, ports: { ...setup.ports, cluster } } };
-    await disownSource(racing, DB_ID, { isDryRun: false });
+    await removeWaveOwners(racing, DB_ID, { isDryRun: false });
     expect(isDone).toBe(true);
     expect(await ownersOf(stack, "db")).toEqual(others.toReversed());
   });
@@ -131,7 +131,7 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
     const web = await ownerOf(stack, WEB);
     await own(stack, "db", [web]);
     await own(stack, "left", [web]);
-    await disownSource(stack.stack, DB_ID, { isDryRun: false });
+    await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
     expect(await ownersOf(stack, "db")).toEqual([]);
     await stack.commit({ ...manifestFiles(deployment("other")), "deployment-web.yaml": null });
     await passUntil(stack, "it is gone", ({ inSync }) => inSync);

@@ -59,7 +59,7 @@ async function install() {
 
 describeReal("a chart that depends on an API", () => {
   test("keeps its object while the API's server is down, even after a restart, and drops it with the API", async () => {
-    let apis = { apiVersions: ["metrics.example/v1"], silentGroups: new Array<string>() };
+    let apis = { apiVersions: ["metrics.example/v1"], unavailableGroups: new Array<string>() };
     function wrapCluster(cluster: ClusterPort) {
       return Object.assign(cluster, {
         readCapabilities: async () => ({ kubeVersion: "v1.34.0", ...apis }),
@@ -72,10 +72,10 @@ describeReal("a chart that depends on an API", () => {
       "templates/scaler.yaml": `{{ if .Capabilities.APIVersions.Has "metrics.example/v1" }}\n${configMap("scaler")}{{ end }}`,
     });
     await stack.sync();
-    apis = { apiVersions: [], silentGroups: ["metrics.example"] };
+    apis = { apiVersions: [], unavailableGroups: ["metrics.example"] };
     const restarted = await openTestStack({ like: stack, wrapCluster });
     expect((await restarted.sync()).objects).toHaveLength(2);
-    apis = { apiVersions: [], silentGroups: [] };
+    apis = { apiVersions: [], unavailableGroups: [] };
     expect((await restarted.sync()).objects).toHaveLength(1);
   });
 });

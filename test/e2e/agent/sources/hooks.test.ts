@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { WebhookRouter } from "../../../../src/agent/reconcile/webhooks.ts";
-import { startHooksServer } from "../../../../src/web/webhooks/server.ts";
+import { startWebhookServer } from "../../../../src/web/webhooks/server.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { hostRepository } from "../../../support/git/hosted-repository.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
@@ -12,7 +12,7 @@ import { githubHeaders, gitlabHeaders, sendHook } from "../../../support/web/sen
 const SECRET = "a secret of hooks";
 
 /** Once in a year: nothing but events wakes this agent. */
-const SELDOM = 'schedule: "0 0 1 1 *"';
+const YEARLY_SCHEDULE = 'schedule: "0 0 1 1 *"';
 
 /** A stack that follows a repository behind https and is in sync, with a listener for hooks. */
 async function openHooked(): Promise<{
@@ -22,15 +22,15 @@ async function openHooked(): Promise<{
   readonly asked: () => number;
 }> {
   const { folder, source, server } = await hostRepository("an https server");
-  const stack = await openTestStack({ repository: folder, source, config: [SELDOM] });
+  const stack = await openTestStack({ repository: folder, source, config: [YEARLY_SCHEDULE] });
   const desk = new WebhookRouter();
   onTestFinished(desk.add(stack.stack));
-  const hooks = await startHooksServer(
+  const hooks = await startWebhookServer(
     { host: "127.0.0.1", port: 0 },
     {
       readSecret: async () => Promise.resolve(SECRET),
-      ring: (repositories) => desk.trigger(repositories),
-      metrics: { hookAnswered: () => undefined },
+      triggerFetch: (repositories) => desk.trigger(repositories),
+      metrics: { webhookHandled: () => undefined },
       log: stack.stack.setup.ports.log,
       now: () => realClock.now(),
     },

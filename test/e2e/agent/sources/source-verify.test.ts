@@ -7,7 +7,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type Files, makeRepository } from "../../../support/git/git-repository.ts";
 import { signTip } from "../../../support/git/signed-tip.ts";
 import { generateSshKey } from "../../../support/git/ssh-server.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   elasticId,
@@ -76,7 +76,7 @@ describeReal("a stack that requires signed commits", () => {
     const unverifying = await openTestStack({ like: { ...stack, source: { url: repository } } });
     const unsigned = await stack.commit(elastic("8.19.2", 7));
     await rollOutAll(unverifying, [elasticTarget("Elasticsearch", namespace, "logs"), ui]);
-    await person([
+    await runKubectl([
       "patch",
       "kibana",
       "ui",

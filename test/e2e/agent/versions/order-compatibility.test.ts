@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
-import { rolloutStory } from "../../../support/rollout/rollout-story.ts";
+import { rolloutScenario } from "../../../support/rollout/rollout-story.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -159,6 +159,6 @@ async function roll(
   const mark = await auditMark();
   const revision = await stack.commit(files);
   await passUntil(stack, "in sync", (status) => status.inSync && status.revision === revision);
-  const story = await rolloutStory(stack, mark);
-  return [...story.slice(0, 2).toSorted(), ...story.slice(2)];
+  const scenario = await rolloutScenario(stack, mark);
+  return [...scenario.slice(0, 2).toSorted(), ...scenario.slice(2)];
 }

@@ -3,7 +3,7 @@ import { type JsonObject, objectAt, valueAt } from "../../../../src/core/object/
 import { idOf, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
-import { person } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/person.ts";
 import {
   deployment,
   idIn,
@@ -81,7 +81,7 @@ describeReal("CronJobs and versions", () => {
     // A Job of the old version never holds the CronJob itself: it ends by itself.
     expect(stack.object(idIn(namespace, dependent))?.phase).toBe("Ready");
 
-    await person(["delete", "job", STARTED, `--namespace=${namespace}`]);
+    await runKubectl(["delete", "job", STARTED, `--namespace=${namespace}`]);
     await passUntil(stack, "both are lowered", ({ inSync }) => inSync);
     const image = ["spec", "template", "spec", "containers", 0, "image"];
     expect(valueAt(await admin().get(targetIn(namespace, target)), ...image)).toBe("db:1.0.0");

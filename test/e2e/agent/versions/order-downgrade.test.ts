@@ -17,7 +17,7 @@ import {
   OLD,
   viewElasticStack,
 } from "../../../support/rollout/elastic-stack.ts";
-import { rolloutStory } from "../../../support/rollout/rollout-story.ts";
+import { rolloutScenario } from "../../../support/rollout/rollout-story.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -26,8 +26,8 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 describeReal("versions that go down", () => {
   test("O17: a commit that lowers all of them goes dependents first, each waited for until it has rolled out", async () => {
     const stack = await openTestStack();
-    const scene = viewElasticStack(stack);
-    const { es, kibana, apm } = scene;
+    const fixture = viewElasticStack(stack);
+    const { es, kibana, apm } = fixture;
     await stack.commit(elasticFiles(NEW));
     await rollOutAll(stack, [es, kibana, apm]);
 
@@ -49,11 +49,11 @@ describeReal("versions that go down", () => {
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
 
     await rollOut(apm);
-    await passUntil(stack, "Kibana is written", () => scene.isApplied("Kibana"));
+    await passUntil(stack, "Kibana is written", () => fixture.isApplied("Kibana"));
     await passes(stack, 5);
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`, `ui ${OLD}`]);
     await rollOut(kibana);
-    await passUntil(stack, "Elasticsearch is written", () => scene.isApplied("Elasticsearch"));
+    await passUntil(stack, "Elasticsearch is written", () => fixture.isApplied("Elasticsearch"));
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`, `ui ${OLD}`, `logs ${OLD}`]);
     await rollOutAll(stack, [es, kibana, apm]);
   });
@@ -66,7 +66,7 @@ describeReal("versions that go down", () => {
     const mark = await auditMark();
     const next = await stack.commit(workloads("1.0.0"));
     await stack.until("both run the lower", (status) => status.inSync && status.revision === next);
-    expect((await rolloutStory(stack, mark)).slice(0, 4)).toEqual([
+    expect((await rolloutScenario(stack, mark)).slice(0, 4)).toEqual([
       "api written",
       "a pod of api gone",
       "a pod of api gone",
@@ -97,12 +97,12 @@ describeReal("versions that go down", () => {
 
   test("O17: a dependent can be rolled back while the upgrade of its target hangs", async () => {
     const stack = await openTestStack();
-    const scene = viewElasticStack(stack);
-    const { es, kibana } = scene;
+    const fixture = viewElasticStack(stack);
+    const { es, kibana } = fixture;
     await stack.commit(elasticFiles(NEW));
-    await rollOutAll(stack, [es, kibana, scene.apm]);
+    await rollOutAll(stack, [es, kibana, fixture.apm]);
     await stack.commit(elasticFiles("9.2.0"));
-    await scene.untilApplied("Elasticsearch");
+    await fixture.untilApplied("Elasticsearch");
     await rollOut(es, { version: NEW, phase: "ApplyingChanges", health: "yellow" });
     await passes(stack, 5);
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
@@ -110,9 +110,9 @@ describeReal("versions that go down", () => {
     // ApmServer goes with it, and first: it may not be above Kibana.
     const mark = await auditMark();
     await stack.commit(elasticFiles("9.2.0", { kibanaVersion: "9.0.3" }));
-    await passUntil(stack, "ApmServer is rolled back", () => scene.isApplied("ApmServer"));
-    await rollOut(scene.apm);
-    await passUntil(stack, "Kibana is rolled back", () => scene.isApplied("Kibana"));
+    await passUntil(stack, "ApmServer is rolled back", () => fixture.isApplied("ApmServer"));
+    await rollOut(fixture.apm);
+    await passUntil(stack, "Kibana is rolled back", () => fixture.isApplied("Kibana"));
     expect(await briefWrites(stack, mark)).toEqual(["traces 9.0.3", "ui 9.0.3"]);
     expect(textAt(await admin().get(es), "status", "phase")).toBe("ApplyingChanges");
   });
@@ -126,8 +126,8 @@ describeReal("versions that go down", () => {
       const clock = movableClock();
       const config = [`apply: { preflight: ${preflight} }`];
       const stack = await openTestStack({ clock, config });
-      const scene = viewElasticStack(stack);
-      const { es, kibana, apm } = scene;
+      const fixture = viewElasticStack(stack);
+      const { es, kibana, apm } = fixture;
       await stack.commit(elasticFiles(NEW));
       await rollOutAll(stack, [es, kibana, apm]);
       await denyDowngrades(es);
@@ -163,8 +163,8 @@ describeReal("versions that go down", () => {
 
   test("O17: a dependent can be rolled back while the upgrade of its target is refused", async () => {
     const stack = await openTestStack();
-    const scene = viewElasticStack(stack);
-    const { es, kibana, apm } = scene;
+    const fixture = viewElasticStack(stack);
+    const { es, kibana, apm } = fixture;
     await stack.commit(elasticFiles(NEW));
     await rollOutAll(stack, [es, kibana, apm]);
     await denyUpgrades(es);
@@ -172,9 +172,9 @@ describeReal("versions that go down", () => {
     await passUntil(stack, "it is refused", ({ refusals }) => refusals.length > 0);
     const mark = await auditMark();
     await stack.commit(elasticFiles("9.2.0", { kibanaVersion: "9.0.3" }));
-    await passUntil(stack, "ApmServer is rolled back", () => scene.isApplied("ApmServer"));
+    await passUntil(stack, "ApmServer is rolled back", () => fixture.isApplied("ApmServer"));
     await rollOut(apm);
-    await passUntil(stack, "Kibana is rolled back", () => scene.isApplied("Kibana"));
+    await passUntil(stack, "Kibana is rolled back", () => fixture.isApplied("Kibana"));
     expect(await briefWrites(stack, mark)).toEqual(["traces 9.0.3", "ui 9.0.3"]);
   });
 });

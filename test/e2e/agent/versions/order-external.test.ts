@@ -3,11 +3,11 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/j
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
-import { readLedger } from "../../../support/git/read-ledger.ts";
+import { readReportBranch } from "../../../support/git/read-ledger.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
-  saysStatus,
-  saysVersion,
+  respondWithStatus,
+  respondWithVersion,
   secretData,
   startVersionServer,
   type VersionServer,
@@ -28,7 +28,7 @@ const PASSWORD = "s3cr3t-of-the-outside";
 describeReal("targets outside the cluster", () => {
   test("O12: released by polling when the outside upgrades, with no change in Kubernetes", async () => {
     const { stack, server, kibana } = await openScene({ poll: "2s" });
-    server.handle = saysVersion(OLD);
+    server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(OLD));
     stack.start();
     await stack.until("Kibana is there", () => isAt(stack, OLD));
@@ -44,7 +44,7 @@ describeReal("targets outside the cluster", () => {
       await eventually("it was asked again", () => server.requests.length > before);
       return (await auditSince(mark, { user: stack.user.name, isWrite: true })).length === 0;
     });
-    server.handle = saysVersion(NEW);
+    server.handle = respondWithVersion(NEW);
     await eventually("Kibana is released", async () => {
       return textAt(await admin().get(kibana), "spec", "version") === NEW;
     });
@@ -53,7 +53,7 @@ describeReal("targets outside the cluster", () => {
 
   test("O12: nobody is asked while nothing waits, and the Secret is only read", async () => {
     const { stack, server } = await openScene({ poll: "1s" });
-    server.handle = saysVersion(NEW);
+    server.handle = respondWithVersion(NEW);
     const mark = await auditMark();
     await stack.commit(kibanaFiles(NEW));
     await passUntil(stack, "Kibana is applied", () => isAt(stack, NEW));
@@ -70,14 +70,14 @@ describeReal("targets outside the cluster", () => {
   test.each([
     {
       fails: "401",
-      handle: saysStatus(401),
+      handle: respondWithStatus(401),
       have: "it rejected the credentials in its Secret (401)",
     },
     { fails: "TLS", ca: "another", have: "its certificate is not trusted, or TLS failed" },
     { fails: "time-out", handle: () => undefined, have: "the request to it timed out" },
     {
       fails: "redirect",
-      handle: saysStatus(302, { location: "/elsewhere" }),
+      handle: respondWithStatus(302, { location: "/elsewhere" }),
       have: "it returned a redirect, which Lockstep does not follow",
     },
     { fails: "host", allow: "es.example", have: "its host is not in external.allow" },
@@ -85,7 +85,7 @@ describeReal("targets outside the cluster", () => {
     "O12: $fails holds with ExternalUnreachable, and no credential is told anywhere",
     async ({ handle, ca, allow, have }) => {
       const { stack, server } = await openScene({ ca, allow });
-      server.handle = handle ?? saysVersion(NEW);
+      server.handle = handle ?? respondWithVersion(NEW);
       const mark = await auditMark();
       await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(settings()) });
       const held = `Secret/outside ExternalUnreachable wants ${NEW} has ${have}`;
@@ -95,7 +95,7 @@ describeReal("targets outside the cluster", () => {
       await admin().patch(settingsOf(stack), { merge: { data: { x: "theirs" } } }, person);
       await passUntil(stack, "the edit is taken back", ({ drift }) => drift.length > 0);
       await passes(stack, 2);
-      const { markdown, report, messages } = await readLedger(stack);
+      const { markdown, report, messages } = await readReportBranch(stack);
       expect([markdown, JSON.stringify(report)]).toEqual([
         expect.stringContaining("ExternalUnreachable"),
         expect.stringContaining("theirs"),
@@ -114,19 +114,19 @@ describeReal("targets outside the cluster", () => {
         kind: "ConfigMap",
         namespace: stack.agentNamespace,
       });
-      const ledger = [markdown, report, messages];
+      const reportBranch = [markdown, report, messages];
       const status = [stack.stack.status, preview];
-      const told = JSON.stringify([status, ledger, events, parents, stack.logged]);
-      expect(told).toContain("ExternalUnreachable");
+      const reported = JSON.stringify([status, reportBranch, events, parents, stack.logged]);
+      expect(reported).toContain("ExternalUnreachable");
       for (const secret of [USERNAME, PASSWORD, basic(), String(server.port)]) {
-        expect(told).not.toContain(secret);
+        expect(reported).not.toContain(secret);
       }
     },
   );
 
   test("O12: a name that leads to this machine is refused, although the configuration lists it", async () => {
     const { stack, server } = await openScene({ host: "localhost", allow: "localhost" });
-    server.handle = saysVersion(NEW);
+    server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
     await passUntil(stack, "Kibana is held", () => heldBy(stack).length > 0);
     expect(heldBy(stack)).toEqual([
@@ -137,7 +137,7 @@ describeReal("targets outside the cluster", () => {
 
   test("O12: without a Secret it waits for one; when it comes it is asked at once", async () => {
     const { stack, server, createSecret } = await openScene({ hasSecret: false, poll: "1h" });
-    server.handle = saysVersion(NEW);
+    server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
     await passUntil(stack, "Kibana is held", () => heldBy(stack).length > 0);
     expect(heldBy(stack)[0]).toContain("Secret/outside TargetNotFound");
@@ -149,10 +149,10 @@ describeReal("targets outside the cluster", () => {
   test("O12: a Secret in Git is applied first, at its first commit and when it leads elsewhere", async () => {
     const { stack, server, secret, kibana } = await openScene({ hasSecret: false });
     const other = await startVersionServer();
-    server.handle = saysVersion(OLD);
+    server.handle = respondWithVersion(OLD);
     await stack.commit({ ...kibanaFiles(OLD), ...manifestFiles(secret) });
     await passUntil(stack, "Kibana is applied", () => isAt(stack, OLD));
-    other.handle = saysVersion(NEW);
+    other.handle = respondWithVersion(NEW);
     const url = `https://127.0.0.1:${other.port}`;
     const moved = {
       ...secret,
@@ -166,7 +166,7 @@ describeReal("targets outside the cluster", () => {
 
   test("O12: a preview asks once, too", async () => {
     const { stack, server } = await openScene();
-    server.handle = saysVersion(OLD);
+    server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(NEW));
     const { objects } = await stack.preview();
     expect(objects.flatMap(({ blockers }) => blockers.map(({ reason }) => reason))).toEqual([
@@ -176,7 +176,7 @@ describeReal("targets outside the cluster", () => {
   });
 });
 
-interface Scene {
+interface Fixture {
   readonly stack: TestStack;
   readonly server: VersionServer;
   readonly kibana: Target;
@@ -197,7 +197,7 @@ async function openScene({
   readonly ca?: string | undefined;
   readonly allow?: string | undefined;
   readonly hasSecret?: boolean;
-} = {}): Promise<Scene> {
+} = {}): Promise<Fixture> {
   const server = await startVersionServer();
   const namespace = await freshNamespace();
   const trusted = ca === undefined ? server : await startVersionServer();

@@ -1,11 +1,11 @@
 import { diffLines } from "diff";
 import { expect, test } from "vitest";
-import { adoptBuilt } from "../../../../src/agent/adopt/built-adoption.ts";
+import { adoptRenderedDrift } from "../../../../src/agent/adopt/built-adoption.ts";
 import type { AdoptableDrift } from "../../../../src/core/adopt/adoption.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
 import { CHART, OVERLAYS } from "../../../support/adopt/built-repository.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { EVERY_MS, OFFERING, pass, revert } from "../../../support/agent/offer-world.ts";
+import { EVERY_MS, PROPOSAL_CONFIG, pass, revert } from "../../../support/agent/offer-world.ts";
 import {
   chart,
   type Files,
@@ -51,7 +51,7 @@ async function adopt(
     helm,
     source: { ...stack.setup.config.source, path: file.replace(/\/.*/, "") },
   };
-  const adoption = await adoptBuilt({
+  const adoption = await adoptRenderedDrift({
     ...rest,
     setup: { ...stack.setup, config, renderers, stacksOnBranch: hasTwin === true ? [config] : [] },
     inputs: {
@@ -269,16 +269,16 @@ test("polling an unchanged pull request renders nothing", async () => {
       return each.prepare(...input);
     },
   }));
-  const world = openFakeStack({ config: OFFERING, renderers });
-  world.source.commit({
+  const fixture = openFakeStack({ config: PROPOSAL_CONFIG, renderers });
+  fixture.source.commit({
     "kustomization.yaml": "resources: [a.yaml]\n",
     "a.yaml": 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndata: { x: "1" }\n',
   });
-  await pass(world);
-  await revert(world, "2");
+  await pass(fixture);
+  await revert(fixture, "2");
   renders = 0;
-  await world.clock.pass(EVERY_MS);
-  await world.stack.pullRequests.settle();
-  expect(world.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
+  await fixture.clock.pass(EVERY_MS);
+  await fixture.stack.pullRequests.settle();
+  expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
   expect(renders).toBe(0);
 });

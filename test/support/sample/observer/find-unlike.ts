@@ -1,5 +1,5 @@
 import { type History, hasHiddenPods, isSettled } from "./history.ts";
-import type { Sight } from "./sight.ts";
+import type { Observation } from "./sight.ts";
 
 /** What the last commit wants of an object. */
 export interface Wanted {
@@ -9,15 +9,19 @@ export interface Wanted {
 }
 
 /** What is not as the last commit wants it, or not at rest; empty in the end. */
-export function findUnlike(history: History, wanted: readonly Wanted[]): readonly string[] {
+export function findMismatches(history: History, wanted: readonly Wanted[]): readonly string[] {
   return wanted.flatMap((each) => {
     const object = history.latest(each.name);
-    const why = object === undefined ? "is not there" : whyUnlike(history, object, each);
+    const why = object === undefined ? "is not there" : explainMismatch(history, object, each);
     return why === undefined ? [] : [`${each.name} ${why}`];
   });
 }
 
-function whyUnlike(history: History, object: Sight, wanted: Wanted): string | undefined {
+function explainMismatch(
+  history: History,
+  object: Observation,
+  wanted: Wanted,
+): string | undefined {
   if (object.version !== wanted.version) {
     return `wants 9.${object.version}.0 instead of 9.${wanted.version}.0`;
   }

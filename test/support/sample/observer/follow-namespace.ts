@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline";
 import { Agent, request } from "undici";
 import { History } from "./history.ts";
-import { parseSight } from "./sight.ts";
+import { parseObservation } from "./sight.ts";
 
 /** Where the API server is, and as whom to ask it. */
 export interface ServerAddress {
@@ -12,7 +12,7 @@ export interface ServerAddress {
 }
 
 /** The watches of one namespace while they run. */
-export interface FollowedNamespace {
+export interface WatchedNamespace {
   readonly history: History;
   /** Why the history is not whole; empty when it is. */
   readonly faults: readonly string[];
@@ -34,10 +34,10 @@ const COLLECTIONS = [
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
  */
-export async function followNamespace(
+export async function watchNamespace(
   address: ServerAddress,
   namespace: string,
-): Promise<FollowedNamespace> {
+): Promise<WatchedNamespace> {
   const agent = new Agent({ connect: { ca: address.ca } });
   const history = new History();
   const faults: string[] = [];
@@ -45,9 +45,9 @@ export async function followNamespace(
   function fail(what: string, why: unknown): void {
     if (!isOver) faults.push(`the watch of ${what} broke: ${String(why)}`);
   }
-  function hear(what: string, line: string): void {
+  function onLine(what: string, line: string): void {
     try {
-      history.add(parseSight(line, Date.now()));
+      history.add(parseObservation(line, Date.now()));
     } catch (error) {
       fail(what, error);
     }
@@ -64,7 +64,7 @@ export async function followNamespace(
       if (response.statusCode !== 200) fail(collection, response.statusCode);
       createInterface({ input: response.body })
         .on("line", (line) => {
-          hear(collection, line);
+          onLine(collection, line);
         })
         .on("error", (error) => {
           fail(collection, error);

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { Sight } from "./sight.ts";
+import type { Observation } from "./sight.ts";
 
 /** The lowest and the highest version that an object runs. */
 export interface Running {
@@ -17,9 +17,9 @@ const ABSENT: Running = {
  * for every revision of the store.
  */
 export class History {
-  readonly #objects = new Map<string, Sight[]>();
+  readonly #objects = new Map<string, Observation[]>();
   /** By owner, then by uid: the next pod of a StatefulSet has the name of the last. */
-  readonly #pods = new Map<string, Map<string, Sight[]>>();
+  readonly #pods = new Map<string, Map<string, Observation[]>>();
   readonly #listeners = new Set<() => void>();
   #count = 0;
 
@@ -28,12 +28,12 @@ export class History {
     return this.#count;
   }
 
-  add(sight: Sight): void {
-    const isPod = sight.kind === "Pod";
-    const lists = isPod ? this.#podsOf(sight.app) : this.#objects;
-    const key = isPod ? sight.uid : sight.name;
+  add(observation: Observation): void {
+    const isPod = observation.kind === "Pod";
+    const lists = isPod ? this.#podsOf(observation.app) : this.#objects;
+    const key = isPod ? observation.uid : observation.name;
     const list = lists.get(key) ?? [];
-    list.push(sight);
+    list.push(observation);
     this.#count += 1;
     lists.set(key, list);
     for (const listener of this.#listeners) listener();
@@ -55,22 +55,22 @@ export class History {
     return [...this.#objects.keys()];
   }
 
-  sightsOf(name: string): readonly Sight[] {
+  observationsOf(name: string): readonly Observation[] {
     return this.#objects.get(name) ?? [];
   }
 
   /** The object as it is, as far as is known. */
-  latest(name: string): Sight | undefined {
+  latest(name: string): Observation | undefined {
     return this.at(name, Number.POSITIVE_INFINITY);
   }
 
   /** The object as it was at a revision of the store; `undefined` when it was not there. */
-  at(name: string, revision: number): Sight | undefined {
-    return standing(this.sightsOf(name), revision);
+  at(name: string, revision: number): Observation | undefined {
+    return standing(this.observationsOf(name), revision);
   }
 
   /** Its pods that were there at a revision, those that end too. */
-  podsAt(name: string, revision: number): readonly Sight[] {
+  podsAt(name: string, revision: number): readonly Observation[] {
     return [...this.#podsOf(name).values()].flatMap((list) => standing(list, revision) ?? []);
   }
 
@@ -89,8 +89,8 @@ export class History {
   }
 
   /** Every sight of an object and of its pods. */
-  changesOf(name: string): readonly Sight[] {
-    const all = [this.sightsOf(name), ...this.#podsOf(name).values()].flat();
+  changesOf(name: string): readonly Observation[] {
+    const all = [this.observationsOf(name), ...this.#podsOf(name).values()].flat();
     return all.toSorted((a, b) => a.revision - b.revision);
   }
 
@@ -98,37 +98,42 @@ export class History {
    * The operator tells the lowest version as soon as it changes. Of the highest it tells only the end: until it says that all
    * is done, a pod may run anything that was asked for since it last said so.
    */
-  #hiddenAt(object: Sight, revision: number): Running {
-    const sights = this.sightsOf(object.name).filter((each) => each.revision <= revision);
-    const since = sights.slice(Math.max(0, sights.findLastIndex(isSettled)));
-    const lowest = object.saidVersion ?? Number.NEGATIVE_INFINITY;
-    const asked = since.flatMap(({ version, saidVersion = version }) => [version, saidVersion]);
+  #hiddenAt(object: Observation, revision: number): Running {
+    const observations = this.observationsOf(object.name).filter(
+      (each) => each.revision <= revision,
+    );
+    const since = observations.slice(Math.max(0, observations.findLastIndex(isSettled)));
+    const lowest = object.reportedVersion ?? Number.NEGATIVE_INFINITY;
+    const asked = since.flatMap(({ version, reportedVersion: saidVersion = version }) => [
+      version,
+      saidVersion,
+    ]);
     return { lowest: Math.min(object.version, lowest), highest: Math.max(...asked) };
   }
 
-  #podsOf(app: string): Map<string, Sight[]> {
-    const pods = this.#pods.get(app) ?? new Map<string, Sight[]>();
+  #podsOf(app: string): Map<string, Observation[]> {
+    const pods = this.#pods.get(app) ?? new Map<string, Observation[]>();
     this.#pods.set(app, pods);
     return pods;
   }
 }
 
 /** The pods of the Elastic kinds are the operator's secret. */
-export function hasHiddenPods({ kind }: Sight): boolean {
+export function hasHiddenPods({ kind }: Observation): boolean {
   return kind !== "Deployment" && kind !== "StatefulSet";
 }
 
 /** The operator says that all pods run what is asked for. */
-export function isSettled(object: Sight): boolean {
+export function isSettled(object: Observation): boolean {
   return (
     object.phase === "Ready" &&
     object.observedGeneration === object.generation &&
-    object.saidVersion === object.version
+    object.reportedVersion === object.version
   );
 }
 
-function standing(sights: readonly Sight[], revision: number): Sight | undefined {
-  const last = sights.findLast((each) => each.revision <= revision);
+function standing(observations: readonly Observation[], revision: number): Observation | undefined {
+  const last = observations.findLast((each) => each.revision <= revision);
   return last?.isGone === true ? undefined : last;
 }
 

@@ -1,6 +1,6 @@
 import { type History, hasHiddenPods, isSettled } from "./history.ts";
 import type { AgentRequest } from "./read-requests.ts";
-import type { Sight } from "./sight.ts";
+import type { Observation } from "./sight.ts";
 
 /** All that the observer judges by. */
 export interface Evidence {
@@ -14,13 +14,13 @@ export interface Evidence {
 
 /** A write of the agent that changed a version. */
 interface Write {
-  readonly before: Sight | undefined;
-  readonly after: Sight;
+  readonly before: Observation | undefined;
+  readonly after: Observation;
   readonly request: AgentRequest;
 }
 
 /** What was found, and in how many writes that had a target or a dependent to look at. */
-export interface Judgement {
+export interface CheckResult {
   readonly faults: readonly string[];
   readonly judged: number;
 }
@@ -38,24 +38,25 @@ export interface Judgement {
  * itself wrote to the object in between is no surprise to it. Pods of an old version never come back by themselves, so for
  * whoever goes with the rollouts the best of these states is the last one: it is excused only where a person interfered.
  */
-export function judgeWrites(evidence: Evidence): Judgement {
+export function checkWrites(evidence: Evidence): CheckResult {
   const { history } = evidence;
   const faults: string[] = [];
   let judged = 0;
   for (const name of history.names()) {
-    const sights = history.sightsOf(name);
-    for (const [index, after] of sights.entries()) {
-      const before = sights[index - 1];
+    const observations = history.observationsOf(name);
+    for (const [index, after] of observations.entries()) {
+      const before = observations[index - 1];
       if (after.isGone || before?.version === after.version) continue;
       const request = findRequest(evidence.requests, before, after);
       if (request === undefined) {
-        if (!evidence.foreign.has(after.revision)) faults.push(`${told(after)}: nobody wrote it`);
+        if (!evidence.foreign.has(after.revision))
+          faults.push(`${describeWrite(after)}: nobody wrote it`);
         continue;
       }
-      const found = judgeWrite({ before, after, request }, evidence);
+      const found = checkWrite({ before, after, request }, evidence);
       judged += found.length > 0 ? 1 : 0;
       const wrong = found.filter((fault) => fault !== undefined);
-      faults.push(...wrong.map((fault) => `${told(after)}: ${fault}`));
+      faults.push(...wrong.map((fault) => `${describeWrite(after)}: ${fault}`));
     }
   }
   return { faults, judged };
@@ -63,8 +64,8 @@ export function judgeWrites(evidence: Evidence): Judgement {
 
 function findRequest(
   requests: readonly AgentRequest[],
-  before: Sight | undefined,
-  after: Sight,
+  before: Observation | undefined,
+  after: Observation,
 ): AgentRequest | undefined {
   const guard = before === undefined ? "" : String(before.revision);
   return requests.findLast(
@@ -79,17 +80,17 @@ function findRequest(
 /** What is wrong about one edge of a write; `undefined` when nothing is. */
 type Finding = string | undefined;
 
-function judgeWrite(write: Write, evidence: Evidence): readonly Finding[] {
+function checkWrite(write: Write, evidence: Evidence): readonly Finding[] {
   const { name, version } = write.after;
   const own = statesOf(name, write, evidence);
   const ceil = Math.max(...own.map(({ highest }) => highest));
   const floor = Math.min(...own.map(({ lowest }) => lowest));
-  if (version > ceil) return judgeRise(write, evidence);
-  return version < floor ? judgeFall(write, evidence) : [];
+  if (version > ceil) return checkUpgrade(write, evidence);
+  return version < floor ? checkDowngrade(write, evidence) : [];
 }
 
 /** The dependent goes up: each target must run at least that version everywhere, and have seen what was asked of it. */
-function judgeRise(write: Write, evidence: Evidence): readonly Finding[] {
+function checkUpgrade(write: Write, evidence: Evidence): readonly Finding[] {
   const { after } = write;
   return after.targets.map((target) => {
     const states = statesOf(target, write, evidence);
@@ -113,14 +114,14 @@ function mustSettle(
 ): boolean {
   const isPending = before?.commit !== after.commit;
   const since = history
-    .sightsOf(target)
+    .observationsOf(target)
     .filter((each) => each.commit === after.commit && each.revision < after.revision);
   const isLeftAlone = since.every(({ revision }) => !foreign.has(revision));
   return isPending && isLeftAlone && since.length > 0 && since.every(hasHiddenPods);
 }
 
 /** The target goes down: no dependent may run more, by its own word or by Git's. */
-function judgeFall(write: Write, evidence: Evidence): readonly Finding[] {
+function checkDowngrade(write: Write, evidence: Evidence): readonly Finding[] {
   const { after } = write;
   const newestFirst = [...evidence.commits].toReversed();
   // A revert carries an old commit, whose edge may be gone in the commit that the dependent has by now.
@@ -141,7 +142,7 @@ function judgeFall(write: Write, evidence: Evidence): readonly Finding[] {
 }
 
 interface State {
-  readonly object: Sight | undefined;
+  readonly object: Observation | undefined;
   readonly lowest: number;
   readonly highest: number;
 }
@@ -156,7 +157,7 @@ function statesOf(name: string, { after, request }: Write, evidence: Evidence): 
   const changes = history.changesOf(name).filter(({ revision }) => revision <= last);
   const known = changes.findLast(({ arrivedAt }) => arrivedAt < (readAt ?? 0))?.revision ?? 0;
   const written = history
-    .sightsOf(name)
+    .observationsOf(name)
     .findLast((each) => each.revision <= last && isOwn(each, evidence))?.revision;
   const from = Math.max(known, written ?? 0);
   return history.momentsOf(name, from, last).map((revision) => {
@@ -165,11 +166,16 @@ function statesOf(name: string, { after, request }: Write, evidence: Evidence): 
   });
 }
 
-function isOwn(sight: Sight, { history, requests }: Evidence): boolean {
-  const before = history.sightsOf(sight.name).findLast((each) => each.revision < sight.revision);
-  return before?.version !== sight.version && findRequest(requests, before, sight) !== undefined;
+function isOwn(observation: Observation, { history, requests }: Evidence): boolean {
+  const before = history
+    .observationsOf(observation.name)
+    .findLast((each) => each.revision < observation.revision);
+  return (
+    before?.version !== observation.version &&
+    findRequest(requests, before, observation) !== undefined
+  );
 }
 
-function told({ name, kind, version, revision }: Sight): string {
+function describeWrite({ name, kind, version, revision }: Observation): string {
   return `${kind} ${name} to 9.${version}.0 at ${revision}`;
 }

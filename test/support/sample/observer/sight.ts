@@ -41,7 +41,7 @@ type Stated = z.infer<typeof STATED>;
 const EVENT = z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object: STATED });
 
 /** An object or a pod as the server stored it at one revision. */
-export interface Sight {
+export interface Observation {
   /** The store counts all its writes, of all kinds, in one row: who has the lower number was first. */
   readonly revision: number;
   /** When the observer was told, in epoch milliseconds: the server could be asked for it since then at the latest. */
@@ -62,12 +62,12 @@ export interface Sight {
   readonly commit: string;
   readonly generation: number;
   readonly observedGeneration: number;
-  readonly saidVersion: number | undefined;
+  readonly reportedVersion: number | undefined;
   readonly phase: string;
 }
 
 /** Reads a line of a watch. Any other answer than an event of an object throws: the history would have a hole. */
-export function parseSight(line: string, arrivedAt: number): Sight {
+export function parseObservation(line: string, arrivedAt: number): Observation {
   const { type, object } = EVENT.parse(JSON.parse(line));
   const { kind, metadata, spec, status } = object;
   const isEnded = kind === "Pod" && (status.phase === "Succeeded" || status.phase === "Failed");
@@ -86,7 +86,7 @@ export function parseSight(line: string, arrivedAt: number): Sight {
     commit: metadata.annotations["lockstep.dev/revision"],
     generation: metadata.generation,
     observedGeneration: status.observedGeneration,
-    saidVersion: status.version === undefined ? undefined : minorOf(status.version),
+    reportedVersion: status.version === undefined ? undefined : minorOf(status.version),
     phase: status.phase,
   };
 }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import {
+  includesAddress,
   isAllowedHost,
   isForbiddenAddress,
-  isOneOf,
 } from "../../../../src/adapters/external/addresses.ts";
 import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
 
@@ -68,7 +68,7 @@ describe("addresses that a host name must not resolve to", () => {
   test("the API server's address is recognized in every notation", () => {
     const server = ["10.96.0.1", "fd00::1"];
     const asked = ["10.96.0.1", "::ffff:10.96.0.1", "::ffff:a60:1", "fd00:0:0::1", "10.96.0.2"];
-    expect(asked.map((address) => isOneOf(address, server))).toEqual([
+    expect(asked.map((address) => includesAddress(address, server))).toEqual([
       true,
       true,
       true,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { nameFault } from "../../../../src/adapters/external/client.ts";
+import { classifyError } from "../../../../src/adapters/external/client.ts";
 
 /** An error as Node or undici throws it. */
 function errorOf(code: string | undefined, more: object = {}): Error {
@@ -59,5 +59,5 @@ test.each<{ readonly title: string; readonly error: unknown; readonly fault: str
   { title: "an invalid argument", error: errorOf("ERR_INVALID_ARG_TYPE"), fault: undefined },
   { title: "a thrown string", error: "no", fault: undefined },
 ])("classifies $title as $fault", ({ error, fault }) => {
-  expect(nameFault(error)).toBe(fault);
+  expect(classifyError(error)).toBe(fault);
 });

@@ -67,7 +67,7 @@ test.each([
 test("a cluster-wide selection covers only the allowed namespaces", async () => {
   const fake = new FakeCluster();
   const cluster = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []);
-  const watch = cluster.follow(CONFIG_MAPS, () => {});
+  const watch = cluster.watch(CONFIG_MAPS, () => {});
   for (const name of ["a", "b", "c"]) fake.put(configMap(name, name));
   expect([namesIn(watch), (await cluster.list(CONFIG_MAPS)).length]).toEqual([["a", "b"], 2]);
   fake.remove("ConfigMap/a/a");
@@ -80,9 +80,9 @@ test("a cluster-wide selection covers only the allowed namespaces", async () => 
 test("each namespace's watch catches up with a write by itself", () => {
   const [fast, slow] = [new FakeCluster(), new FakeCluster()];
   const fake = new FakeCluster();
-  fake.follow = (selection, onChange) =>
-    (selection.namespace === "a" ? fast : slow).follow(selection, onChange);
-  const watch = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []).follow(
+  fake.watch = (selection, onChange) =>
+    (selection.namespace === "a" ? fast : slow).watch(selection, onChange);
+  const watch = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []).watch(
     CONFIG_MAPS,
     () => {},
   );

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { executeAnswers, type Outcome } from "../../../../src/agent/apply/steps.ts";
+import { acknowledgeRevertRequests, type Outcome } from "../../../../src/agent/apply/steps.ts";
 import { ClusterError } from "../../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { annotationOf } from "../../../../src/core/object/live-object.ts";
@@ -38,7 +38,7 @@ async function answer({ outcome, mayWrite = true, refusal }: Setting = {}): Prom
   const plan = planOf(objectPlan(ID, { ...step, answer: { ref, live } }));
   const writes = outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
   const options = { cluster, concurrency: 1, mayWrite: () => mayWrite };
-  const done = [...(await executeAnswers(plan.objects, writes, options)).values()];
+  const done = [...(await acknowledgeRevertRequests(plan.objects, writes, options)).values()];
   return [...done.map(({ kind }) => kind), ...sent].join(", ");
 }
 
@@ -77,10 +77,10 @@ test("removes only the annotation, and only from the version that was read", asy
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const plan = planOf(objectPlan(ID, { answer: { ref, live } }));
   const options = { cluster, concurrency: 1, mayWrite: () => true };
-  const [done] = (await executeAnswers(plan.objects, new Map(), options)).values();
+  const [done] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
   const object = done?.object ?? {};
   expect(annotationOf(object, "lockstep.dev/revert")).toBeUndefined();
   expect(annotationOf(object, "lockstep.dev/revision")).toBe(NEW);
-  const [again] = (await executeAnswers(plan.objects, new Map(), options)).values();
+  const [again] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
   expect(again?.kind).toBe("conflict");
 });

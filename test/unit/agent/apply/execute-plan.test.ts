@@ -9,7 +9,7 @@ import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
-import { appliedAt, keyFrom, lookOf, NEW } from "../../../support/plan/look-builder.ts";
+import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../support/plan/look-builder.ts";
 import { writeStep } from "../../../support/plan/plan-builder.ts";
 
 /** A create of a ConfigMap after others. */
@@ -155,7 +155,7 @@ describe("executeSteps, existing objects", () => {
 
   /** The step that reverts an edit of `a`. */
   function reverting(edited: typeof live): WriteStep {
-    const { plan } = decide(lookOf({ git: [a], live: [edited] }));
+    const { plan } = decide(snapshotOf({ git: [a], live: [edited] }));
     const [step] = plan.objects.flatMap((each) => each.step ?? []);
     if (step === undefined) throw new Error("nothing to revert");
     return step;
@@ -225,7 +225,7 @@ describe("executeSteps, existing objects", () => {
     cluster.put(edited);
     const step = reverting(edited);
     await execute([step], { cluster });
-    expect(step.intent["metadata"]).not.toHaveProperty("managedFields");
-    expect(step.intent["metadata"]).not.toHaveProperty("resourceVersion");
+    expect(step.desired["metadata"]).not.toHaveProperty("managedFields");
+    expect(step.desired["metadata"]).not.toHaveProperty("resourceVersion");
   });
 });

@@ -24,22 +24,22 @@ function finishJobs({ cluster }: FakeStack, events: string[]): void {
 }
 
 /** One pass. A killed agent is replaced by one that knows only what the cluster holds. */
-async function passOrRestart(world: FakeStack): Promise<FakeStack> {
+async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
   try {
-    await world.stack.source.fetch();
-    await world.stack.pass();
-    return world;
+    await fake.stack.source.fetch();
+    await fake.stack.pass();
+    return fake;
   } catch (error) {
     if (error !== KILLED) throw error;
-    return openFakeStack({ like: world });
+    return openFakeStack({ like: fake });
   }
 }
 
 /** Installs, upgrades and goes back. The agent dies just before its write number `killAt`. */
-async function play(killAt: number): Promise<{ events: string[]; writes: number }> {
-  let world = openFakeStack();
+async function runScenario(killAt: number): Promise<{ events: string[]; writes: number }> {
+  let fake = openFakeStack();
   const seen = { events: new Array<string>(), writes: 0 };
-  world.cluster.onRequest = (line) => {
+  fake.cluster.onRequest = (line) => {
     if (!/^(?:apply|delete) /.test(line)) return;
     seen.writes += 1;
     if (seen.writes === killAt) throw KILLED;
@@ -48,38 +48,38 @@ async function play(killAt: number): Promise<{ events: string[]; writes: number 
     }
   };
   for (const version of ["1", "2", "1"]) {
-    world.source.commit({
+    fake.source.commit({
       "all.yaml": [...HOOKS, settings("app", { version })]
         .map((each) => JSON.stringify(each))
         .join("\n---\n"),
     });
     for (let pass = 0; pass < 12; pass += 1) {
-      world = await passOrRestart(world);
-      if (pass > 0 && world.stack.status.inSync) break;
-      if (pass % 2 === 1) finishJobs(world, seen.events);
+      fake = await passOrRestart(fake);
+      if (pass > 0 && fake.stack.status.inSync) break;
+      if (pass % 2 === 1) finishJobs(fake, seen.events);
     }
-    expect(world.stack.status.inSync).toBe(true);
+    expect(fake.stack.status.inSync).toBe(true);
   }
   return seen;
 }
 
 it("runs each hook once and in order, at whichever write the agent is killed", async () => {
-  const { events, writes } = await play(0);
+  const { events, writes } = await runScenario(0);
   expect(events).toEqual(EXPECTED);
   for (let killAt = 1; killAt <= writes; killAt += 1) {
-    expect((await play(killAt)).events, `killed at write ${killAt}`).toEqual(EXPECTED);
+    expect((await runScenario(killAt)).events, `killed at write ${killAt}`).toEqual(EXPECTED);
   }
 });
 
 it("does not report a hook that its policy deletes as removed from Git", async () => {
-  const world = openFakeStack();
-  world.source.commit({
+  const fake = openFakeStack();
+  fake.source.commit({
     "job.json": JSON.stringify(hookJob("a", argoHook("PreSync", "HookSucceeded"))),
   });
-  await passOrRestart(world);
-  finishJobs(world, []);
-  await passOrRestart(world);
-  expect(world.stack.status.orphans.map((each) => explainOrphan(each))).toEqual([
+  await passOrRestart(fake);
+  finishJobs(fake, []);
+  await passOrRestart(fake);
+  expect(fake.stack.status.orphans.map((each) => explainOrphan(each))).toEqual([
     "finished hook, deleted",
   ]);
 });

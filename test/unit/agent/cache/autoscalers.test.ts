@@ -21,15 +21,15 @@ metadata:
   ownerReferences: [{ apiVersion: keda.sh/v1alpha1, kind: ScaledObject, name: web, uid: s }]
 `);
 
-interface Scene extends FakeStack {
+interface Fixture extends FakeStack {
   readonly autoscalers: Autoscalers;
   /** The kinds that were looked up in discovery. */
   readonly asked: readonly string[];
   /** Selects and starts the watches, as a pass does. */
-  look(...manifests: readonly (typeof WEB)[]): Promise<readonly string[]>;
+  snapshot(...manifests: readonly (typeof WEB)[]): Promise<readonly string[]>;
 }
 
-function openScene(): Scene {
+function openFixture(): Fixture {
   const fake = openFakeStack();
   const { cluster, stack } = fake;
   const asked: string[] = [];
@@ -44,7 +44,7 @@ function openScene(): Scene {
     ...fake,
     autoscalers,
     asked,
-    async look(...manifests) {
+    async snapshot(...manifests) {
       const selections = await autoscalers.select(indexRevision(desiredOf(manifests), stack.setup));
       stack.cache.watches.set(selections);
       return selections.map(({ apiVersion, kind, namespace }) =>
@@ -58,37 +58,37 @@ const HPA_LINE = "autoscaling/v1 HorizontalPodAutoscaler shop";
 
 describe("Autoscalers", () => {
   test("watches autoscalers in the workloads' namespaces, and looks up an unserved kind once", async () => {
-    const scene = openScene();
+    const fixture = openFixture();
     const boat = manifest("Boat.sea.example/port/b", { spec: "{replicas: 2}" });
-    expect(await scene.look(WEB, boat, manifest("ConfigMap/other/a"))).toEqual([
+    expect(await fixture.snapshot(WEB, boat, manifest("ConfigMap/other/a"))).toEqual([
       HPA_LINE,
       "autoscaling/v1 HorizontalPodAutoscaler port",
     ]);
-    await scene.look(WEB, boat);
-    expect(scene.asked).toEqual([HPA, KEDA]);
+    await fixture.snapshot(WEB, boat);
+    expect(fixture.asked).toEqual([HPA, KEDA]);
   });
 
   test("a stack without scalable objects looks up no kind", async () => {
-    const scene = openScene();
-    expect(await scene.look(manifest("ConfigMap/shop/a"))).toEqual([]);
-    expect(scene.asked).toEqual([]);
+    const fixture = openFixture();
+    expect(await fixture.snapshot(manifest("ConfigMap/shop/a"))).toEqual([]);
+    expect(fixture.asked).toEqual([]);
   });
 
   test("looks up KEDA again when an autoscaler that KEDA owns appears", async () => {
-    const scene = openScene();
-    await scene.look(WEB);
-    scene.cluster.notServed.delete(KEDA);
-    expect(await scene.look(WEB)).toEqual([HPA_LINE]);
-    scene.cluster.put(MADE_BY_KEDA);
-    expect(await scene.look(WEB)).toEqual([HPA_LINE, "keda.sh/v1 ScaledObject shop"]);
-    expect(scene.asked).toEqual([HPA, KEDA, KEDA]);
+    const fixture = openFixture();
+    await fixture.snapshot(WEB);
+    fixture.cluster.notServed.delete(KEDA);
+    expect(await fixture.snapshot(WEB)).toEqual([HPA_LINE]);
+    fixture.cluster.put(MADE_BY_KEDA);
+    expect(await fixture.snapshot(WEB)).toEqual([HPA_LINE, "keda.sh/v1 ScaledObject shop"]);
+    expect(fixture.asked).toEqual([HPA, KEDA, KEDA]);
   });
 
   test("reports the namespace of a list that never succeeded", async () => {
-    const scene = openScene();
-    scene.cluster.unlistable.add(HPA);
-    await scene.look(WEB);
-    const { live, unlisted } = scene.autoscalers.read();
+    const fixture = openFixture();
+    fixture.cluster.listForbidden.add(HPA);
+    await fixture.snapshot(WEB);
+    const { live, unlisted } = fixture.autoscalers.read();
     expect([live, [...unlisted.keys()]]).toEqual([[], ["shop"]]);
   });
 });

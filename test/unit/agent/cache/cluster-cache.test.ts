@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ClusterCache, type Observed } from "../../../../src/agent/cache/cluster-cache.ts";
+import { ClusterCache, type ObservedState } from "../../../../src/agent/cache/cluster-cache.ts";
 import { WorkQueue } from "../../../../src/agent/runtime/work-queue.ts";
 import { CONTROL_KEYS } from "../../../../src/core/base/control-keys.ts";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
@@ -32,9 +32,9 @@ function objectOf(kind: string, name: string, app: string) {
   );
 }
 
-function entries({ sightings, readings, members, sources }: Observed) {
+function entries({ observations, readings, members, sources }: ObservedState) {
   const keys = [
-    ...sightings.keys(),
+    ...observations.keys(),
     ...readings.keys(),
     ...members,
     ...(sources?.followed.keys() ?? []),
@@ -42,7 +42,7 @@ function entries({ sightings, readings, members, sources }: Observed) {
   return new Map(
     keys.map((key) => [
       key,
-      [sightings.get(key), readings.get(key), members.has(key), sources?.followed.get(key)],
+      [observations.get(key), readings.get(key), members.has(key), sources?.followed.get(key)],
     ]),
   );
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { References } from "../../../../src/agent/cache/references.ts";
+import { ReferencedObjects } from "../../../../src/agent/cache/references.ts";
 import { indexRevision } from "../../../../src/agent/cache/revision-index.ts";
-import { describeUnseenSources } from "../../../../src/core/restart/source-report.ts";
+import { warnOfUnwatchedSources } from "../../../../src/core/restart/source-report.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { desiredOf } from "../../../support/plan/look-builder.ts";
@@ -9,7 +9,7 @@ import { desiredOf } from "../../../support/plan/look-builder.ts";
 const NO_KEYS = { keys: undefined, reason: "" };
 
 /** Workloads that opt in to restarts, each with 100 Secrets of its own. */
-function askers(count: number): ReturnType<typeof desiredOf> {
+function optedInWorkloads(count: number): ReturnType<typeof desiredOf> {
   return desiredOf(
     Array.from({ length: count }, (_, at) => {
       const names = Array.from(
@@ -35,12 +35,12 @@ test.each([
   "with $count opted-in workloads, $named Secrets are watched by name, and any others cause one warning per revision",
   ({ count, named, told }) => {
     const { stack, warnings } = openFakeStack();
-    const desired = askers(count);
-    const references = new References(stack.setup, stack.cache.watches);
+    const desired = optedInWorkloads(count);
+    const references = new ReferencedObjects(stack.setup, stack.cache.watches);
     references.select(indexRevision(desired, stack.setup));
     const followed = references.selections.filter(({ name }) => name !== "");
     expect(followed).toHaveLength(named);
-    const lints = describeUnseenSources(references.view(NO_KEYS));
+    const lints = warnOfUnwatchedSources(references.view(NO_KEYS));
     expect(
       lints.map(({ what }) => what).filter((what) => what.includes("to watch individually")),
     ).toEqual(told);

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { Responses } from "../../../../src/agent/cache/responses.ts";
+import { ResponseCache } from "../../../../src/agent/cache/responses.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
-import type { Sighting } from "../../../../src/core/object/sighting.ts";
-import type { Following, FollowingState, Selection } from "../../../../src/ports/cluster-port.ts";
+import type { Observation } from "../../../../src/core/object/sighting.ts";
+import type { ResourceWatch, Selection, WatchState } from "../../../../src/ports/cluster-port.ts";
 import { CONFIG_MAPS, configMapRef } from "../../../support/cluster/config-maps.ts";
 import { keyOf } from "../../../support/plan/look-builder.ts";
 
@@ -22,7 +22,7 @@ function objectAt(written: string): JsonObject {
 }
 
 interface Watch {
-  readonly kind: FollowingState["kind"];
+  readonly kind: WatchState["kind"];
   /** The watch's resource version. */
   readonly at?: string;
   /** The version of `a` that the watch shows. */
@@ -41,7 +41,7 @@ interface Row {
   readonly sees: string;
 }
 
-function stateOf({ kind, at = "0", shows }: Watch): FollowingState {
+function stateOf({ kind, at = "0", shows }: Watch): WatchState {
   const objects = shows === undefined ? [] : [objectAt(shows)];
   return {
     kind,
@@ -54,9 +54,9 @@ function stateOf({ kind, at = "0", shows }: Watch): FollowingState {
   };
 }
 
-function sightingOf(row: Row): Sighting | undefined {
-  const view = new Responses();
-  const followings: Following[] = [];
+function observationOf(row: Row): Observation | undefined {
+  const view = new ResponseCache();
+  const followings: ResourceWatch[] = [];
   const watches = [
     [CONFIG_MAPS, row.watch],
     [NAMED, row.named],
@@ -77,11 +77,11 @@ function sightingOf(row: Row): Sighting | undefined {
   return view.observe(objectKey(REF.id), followings);
 }
 
-function brief(sighting: Sighting | undefined): string {
-  if (sighting === undefined) return "nothing known";
-  if (sighting.kind === "unreadable") return `unreadable: ${sighting.reason}`;
-  if (sighting.kind !== "present") return sighting.kind;
-  return `${uidOf(sighting.object)}@${resourceVersionOf(sighting.object)}`;
+function brief(observation: Observation | undefined): string {
+  if (observation === undefined) return "nothing known";
+  if (observation.kind === "unreadable") return `unreadable: ${observation.reason}`;
+  if (observation.kind !== "present") return observation.kind;
+  return `${uidOf(observation.object)}@${resourceVersionOf(observation.object)}`;
 }
 
 describe("an observed object that we have not written", () => {
@@ -146,7 +146,7 @@ describe("an observed object that we have not written", () => {
       sees: "u@7",
     },
   ])("$title: $sees", (row) => {
-    expect(brief(sightingOf(row))).toBe(row.sees);
+    expect(brief(observationOf(row))).toBe(row.sees);
   });
 });
 
@@ -214,12 +214,12 @@ describe("an observed object after our own write", () => {
       sees: "u@10",
     },
   ])("$title: $sees", (row) => {
-    expect(brief(sightingOf(row))).toBe(row.sees);
+    expect(brief(observationOf(row))).toBe(row.sees);
   });
 
   test("our write is forgotten once the watch has caught up, even if the watch restarts", () => {
-    const view = new Responses();
-    const followings: Following[] = [];
+    const view = new ResponseCache();
+    const watches: ResourceWatch[] = [];
     let state = stateOf({ kind: "synced", at: "10", shows: "u@10" });
     const following = {
       selection: CONFIG_MAPS,
@@ -227,10 +227,10 @@ describe("an observed object after our own write", () => {
       stop: () => undefined,
       relist: () => undefined,
     };
-    followings.push(following);
+    watches.push(following);
     view.noteWritten(objectKey(REF.id), objectAt("u@10"));
-    view.observe(objectKey(REF.id), followings);
+    view.observe(objectKey(REF.id), watches);
     state = stateOf({ kind: "syncing" });
-    expect(brief(view.observe(objectKey(REF.id), followings))).toMatch(/^unreadable/);
+    expect(brief(view.observe(objectKey(REF.id), watches))).toMatch(/^unreadable/);
   });
 });

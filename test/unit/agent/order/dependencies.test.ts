@@ -13,16 +13,20 @@ const WEB = keyFrom("ConfigMap/shop/web");
 
 /** `apps` depends on `infra`, which notices commits only on its schedule. */
 async function start(where: string) {
-  const family = new StackRegistry();
+  const registry = new StackRegistry();
   const source = new FakeSource();
-  const infra = openFakeStack({ name: "infra", family, sibling: { name: "apps", source } });
+  const infra = openFakeStack({
+    name: "infra",
+    family: registry,
+    sibling: { name: "apps", source },
+  });
   const options = {
     name: "apps",
     config: ["dependsOn: [infra]"],
     like: { ...infra, source },
     sibling: { name: "infra", source: infra.source },
   };
-  const apps = openFakeStack({ ...options, ...(where === "this process" && { family }) });
+  const apps = openFakeStack({ ...options, ...(where === "this process" && { family: registry }) });
   const { cluster, clock } = infra;
   infra.source.watch = () => () => undefined;
   cluster.put({

@@ -86,10 +86,14 @@ test("a standby does not promote", async () => {
 });
 
 test("a dependency that fails holds the promotion of a stack that is in sync", async () => {
-  const [family, source] = [new StackRegistry(), new FakeSource()];
-  const fake = open({ family, config: ["dependsOn: [infra]"], sibling: { name: "infra", source } });
+  const [registry, source] = [new StackRegistry(), new FakeSource()];
+  const fake = open({
+    family: registry,
+    config: ["dependsOn: [infra]"],
+    sibling: { name: "infra", source },
+  });
   source.commit({ "db.yaml": configMapText("db", "1") });
-  runFakeStack(openFakeStack({ name: "infra", family, like: { ...fake, source } }));
+  runFakeStack(openFakeStack({ name: "infra", family: registry, like: { ...fake, source } }));
   runFakeStack(fake);
   await fake.clock.pass(20_000);
   fake.cluster.onRequest = (line) => {

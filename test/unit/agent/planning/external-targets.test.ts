@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { ClusterError } from "../../../../src/core/base/errors.ts";
-import type { ExternalAnswer } from "../../../../src/core/rollout/versions/external.ts";
+import type { ExternalResult } from "../../../../src/core/rollout/versions/external.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
@@ -101,7 +101,7 @@ describe("polling of external targets", () => {
     fake.external.says("8.19.2");
     const running = runFakeStack(fake);
     await fake.clock.pass(1_000);
-    const waiting: ((answer: ExternalAnswer) => void)[] = [];
+    const waiting: ((answer: ExternalResult) => void)[] = [];
     fake.external.answer = async () =>
       new Promise((resolve) => {
         waiting.push(resolve);
@@ -160,12 +160,12 @@ function kibanas({ cluster }: FakeStack): readonly string[] {
     .map((key) => key.split("/").at(-1) ?? "");
 }
 
-function version(text: string): ExternalAnswer {
+function version(text: string): ExternalResult {
   return { kind: "version", version: text };
 }
 
 /** Returns the versions in turn, and then repeats the last one. */
-function answersIn(versions: readonly string[]): () => ExternalAnswer {
+function answersIn(versions: readonly string[]): () => ExternalResult {
   let next = 0;
   return () => {
     const text = versions[Math.min(next, versions.length - 1)] ?? "";

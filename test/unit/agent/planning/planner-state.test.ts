@@ -10,9 +10,9 @@ test("other work runs during the plan of a large stack", async () => {
   fake.source.commit({ "all.yaml": texts.join("\n---\n") });
   const order: string[] = [];
   class ObservedPlanner extends Planner {
-    override *planInSteps(look, changed) {
+    override *planInSteps(snapshot, changed) {
       setImmediate(() => order.push("other work"));
-      const plan = yield* super.planInSteps(look, changed);
+      const plan = yield* super.planInSteps(snapshot, changed);
       order.push("planned");
       return plan;
     }

@@ -20,12 +20,12 @@ import {
   WITH_SECRET,
 } from "../../../support/manifests/dropped-kinds.ts";
 
-const PARENT = "ConfigMap/agents/lockstep-shop";
+const STATE = "ConfigMap/agents/lockstep-shop";
 
 /** Restarts the agent without its state ConfigMap, and with Secrets that cannot be listed. */
 function lose(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
-  before.cluster.remove(PARENT);
-  before.cluster.unlistable.add("Secret");
+  before.cluster.remove(STATE);
+  before.cluster.listForbidden.add("Secret");
   before.cluster.listRefusal = code;
   before.cluster.catchUp();
   return openFakeStack({ like: before });
@@ -35,11 +35,11 @@ function lose(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
 async function returnGroup(): Promise<FakeStack> {
   const before = await install(WITH_BOAT);
   silenceBoats(before);
-  before.cluster.remove(PARENT);
+  before.cluster.remove(STATE);
   const fake = openFakeStack({ like: before });
   await move(fake, C_ONLY);
   serveBoats(fake);
-  fake.cluster.unlistable.add("Boat.sea.example");
+  fake.cluster.listForbidden.add("Boat.sea.example");
   return fake;
 }
 
@@ -53,7 +53,7 @@ describe("after the state ConfigMap is lost", () => {
     expect(fake.stack.status.lints.map(({ what }) => what)).toEqual([
       expect.stringMatching(/^Secret cannot be listed \(permission denied\): /),
     ]);
-    fake.cluster.unlistable.clear();
+    fake.cluster.listForbidden.clear();
     await passes(fake, 6);
     expect(deletes(fake)).toEqual([`delete ${A}`, `delete ${SECRET}`]);
     expect(kinds(fake)).toEqual(["ConfigMap"]);
@@ -73,7 +73,7 @@ describe("after the state ConfigMap is lost", () => {
     expect(deletes(fake)).toEqual([]);
     expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: Secret cannot be listed`)]);
     expect(kinds(fake)).toEqual(["ConfigMap", "Secret"]);
-    fake.cluster.unlistable.clear();
+    fake.cluster.listForbidden.clear();
     await passes(fake, 6);
     expect(deletes(fake)).toEqual([`delete ${SECRET}`, `delete ${A}`]);
     expect(kinds(fake)).toEqual(["ConfigMap"]);
@@ -82,7 +82,7 @@ describe("after the state ConfigMap is lost", () => {
   test("an unavailable API group holds every prune, and stays in the inventory as a wildcard", async () => {
     const before = await install(WITH_BOAT);
     silenceBoats(before);
-    before.cluster.remove(PARENT);
+    before.cluster.remove(STATE);
     const fake = openFakeStack({ like: before });
     await move(fake, C_ONLY);
     expect(deletes(fake)).toEqual([]);
@@ -102,7 +102,7 @@ describe("after the state ConfigMap is lost", () => {
     await passes(fake, 4);
     expect(deletes(fake)).toEqual([`delete ${A}`]);
     expect(kinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
-    fake.cluster.unlistable.clear();
+    fake.cluster.listForbidden.clear();
     await passes(fake, 4);
     expect(deletes(fake)).toEqual([`delete ${A}`, `delete ${BOAT}`]);
     expect(kinds(fake)).toEqual(["ConfigMap"]);
@@ -116,7 +116,7 @@ describe("after the state ConfigMap is lost", () => {
     await passes(fake, 4);
     expect(deletes(fake)).toEqual([]);
     expect(kinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
-    fake.cluster.unlistable.clear();
+    fake.cluster.listForbidden.clear();
     await passes(fake, 6);
     expect(deletes(fake)).toEqual([`delete ${BOAT}`, `delete ${A}`]);
   });
@@ -125,7 +125,7 @@ describe("after the state ConfigMap is lost", () => {
     const before = await install(A_AND_C);
     before.cluster.silent.add("sea.example");
     before.cluster.put(AGGREGATED);
-    before.cluster.remove(PARENT);
+    before.cluster.remove(STATE);
     const fake = openFakeStack({ like: before });
     await move(fake, C_ONLY);
     expect(kinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
@@ -137,7 +137,7 @@ describe("after the state ConfigMap is lost", () => {
 
   test("a stack without any members counts as new, so a forbidden kind holds no prune", async () => {
     const fake = openFakeStack();
-    fake.cluster.unlistable.add("Secret");
+    fake.cluster.listForbidden.add("Secret");
     await move(fake, A_AND_C);
     expect(kinds(fake)).toEqual(["ConfigMap"]);
     await move(fake, C_ONLY);

@@ -6,7 +6,7 @@ import { keyFrom } from "../../../support/plan/look-builder.ts";
 
 const A = "ConfigMap/shop/a";
 const SECRET = "Secret/shop/s";
-const OLD_PARENT = "ConfigMap/agents/lockstep-store";
+const OLD_STATE = "ConfigMap/agents/lockstep-store";
 
 const C_ONLY = { "c.yaml": configMapText("c", "1") };
 const SECRET_TEXT =
@@ -41,7 +41,7 @@ describe("a stack that is renamed", () => {
     const store = await installStore(ALL);
     store.source.commit(C_ONLY);
     const shop = await rename(store);
-    expect(deletes(shop)).toEqual([`delete ${SECRET}`, `delete ${A}`, `delete ${OLD_PARENT}`]);
+    expect(deletes(shop)).toEqual([`delete ${SECRET}`, `delete ${A}`, `delete ${OLD_STATE}`]);
     expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
     expect(kinds(shop)).toEqual(["ConfigMap"]);
   });
@@ -57,13 +57,13 @@ describe("a stack that is renamed", () => {
     expect(deletes(await rename(store))).toEqual([
       `delete ${SECRET}`,
       `delete ${A}`,
-      `delete ${OLD_PARENT}`,
+      `delete ${OLD_STATE}`,
     ]);
   });
 
   test("prunes them even if the old state ConfigMap was lost", async () => {
     const store = await installStore(ALL);
-    store.cluster.remove(OLD_PARENT);
+    store.cluster.remove(OLD_STATE);
     store.source.commit(C_ONLY);
     expect(deletes(await rename(store))).toEqual([`delete ${SECRET}`, `delete ${A}`]);
   });
@@ -74,10 +74,10 @@ describe("a stack that is renamed", () => {
     const shop = await rename(store);
     expect(deletes(shop)).toEqual([`delete ${SECRET}`]);
     expect(shop.stack.status.orphans).toMatchObject([{ id: A, action: "keep" }]);
-    expect(shop.cluster.objects.has(keyFrom(OLD_PARENT))).toBe(true);
+    expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(true);
     shop.cluster.remove(A);
     await shop.clock.pass(10_000);
-    expect(shop.cluster.objects.has(keyFrom(OLD_PARENT))).toBe(false);
+    expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(false);
     expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
   });
 

@@ -19,7 +19,7 @@ const USER_TEXT = configMapText("u", "1", `{ lockstep.dev/after: ${A}@exists }`)
 const FREED_TEXT = configMapText("u", "1");
 
 /** `shop` runs with `a` and `c`. `billing` is configured, but does not run. */
-async function installBeside(files: Readonly<Record<string, string>>): Promise<{
+async function installWithOtherStack(files: Readonly<Record<string, string>>): Promise<{
   readonly fake: FakeStack;
   readonly billing: FakeSource;
   readonly running: Running;
@@ -35,7 +35,7 @@ async function installBeside(files: Readonly<Record<string, string>>): Promise<{
 
 describe("with another configured stack that does not run in this process", () => {
   test("its repository is fetched before a prune, and only then", async () => {
-    const { fake, billing, running } = await installBeside({ "readme.md": "nothing" });
+    const { fake, billing, running } = await installWithOtherStack({ "readme.md": "nothing" });
     expect(billing.requests).toEqual([]);
     fake.source.commit(C_ONLY);
     await fake.clock.pass(10_000);
@@ -47,7 +47,7 @@ describe("with another configured stack that does not run in this process", () =
   });
 
   test("an object that moved there is kept, and not checked again before this stack's next commit", async () => {
-    const { fake, billing, running } = await installBeside(A_ONLY);
+    const { fake, billing, running } = await installWithOtherStack(A_ONLY);
     fake.source.commit(C_ONLY);
     await fake.clock.pass(10_000);
     expect(holds(fake)).toEqual([`keep ${A}: it is moving to stack billing`]);
@@ -85,7 +85,7 @@ describe("with another configured stack that does not run in this process", () =
   ])(
     "a repository that $title holds the prune, is retried twice a minute, and releases it once fixed",
     async (row) => {
-      const { fake, billing } = await installBeside({ "readme.md": "nothing" });
+      const { fake, billing } = await installWithOtherStack({ "readme.md": "nothing" });
       row.break(billing);
       fake.source.commit(C_ONLY);
       await fake.clock.pass(10_000);
@@ -105,7 +105,7 @@ describe("with another configured stack that does not run in this process", () =
   );
 
   test("a preview checks the other stack too, and agrees with a sync", async () => {
-    const { fake, running } = await installBeside({ "readme.md": "nothing" });
+    const { fake, running } = await installWithOtherStack({ "readme.md": "nothing" });
     await running.stop();
     const later = openFakeStack({
       like: fake,
@@ -121,7 +121,7 @@ describe("with another configured stack that does not run in this process", () =
   });
 
   test("an object that it dropped is taken over", async () => {
-    const { fake, billing } = await installBeside({ "readme.md": "nothing" });
+    const { fake, billing } = await installWithOtherStack({ "readme.md": "nothing" });
     const source = new FakeSource();
     source.commit(A_ONLY);
     const other = openFakeStack({
@@ -150,7 +150,7 @@ async function installBoth(): Promise<{
   readonly billing: FakeStack;
   readonly passes: () => number;
 }> {
-  const family = new StackRegistry();
+  const registry = new StackRegistry();
   const sources = { shop: new FakeSource(), billing: new FakeSource() };
   sources.shop.commit(A_AND_C);
   sources.billing.commit({ "u.yaml": USER_TEXT });
@@ -158,13 +158,13 @@ async function installBoth(): Promise<{
   const shop = openFakeStack({
     like: { ...outside, source: sources.shop },
     sibling: { name: "billing", source: sources.billing },
-    family,
+    family: registry,
   });
   const billing = openFakeStack({
     like: { ...outside, source: sources.billing },
     name: "billing",
     sibling: { name: "shop", source: sources.shop },
-    family,
+    family: registry,
   });
   const runs = [run(shop), run(billing)];
   await shop.clock.pass(20_000);
@@ -200,7 +200,7 @@ describe("with another stack that runs in this process", () => {
   });
 
   test("an API error of the other stack holds only this stack's prunes", async () => {
-    const family = new StackRegistry();
+    const registry = new StackRegistry();
     const outside = openFakeStack();
     const broken = new FakeSource();
     broken.commit({ "broken.yaml": "apiVersion: v1\nkind: [\n" });
@@ -211,13 +211,13 @@ describe("with another stack that runs in this process", () => {
     const shop = openFakeStack({
       like: outside,
       sibling: { name: "billing", source: broken },
-      family,
+      family: registry,
     });
     openFakeStack({
       like: { ...outside, source: broken },
       name: "billing",
       sibling: { name: "shop", source: outside.source },
-      family,
+      family: registry,
     });
     shop.source.commit(A_AND_C);
     run(shop);

@@ -70,7 +70,7 @@ describe("an object that was removed from Git", () => {
 
   test("is not deleted while a kind cannot be listed", async () => {
     const fake = await install();
-    fake.cluster.unlistable.add("ConfigMap");
+    fake.cluster.listForbidden.add("ConfigMap");
     fake.cluster.catchUp();
     fake.source.commit({ "c.yaml": C_ONLY });
     await fake.clock.pass(60_000);

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import {
-  EMPTY_PARENT,
-  parentId,
-  readParent,
-  renderParent,
+  EMPTY_STORED_STATE,
+  readStoredState,
+  renderStateConfigMap,
+  stateConfigMapId,
 } from "../../../../src/core/inventory/stack-parent.ts";
 import { textAt } from "../../../../src/core/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/object/object-id.ts";
@@ -127,16 +127,16 @@ test.each([
   "beside %i bytes of status, the receipts of 40,000 objects take %i bytes",
   (statusBytes, expected) => {
     const state = {
-      ...EMPTY_PARENT,
+      ...EMPTY_STORED_STATE,
       status: "s".repeat(statusBytes),
       receipts: "r".repeat(400_000),
     };
-    const body = renderParent(state, {
-      id: parentId("shop", "agents"),
+    const body = renderStateConfigMap(state, {
+      id: stateConfigMapId("shop", "agents"),
       stack: "shop",
       applySetId: "",
       version: "",
     });
-    expect(readParent(body).receipts).toHaveLength(expected);
+    expect(readStoredState(body).receipts).toHaveLength(expected);
   },
 );

@@ -1,14 +1,18 @@
 import { expect, test } from "vitest";
-import { translateForgeRefusal } from "../../../../src/adapters/forge/errors.ts";
+import { translateForgeError } from "../../../../src/adapters/forge/errors.ts";
 import { CommitStatusPublisher } from "../../../../src/agent/publish/commit-statuses.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { OFFERING, openOffering, startAnew } from "../../../support/agent/offer-world.ts";
+import {
+  openProposalStack,
+  PROPOSAL_CONFIG,
+  restartAgent,
+} from "../../../support/agent/offer-world.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 
 const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", expected: "" }] };
 
 function open() {
-  const { stack, forge, clock } = openFakeStack({ config: OFFERING });
+  const { stack, forge, clock } = openFakeStack({ config: PROPOSAL_CONFIG });
   const { setup, elector, errors } = stack;
   let current = stack.status;
   const context = { setup, elector, errors, currentStatus: () => current };
@@ -43,7 +47,7 @@ function open() {
       forge.setCommitStatus = async (commit, posted) => {
         if (commit !== "a") return accept(commit, posted);
         seen.attempts += 1;
-        throw translateForgeRefusal(
+        throw translateForgeError(
           { status, headers, said: "" },
           { api: "", repository: "", action: "", nowMs: clock.now() },
         );
@@ -119,8 +123,8 @@ test.each(["ApplyingChanges", "Stalled"])(
 );
 
 test("a restarted reconciler posts nothing", async () => {
-  const world = await openOffering();
-  await world.stack.flush();
-  await (await startAnew(world)).stack.flush();
-  expect(world.forge.statuses).toHaveLength(1);
+  const fake = await openProposalStack();
+  await fake.stack.flush();
+  await (await restartAgent(fake)).stack.flush();
+  expect(fake.forge.statuses).toHaveLength(1);
 });

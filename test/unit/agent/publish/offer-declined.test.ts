@@ -6,22 +6,22 @@ import {
   statusDocumentSchema,
 } from "../../../../src/core/documents/status-document.ts";
 import type { FakeStack } from "../../../support/agent/fake-stack.ts";
-import { EVERY_MS, openOffering, pass, revert } from "../../../support/agent/offer-world.ts";
+import { EVERY_MS, openProposalStack, pass, revert } from "../../../support/agent/offer-world.ts";
 import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";
 
 /** A stack with a reverted change that a user declined by closing its pull request. */
 async function openDeclined(): Promise<FakeStack> {
-  const world = await openOffering();
-  await revert(world, "2");
-  await answer(world, "closed");
-  return world;
+  const fake = await openProposalStack();
+  await revert(fake, "2");
+  await answer(fake, "closed");
+  return fake;
 }
 
-async function answer(world: FakeStack, state: "open" | "closed"): Promise<void> {
-  world.forge.change(1, { state });
-  await world.clock.pass(EVERY_MS);
-  await world.stack.pullRequests.settle();
-  await pass(world);
+async function answer(fake: FakeStack, state: "open" | "closed"): Promise<void> {
+  fake.forge.change(1, { state });
+  await fake.clock.pass(EVERY_MS);
+  await fake.stack.pullRequests.settle();
+  await pass(fake);
 }
 
 const DECLINED: DeclinedStatus = {
@@ -47,14 +47,14 @@ describe("a declined proposal", () => {
   });
 
   test("ends when the pull request is reopened, or the value changes", async () => {
-    const world = await openDeclined();
-    await answer(world, "open");
-    expect(world.stack.status.declined).toBeUndefined();
-    await answer(world, "closed");
-    expect(world.stack.status.declined).toHaveLength(1);
-    await revert(world, "3");
-    await pass(world);
-    expect(world.stack.status.declined).toBeUndefined();
+    const fake = await openDeclined();
+    await answer(fake, "open");
+    expect(fake.stack.status.declined).toBeUndefined();
+    await answer(fake, "closed");
+    expect(fake.stack.status.declined).toHaveLength(1);
+    await revert(fake, "3");
+    await pass(fake);
+    expect(fake.stack.status.declined).toBeUndefined();
   });
 
   test("the text output lists at most ten, and describes a removed field as removed", () => {

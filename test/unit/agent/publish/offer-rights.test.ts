@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { look, openOffering, pass } from "../../../support/agent/offer-world.ts";
-import { offered } from "../../../support/documents/offer-builder.ts";
+import { openProposalStack, pass, snapshot } from "../../../support/agent/offer-world.ts";
+import { proposed } from "../../../support/documents/offer-builder.ts";
 
 const ROLE = `apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: reader, labels: { team: red } }
 rules: []
 `;
-const DRIFT = offered("x", {
+const DRIFT = proposed("x", {
   id: { group: "rbac.authorization.k8s.io", kind: "Role", namespace: "shop", name: "reader" },
   path: "/metadata/labels/team",
   desired: "red",
@@ -20,10 +20,10 @@ test.each([
 ])(
   "RBAC changes are proposed only with includeRights: $keys gives $files",
   async ({ keys, files }) => {
-    const world = await openOffering(...keys);
-    world.source.commit({ "role.yaml": ROLE });
-    await pass(world);
-    await look(world, DRIFT);
-    expect([...(world.forge.offer?.files.keys() ?? [])]).toEqual(files);
+    const fake = await openProposalStack(...keys);
+    fake.source.commit({ "role.yaml": ROLE });
+    await pass(fake);
+    await snapshot(fake, DRIFT);
+    expect([...(fake.forge.offer?.files.keys() ?? [])]).toEqual(files);
   },
 );

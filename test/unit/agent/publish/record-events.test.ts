@@ -13,7 +13,7 @@ async function pass(fake: FakeStack): Promise<void> {
 }
 
 /** The Events of the next pass, each on one line. */
-async function newsOf(fake: FakeStack): Promise<readonly string[]> {
+async function eventsOf(fake: FakeStack): Promise<readonly string[]> {
   const before = fake.cluster.events.length;
   await pass(fake);
   return fake.cluster.events
@@ -30,12 +30,12 @@ test("Events describe in sentences what a held object waits for, and who changed
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);
   fake.cluster.put(editObject(objectOf(fake), "kubectl-edit", yaml("data: {x: '9', y: '2'}")));
-  const edited = await newsOf(fake);
+  const edited = await eventsOf(fake);
   fake.cluster.remove(A);
-  const deleted = await newsOf(fake);
+  const deleted = await eventsOf(fake);
   const after = "{ lockstep.dev/after: ConfigMap/shop/gone@exists }";
   fake.source.commit({ "a.yaml": configMapText("a", "2", after) });
-  const held = await newsOf(fake);
+  const held = await eventsOf(fake);
   expect([edited, deleted, held]).toEqual([
     ["a: DriftReverted: kubectl-edit changed data.x; kubectl-edit added data.y: reverted"],
     ["a: DriftReverted: somebody deleted it: reverted"],
@@ -56,10 +56,10 @@ test("one Event records who skipped an object, and another that it was resumed",
     fake.cluster.put(editObject(objectOf(fake), "kubectl-label", patch));
   }
   mark("{ lockstep.dev/skip-reconciliation: 'true' }");
-  const skipped = await newsOf(fake);
-  const still = await newsOf(fake);
+  const skipped = await eventsOf(fake);
+  const still = await eventsOf(fake);
   mark("{ lockstep.dev/skip-reconciliation: null }");
-  expect([skipped, still, await newsOf(fake)]).toEqual([
+  expect([skipped, still, await eventsOf(fake)]).toEqual([
     [
       "a: Skipped: no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
     ],

@@ -57,83 +57,83 @@ async function openTakenOver(): ReturnType<typeof openReplicas> {
 
 test("after a hand-over, only the new leader pushes the queued entries", async () => {
   const { first } = await openTakenOver();
-  const { ledger, clock } = first;
-  expect(stored(ledger)).toBe("none: a reverted, b reverted");
+  const { ledger: reportBranch, clock } = first;
+  expect(stored(reportBranch)).toBe("none: a reverted, b reverted");
   await clock.pass(2 * EVERY_MS);
   await first.stack.reports.flush();
-  expect(stored(ledger)).toBe("none: a reverted, b reverted");
-  expect(ledger.commits).toHaveLength(2);
+  expect(stored(reportBranch)).toBe("none: a reverted, b reverted");
+  expect(reportBranch.commits).toHaveLength(2);
 });
 
 test("a replica that lost the Lease during a Git outage does not push its old queue afterwards", async () => {
   const { first, second } = await openReplicas();
-  const { ledger, clock } = first;
-  ledger.refusal = new SourceError("unreachable", "the remote is down");
+  const { ledger: reportBranch, clock } = first;
+  reportBranch.refusal = new SourceError("unreachable", "the remote is down");
   first.stack.reports.publish(drifts("a"));
   await first.stack.reports.settle();
   // The pass that the error requested.
   first.stack.reports.publish(drifts("a"));
   await handOver(first.stack, second.stack);
-  ledger.refusal = undefined;
+  reportBranch.refusal = undefined;
   second.stack.reports.publish([]);
   await second.stack.reports.settle();
-  expect(stored(ledger)).toBe("none: a reverted");
+  expect(stored(reportBranch)).toBe("none: a reverted");
   Object.assign(second.stack.status, { revision: "another" });
   await clock.pass(4 * HALF_MINUTE_MS);
-  expect(ledger.commits).toHaveLength(1);
+  expect(reportBranch.commits).toHaveLength(1);
 });
 
 test("a replica that leads again continues from the current report branch", async () => {
   const { first, second } = await openReplicas();
-  const { ledger, clock } = first;
+  const { ledger: reportBranch, clock } = first;
   first.stack.reports.publish(drifts("a"));
   await first.stack.reports.settle();
   await handOver(first.stack, second.stack);
   second.stack.reports.publish([]);
   await second.stack.reports.settle();
-  expect(stored(ledger)).toBe("none: a reverted");
+  expect(stored(reportBranch)).toBe("none: a reverted");
   await handOver(second.stack, first.stack);
   await clock.pass(2 * EVERY_MS);
   first.stack.reports.publish(drifts("a"));
   await first.stack.reports.settle();
-  expect(stored(ledger)).toBe("found: a reverted");
+  expect(stored(reportBranch)).toBe("found: a reverted");
 });
 
 test("a replica that leads again does not repeat what the other one reported", async () => {
   const { first, second } = await openTakenOver();
-  const { ledger, clock } = first;
+  const { ledger: reportBranch, clock } = first;
   await handOver(second.stack, first.stack);
   first.stack.reports.publish([]);
   await clock.pass(2 * EVERY_MS);
   first.stack.reports.publish(drifts("c"));
   await clock.pass(2 * EVERY_MS);
-  expect(ledger.commits).toHaveLength(3);
-  expect(stored(ledger)).toBe("found: c reverted");
+  expect(reportBranch.commits).toHaveLength(3);
+  expect(stored(reportBranch)).toBe("found: c reverted");
 });
 
 test("drift found by the pass that lost the Lease is pushed at once, because the new leader cannot know it", async () => {
   const { first } = await openReplicas();
-  const { ledger } = first;
+  const { ledger: reportBranch } = first;
   first.stack.reports.publish(drifts("a"));
   await first.stack.reports.settle();
   setLeader(first.stack, false);
   first.stack.reports.publish(drifts("b"));
   await first.stack.reports.settle();
-  expect(stored(ledger)).toBe("found: b reverted");
+  expect(stored(reportBranch)).toBe("found: b reverted");
 });
 
 test("a late Lease renewal delays the report, but does not lose it", async () => {
   const { first } = await openReplicas();
-  const { ledger, clock, stack } = first;
+  const { ledger: reportBranch, clock, stack } = first;
   stack.reports.publish(drifts("a"));
   await stack.reports.settle();
   stack.reports.publish(drifts("a", "b"));
   expireLease(stack);
   await clock.pass(EVERY_MS);
-  expect(stored(ledger)).toBe("found: a reverted");
+  expect(stored(reportBranch)).toBe("found: a reverted");
   setLeader(stack, true);
   await clock.pass(HALF_MINUTE_MS);
-  expect(stored(ledger)).toBe("found: a reverted, b reverted");
+  expect(stored(reportBranch)).toBe("found: a reverted, b reverted");
 });
 
 test("a restored queue stays in the state ConfigMap until it is pushed, even across another crash", async () => {

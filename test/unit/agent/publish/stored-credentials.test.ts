@@ -17,11 +17,11 @@ const EARLIER = [
   { ...ENTRY, path: "/data/y", live: "harmless" },
 ];
 
-async function runOnce(world: FakeStack): Promise<void> {
-  await world.stack.source.fetch();
-  await world.stack.pass();
-  await world.stack.flush();
-  await world.stack.recorder.flush();
+async function runOnce(fake: FakeStack): Promise<void> {
+  await fake.stack.source.fetch();
+  await fake.stack.pass();
+  await fake.stack.flush();
+  await fake.stack.recorder.flush();
 }
 
 /** A stack whose state ConfigMap holds these entries in its status and, if asked, in its queue. */
@@ -39,23 +39,23 @@ function valuesIn(text: string): readonly string[] {
 }
 
 test("a report that an earlier release queued is pushed, and its status stored, without credentials", async () => {
-  const world = await openUpgraded(true);
+  const fake = await openUpgraded(true);
 
-  await runOnce(world);
+  await runOnce(fake);
 
-  expect(stored(world.ledger)).toBe("none: a reverted, a reverted, a reverted");
-  expect(valuesIn([...world.ledger.files.values()].join("\n"))).toEqual(["harmless"]);
-  expect(valuesIn(JSON.stringify((await world.stack.state.read()).content))).toEqual(["harmless"]);
+  expect(stored(fake.ledger)).toBe("none: a reverted, a reverted, a reverted");
+  expect(valuesIn([...fake.ledger.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(valuesIn(JSON.stringify((await fake.stack.state.read()).content))).toEqual(["harmless"]);
 });
 
 test("credentials in the report on the branch are not repeated, nor copied into a pull request", async () => {
-  const world = await openUpgraded(false);
+  const fake = await openUpgraded(false);
   const entries = EARLIER.map((each) => ({ ...each, state: "reverted" }));
   const lists = { ignored: [], held: [], fights: [], tiers: [] };
   const report = { version: 1, cluster: "demo", stack: "shop", revision: "", dropped: 0, ...lists };
-  world.ledger.files.set(JSON_FILE, JSON.stringify({ ...report, drift: "none", entries }));
+  fake.ledger.files.set(JSON_FILE, JSON.stringify({ ...report, drift: "none", entries }));
 
-  await runOnce(world);
+  await runOnce(fake);
 
-  expect(valuesIn([...world.stack.reports.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(valuesIn([...fake.stack.reports.files.values()].join("\n"))).toEqual(["harmless"]);
 });

@@ -254,14 +254,14 @@ describe("runStack and the Lease", () => {
       ),
     );
     before.source.commit(pair("2"));
-    const bell = new Trigger();
-    before.source.onRequest = async (line) => (line === "tip" ? bell.wait() : undefined);
+    const trigger = new Trigger();
+    before.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
     const fake = openFakeStack({ like: before });
     run(fake, fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }));
     await fake.clock.pass(10_000);
     expect(valueOf(fake)).toEqual({ x: "9" });
     before.source.onRequest = () => undefined;
-    bell.fire();
+    trigger.fire();
     await fake.clock.pass(10_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
   });

@@ -7,7 +7,7 @@ import { yaml } from "../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../support/plan/look-builder.ts";
 
 const A = "ConfigMap/shop/a";
-const PARENT = "apply ConfigMap/agents/lockstep-shop";
+const STATE = "apply ConfigMap/agents/lockstep-shop";
 const SECRET = { "b.yaml": "apiVersion: v1\nkind: Secret\nmetadata: { name: b }\n" };
 
 /** A stack whose `a` and `b` are applied; the clock has moved on. */
@@ -36,10 +36,10 @@ describe("the kinds in the inventory", () => {
     const fake = await openSynced();
     fake.source.commit(SECRET);
     fake.cluster.remove(A);
-    fake.cluster.unlistable.add("ConfigMap");
+    fake.cluster.listForbidden.add("ConfigMap");
     await pass(fake);
     expect(fake.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap", "Secret"]);
-    fake.cluster.unlistable.clear();
+    fake.cluster.listForbidden.clear();
     await pass(fake);
     expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
@@ -74,9 +74,7 @@ describe("a stack that another process leads", () => {
     };
     await pass(fake);
     await fake.stack.reports.settle();
-    const sent = fake.cluster.requests.filter(
-      (line) => line === PARENT || line.startsWith("event"),
-    );
+    const sent = fake.cluster.requests.filter((line) => line === STATE || line.startsWith("event"));
     expect(sent).toEqual([]);
     expect(fake.ledger.commits).toHaveLength(1);
   });

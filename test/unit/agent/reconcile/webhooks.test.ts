@@ -13,17 +13,17 @@ const PULL_REQUEST = [
 ];
 
 /** A settled stack that is registered with a webhook router. */
-async function openRung(
+async function openRouted(
   config: readonly string[] = [],
 ): Promise<FakeStack & { readonly desk: WebhookRouter }> {
   const fake = openFakeStack({ config });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
-  const desk = new WebhookRouter();
-  desk.add(fake.stack);
+  const router = new WebhookRouter();
+  router.add(fake.stack);
   runFakeStack(fake);
   await fake.clock.pass(10_000);
   fake.source.requests.length = 0;
-  return { ...fake, desk };
+  return { ...fake, desk: router };
 }
 
 describe("a webhook", () => {
@@ -34,23 +34,23 @@ describe("a webhook", () => {
     ["none", [], 1],
     ["something that is not a URL", ["team/stack"], 1],
   ])("that names %s: %s triggers %s stacks", async (_, named, count) => {
-    const { desk, source } = await openRung();
-    expect(desk.trigger(named)).toBe(count);
+    const { desk: router, source } = await openRouted();
+    expect(router.trigger(named)).toBe(count);
     await settle();
     expect(source.requests).toEqual(count === 0 ? [] : ["tip"]);
   });
 
   test("does not trigger a stack that was removed", async () => {
     const { stack } = openFakeStack();
-    const desk = new WebhookRouter();
-    desk.add(stack)();
-    expect(desk.trigger([])).toBe(0);
+    const router = new WebhookRouter();
+    router.add(stack)();
+    expect(router.trigger([])).toBe(0);
   });
 
   test("that is repeated causes four fetches a second, and a final one", async () => {
-    const { desk, source, clock } = await openRung();
+    const { desk: router, source, clock } = await openRouted();
     for (let count = 0; count < 200; count += 1) {
-      desk.trigger([URL]);
+      router.trigger([URL]);
       await clock.pass(5);
     }
     await clock.pass(10_000);
@@ -58,15 +58,15 @@ describe("a webhook", () => {
   });
 
   test("that arrives during a fetch causes one more fetch after it", async () => {
-    const { desk, source, clock } = await openRung();
+    const { desk: router, source, clock } = await openRouted();
     const waiting: (() => void)[] = [];
     source.onRequest = async () =>
       new Promise((resolve) => {
         waiting.push(resolve);
       });
-    desk.trigger([URL]);
+    router.trigger([URL]);
     await clock.pass(1_000);
-    desk.trigger([URL]);
+    router.trigger([URL]);
     await clock.pass(1_000);
     expect(source.requests).toEqual(["tip"]);
     waiting[0]?.();
@@ -76,14 +76,14 @@ describe("a webhook", () => {
   });
 
   test("reads the forge at once, and then at most every ten seconds", async () => {
-    const { desk, clock, forge } = await openRung(PULL_REQUEST);
+    const { desk: router, clock, forge } = await openRouted(PULL_REQUEST);
     const asked: number[] = [];
     const began = clock.now();
     forge.onRequest = (name) => {
       if (name === "find") asked.push(clock.now() - began);
     };
     for (let count = 0; count < 50; count += 1) {
-      desk.trigger([URL]);
+      router.trigger([URL]);
       await clock.pass(200);
     }
     await clock.pass(60_000);

@@ -236,10 +236,10 @@ test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", a
 
 test("a stack whose watch has failed is not in sync", async () => {
   const fake = await openSynced();
-  fake.cluster.unlistable.add("ConfigMap");
+  fake.cluster.listForbidden.add("ConfigMap");
   await fake.clock.pass(2_000);
   expect(await inSync(fake)).toEqual([false, false]);
-  fake.cluster.unlistable.clear();
+  fake.cluster.listForbidden.clear();
   await fake.clock.pass(2_000);
   expect(await inSync(fake)).toEqual([true, true]);
 });
@@ -265,10 +265,10 @@ test("a slow read of an earlier commit holds only the objects that were applied 
 
 test("a stack that watches single namespaces is not in sync while a watch has failed", async () => {
   const fake = openFakeStack({ config: ["allow: { namespaces: [shop] }"] });
-  const follow = fake.cluster.follow.bind(fake.cluster);
+  const follow = fake.cluster.watch.bind(fake.cluster);
   let isDown = false;
   const handlers: Parameters<typeof follow>[1][] = [];
-  fake.cluster.follow = (selection, onChange) => {
+  fake.cluster.watch = (selection, onChange) => {
     const watch = follow(selection, onChange);
     handlers.push(onChange);
     return {

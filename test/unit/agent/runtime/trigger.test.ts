@@ -13,32 +13,32 @@ describe("Trigger", () => {
   });
 
   test("firing ends the wait", async () => {
-    const bell = new Trigger();
-    const wait = bell.wait();
-    bell.fire();
+    const trigger = new Trigger();
+    const wait = trigger.wait();
+    trigger.fire();
     expect(await hasEnded(wait)).toBe(true);
   });
 
   test("a firing before the wait is not lost", async () => {
-    const bell = new Trigger();
-    bell.fire();
-    expect(await hasEnded(bell.wait())).toBe(true);
+    const trigger = new Trigger();
+    trigger.fire();
+    expect(await hasEnded(trigger.wait())).toBe(true);
   });
 
   test("several firings before a wait count as one", async () => {
-    const bell = new Trigger();
-    bell.fire();
-    bell.fire();
-    await bell.wait();
-    expect(await hasEnded(bell.wait())).toBe(false);
+    const trigger = new Trigger();
+    trigger.fire();
+    trigger.fire();
+    await trigger.wait();
+    expect(await hasEnded(trigger.wait())).toBe(false);
   });
 
   test("a firing between two waits ends the second", async () => {
-    const bell = new Trigger();
-    const first = bell.wait();
-    bell.fire();
+    const trigger = new Trigger();
+    const first = trigger.wait();
+    trigger.fire();
     await first;
-    bell.fire();
-    expect(await hasEnded(bell.wait())).toBe(true);
+    trigger.fire();
+    expect(await hasEnded(trigger.wait())).toBe(true);
   });
 });

@@ -49,7 +49,7 @@ async function problemsOf(files: Readonly<Record<string, string>>): Promise<read
 
 describe("all validation errors of a revision are reported at once", () => {
   test("syntax, identity, duplicates, annotations and cycles", async () => {
-    const told = await problemsOf({
+    const errors = await problemsOf({
       "broken.yaml": "apiVersion: v1\nkind: 'A\n",
       "nameless.yaml": "{apiVersion: v1, kind: A, metadata: {}}\n",
       "a.yaml": configMap("a", "ConfigMap/b"),
@@ -58,7 +58,7 @@ describe("all validation errors of a revision are reported at once", () => {
       "c2.yaml": configMap("c"),
       "stray.yaml": "hello: world\n",
     });
-    expect(told).toEqual([
+    expect(errors).toEqual([
       "broken.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space",
       "nameless.yaml:1:27 metadata.name is missing",
       "c2.yaml:1:1 ConfigMap/shop/c is already defined at c.yaml:1:1",
@@ -70,25 +70,25 @@ describe("all validation errors of a revision are reported at once", () => {
   });
 
   test("the other objects in an invalid file are checked too", async () => {
-    const told = await problemsOf({
+    const errors = await problemsOf({
       "a.yaml": `${configMap("a")}---\n{apiVersion: v1, kind: A, metadata: {}}\n`,
       "b.yaml": configMap("a"),
     });
-    expect(told).toEqual([
+    expect(errors).toEqual([
       "a.yaml:3:27 metadata.name is missing",
       "b.yaml:1:1 ConfigMap/shop/a is already defined at a.yaml:1:1",
     ]);
   });
 
   test("an invalid value causes no follow-up error", async () => {
-    const told = await problemsOf({
+    const errors = await problemsOf({
       "a.yaml": `apiVersion: kibana.k8s.elastic.co/v1
 kind: Kibana
 metadata: {name: a}
 spec: {elasticsearchRef: {name: .inf, namespace: b}}
 `,
     });
-    expect(told).toEqual([
+    expect(errors).toEqual([
       "a.yaml:4:33 spec.elasticsearchRef.name: infinity and NaN cannot be represented in JSON",
     ]);
   });
@@ -104,7 +104,8 @@ spec: {elasticsearchRef: {name: .inf, namespace: b}}
 
 describe("an unparsable file causes no errors about objects that it may define", () => {
   const BROKEN = "apiVersion: v1\nkind: 'A\n";
-  const FAULT = "broken.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space";
+  const SYNTAX_ERROR =
+    "broken.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space";
 
   test.each([
     ["an edge to it", { "a.yaml": configMap("a", "Deployment.apps/db") }],
@@ -128,7 +129,7 @@ describe("an unparsable file causes no errors about objects that it may define",
       },
     ],
   ])("%s", async (_, files) => {
-    expect(await problemsOf({ ...files, "broken.yaml": BROKEN })).toEqual([FAULT]);
+    expect(await problemsOf({ ...files, "broken.yaml": BROKEN })).toEqual([SYNTAX_ERROR]);
   });
 
   test("without an unparsable file, a reference with a missing API group is reported", async () => {

@@ -9,7 +9,7 @@ const BETTER = { "a.yaml": configMapText("a", "2") };
 const BAD = { "a.yaml": "kind: [" };
 
 /** Fetches and activates the tip, as at the start of a pass. */
-async function look({ stack }: FakeStack): Promise<void> {
+async function activateTip({ stack }: FakeStack): Promise<void> {
   await stack.source.fetch();
   await stack.source.activate();
 }
@@ -30,7 +30,7 @@ function state({ stack }: FakeStack): string {
   ].join(", ");
 }
 
-function shortly(commit: string): string {
+function short(commit: string): string {
   return commit.slice(0, 7);
 }
 
@@ -53,8 +53,8 @@ describe("SourceTracker.fetch", () => {
     ]);
     expect([state(fake), fake.warnings]).toEqual(["nothing, refused: unreachable", [down.message]]);
     fake.source.refusal = undefined;
-    await look(fake);
-    expect(state(fake)).toBe(shortly(fake.stack.source.tip));
+    await activateTip(fake);
+    expect(state(fake)).toBe(short(fake.stack.source.tip));
   });
 });
 
@@ -62,25 +62,25 @@ describe("SourceTracker.activate", () => {
   test("a valid tip becomes active", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
-    await look(fake);
-    expect(state(fake)).toBe(shortly(good));
+    await activateTip(fake);
+    expect(state(fake)).toBe(short(good));
   });
 
   test("an invalid tip leaves the last good revision active", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
-    await look(fake);
+    await activateTip(fake);
     fake.source.commit(BAD);
-    await look(fake);
-    expect(state(fake)).toBe(`${shortly(good)}, 1 problem`);
+    await activateTip(fake);
+    expect(state(fake)).toBe(`${short(good)}, 1 problem`);
   });
 
   test("an invalid tip is parsed once", async () => {
     const fake = openFakeStack();
     fake.source.commit(BAD);
-    await look(fake);
+    await activateTip(fake);
     const before = fake.source.requests.filter((line) => line.startsWith("tree")).length;
-    await look(fake);
+    await activateTip(fake);
     const after = fake.source.requests.filter((line) => line.startsWith("tree")).length;
     expect([before, after]).toEqual([1, 1]);
   });
@@ -88,49 +88,49 @@ describe("SourceTracker.activate", () => {
   test("a commit that fixes the errors becomes active", async () => {
     const fake = openFakeStack();
     fake.source.commit(BAD);
-    await look(fake);
+    await activateTip(fake);
     const better = fake.source.commit(BETTER);
-    await look(fake);
-    expect(state(fake)).toBe(shortly(better));
+    await activateTip(fake);
+    expect(state(fake)).toBe(short(better));
   });
 
   test("the errors of an invalid tip are cleared when the branch is reset to the good commit", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
-    await look(fake);
+    await activateTip(fake);
     fake.source.commit(BAD);
-    await look(fake);
+    await activateTip(fake);
     fake.source.commit(GOOD);
-    await look(fake);
-    expect(state(fake)).toBe(shortly(good));
+    await activateTip(fake);
+    expect(state(fake)).toBe(short(good));
   });
 
   test("no revision is active if none was valid", async () => {
     const fake = openFakeStack();
     fake.source.commit(BAD);
-    await look(fake);
+    await activateTip(fake);
     expect(state(fake)).toBe("nothing, 1 problem");
   });
 
   test("the active revision stays while the remote is down", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
-    await look(fake);
+    await activateTip(fake);
     fake.source.commit(BETTER);
     fake.source.refusal = down;
-    await look(fake);
-    expect(state(fake)).toBe(`${shortly(good)}, refused: unreachable`);
+    await activateTip(fake);
+    expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
   });
 
   test("the active revision stays if the remote fails between fetching the tip and reading its files", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
-    await look(fake);
+    await activateTip(fake);
     fake.source.commit(BETTER);
     await fake.stack.source.fetch();
     fake.source.refusal = down;
     await fake.stack.source.activate();
-    expect(state(fake)).toBe(`${shortly(good)}, refused: unreachable`);
+    expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
   });
 });
 
@@ -138,7 +138,7 @@ describe("SourceTracker.activate", () => {
 async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: string }> {
   const before = openFakeStack();
   const good = before.source.commit(GOOD);
-  await look(before);
+  await activateTip(before);
   await before.stack.state.write(() => ({ revision: good }));
   return { fake: openFakeStack({ like: before }), good };
 }
@@ -147,8 +147,8 @@ describe("SourceTracker.activate after a restart", () => {
   test("an invalid tip activates the recorded revision", async () => {
     const { fake, good } = await restarted();
     fake.source.commit(BAD);
-    await look(fake);
-    expect(state(fake)).toBe(`${shortly(good)}, 1 problem`);
+    await activateTip(fake);
+    expect(state(fake)).toBe(`${short(good)}, 1 problem`);
   });
 
   test("a failed fetch activates the recorded revision if its commit is still readable", async () => {
@@ -156,23 +156,23 @@ describe("SourceTracker.activate after a restart", () => {
     fake.source.onRequest = (line) => {
       if (line === "tip") throw down;
     };
-    await look(fake);
-    expect(state(fake)).toBe(`${shortly(good)}, refused: unreachable`);
+    await activateTip(fake);
+    expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
   });
 
   test("nothing is active if the recorded commit is lost too, and the error reports that", async () => {
     const { fake } = await restarted();
     await fake.stack.state.write(() => ({ revision: "f".repeat(40) }));
     fake.source.commit(BAD);
-    await look(fake);
+    await activateTip(fake);
     expect(state(fake)).toBe("nothing, 1 problem, refused: lost-commit");
   });
 
   test("a valid tip becomes active", async () => {
     const { fake } = await restarted();
     const better = fake.source.commit(BETTER);
-    await look(fake);
-    expect(state(fake)).toBe(shortly(better));
+    await activateTip(fake);
+    expect(state(fake)).toBe(short(better));
   });
 });
 
@@ -190,7 +190,7 @@ describe("a tip that does not descend from the active revision", () => {
     fake.source.relation = relation;
     await pass(fake);
     await pass(fake);
-    const [next, last] = [shortly(better), shortly(good)];
+    const [next, last] = [short(better), short(good)];
     expect(state(fake)).toBe(next);
     expect(fake.warnings).toEqual(
       says.map(
@@ -216,7 +216,7 @@ describe("a tip that does not descend from the active revision", () => {
     const better = fake.source.commit(BETTER);
     fake.source.relate = async () => Promise.reject(down);
     await pass(fake);
-    expect([state(fake), fake.warnings]).toEqual([shortly(better), []]);
+    expect([state(fake), fake.warnings]).toEqual([short(better), []]);
   });
 
   test("causes a warning only on the leader, not in a preview or on a standby", async () => {
@@ -254,6 +254,6 @@ test("a valid tip becomes active even if the state ConfigMap is unreadable", asy
   fake.cluster.onRequest = () => {
     throw new ClusterError("unreachable", "no answer");
   };
-  await look(fake);
-  expect([state(fake), fake.warnings]).toEqual([shortly(better), []]);
+  await activateTip(fake);
+  expect([state(fake), fake.warnings]).toEqual([short(better), []]);
 });

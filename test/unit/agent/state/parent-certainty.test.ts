@@ -5,7 +5,7 @@ import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/look-builder.ts";
 
-const PARENT = "ConfigMap/agents/lockstep-shop";
+const STATE = "ConfigMap/agents/lockstep-shop";
 const EARLIER = "ConfigMap/agents/lockstep-store";
 const A = { "a.yaml": configMapText("a", "1") };
 
@@ -19,7 +19,7 @@ async function planOnce({ stack: { source, planning } }: FakeStack) {
   await source.fetch();
   await source.activate();
   if (source.active === undefined) throw new Error("no revision is active");
-  return planning.plan(source.active, { mayWrite: true, isOnlyLook: false });
+  return planning.plan(source.active, { mayWrite: true, isSinglePass: false });
 }
 
 describe("a prune confirmation", () => {
@@ -77,7 +77,7 @@ describe("a prune confirmation", () => {
     const own = await planOnce(fake);
     fake.source.commit({ "a.yaml": configMapText("a", "2") });
     const other = await planOnce(fake);
-    expect([other.look.confirmedPrune, own.look.confirmedPrune]).toEqual(["", confirmed]);
+    expect([other.snapshot.confirmedPrune, own.snapshot.confirmedPrune]).toEqual(["", confirmed]);
   });
 });
 
@@ -91,7 +91,7 @@ describe("a state ConfigMap that has not been read", () => {
     fake.stack.state.invalidate();
     expect(fake.stack.state.allowsWrites).toBe(false);
     await fake.stack.executor.execute(plan, index.scope, () => true);
-    expect(fake.cluster.writes()).toEqual([`apply ${PARENT}`]);
+    expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
     expect(fake.stack.state.current).toBeDefined();
   });
 });
@@ -111,7 +111,7 @@ describe("watch updates of the state ConfigMap", () => {
       cluster.read = async () => ({ kind: "present", object: live });
       stack.state.invalidate();
       await stack.state.read();
-      stack.state.noticeUpdate({ ...withVersion(live, seen), data: { revision: "seen" } });
+      stack.state.onWatchUpdate({ ...withVersion(live, seen), data: { revision: "seen" } });
       expect(stack.state.current?.content.revision).toBe(counts);
     },
   );
@@ -119,14 +119,14 @@ describe("watch updates of the state ConfigMap", () => {
   test("a ConfigMap of another ApplySet is rejected", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "known" }));
-    const live = cluster.objects.get(keyFrom(PARENT));
+    const live = cluster.objects.get(keyFrom(STATE));
     const labels = { "applyset.kubernetes.io/id": "applyset-other-v1" };
     const foreign = {
       ...live,
       metadata: { ...metadataOf(live), labels, resourceVersion: "9007199254740993" },
     };
     cluster.put(foreign);
-    stack.state.noticeUpdate(foreign);
+    stack.state.onWatchUpdate(foreign);
     expect(stack.state.allowsWrites).toBe(false);
     await expect(stack.state.read()).rejects.toMatchObject({ code: "not-ours" });
   });
@@ -154,7 +154,7 @@ describe("the state ConfigMap of an earlier name", () => {
     const fake = await rename((live) => live);
     await suspendStack(fake.stack, { reason: "look", until: "" });
     await fake.stack.state.deleteEarlier(() => true);
-    expect(fake.cluster.writes()).toEqual([`apply ${PARENT}`]);
+    expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
   });
 });
 

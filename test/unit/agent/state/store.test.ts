@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../../../src/core/base/errors.ts";
 import { scopeOf } from "../../../../src/core/inventory/apply-set.ts";
-import { readParent, type StackParent } from "../../../../src/core/inventory/stack-parent.ts";
+import { readStoredState, type StoredState } from "../../../../src/core/inventory/stack-parent.ts";
 import type { ObjectId } from "../../../../src/core/object/object-id.ts";
 import type { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
@@ -10,14 +10,14 @@ import { applyObject, editObject } from "../../../support/agent/server-side-appl
 import { idFrom, yaml } from "../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../support/plan/look-builder.ts";
 
-const PARENT = "ConfigMap/agents/lockstep-shop";
-const APPLY = `apply ${PARENT}`;
+const STATE = "ConfigMap/agents/lockstep-shop";
+const APPLY = `apply ${STATE}`;
 
 /** Summarizes the stored state, such as `ConfigMap,Deployment.apps in shop at c0ffee`. */
 function stored(cluster: FakeCluster): string {
-  const live = cluster.objects.get(keyFrom(PARENT));
+  const live = cluster.objects.get(keyFrom(STATE));
   if (live === undefined) return "none";
-  const { scope, revision }: StackParent = readParent(live);
+  const { scope, revision }: StoredState = readStoredState(live);
   return `${scope.kinds.join(",")} in ${scope.namespaces.join(",")} at ${revision}`;
 }
 
@@ -25,7 +25,7 @@ function stored(cluster: FakeCluster): string {
 function contend(cluster: FakeCluster, times: number): void {
   let left = times;
   cluster.onRequest = (line) => {
-    const live = cluster.objects.get(keyFrom(PARENT));
+    const live = cluster.objects.get(keyFrom(STATE));
     if (line !== APPLY || left === 0 || live === undefined) return;
     left -= 1;
     cluster.put(editObject(live, "somebody", yaml(`metadata: {labels: {n: "${left}"}}`)));
@@ -115,7 +115,7 @@ describe("StateStore.write", () => {
   test("a deleted state ConfigMap is recreated", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
-    cluster.remove(PARENT);
+    cluster.remove(STATE);
     await stack.state.write(() => ({ revision: "facade" }));
     expect(stored(cluster)).toBe(" in  at facade");
   });
@@ -144,7 +144,7 @@ describe("StateStore.read", () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.read();
     await stack.state.read();
-    expect(cluster.requests).toEqual([`read ${PARENT}`, "find kinds"]);
+    expect(cluster.requests).toEqual([`read ${STATE}`, "find kinds"]);
   });
 
   test.each([
@@ -198,7 +198,7 @@ test("when the state ConfigMap has vanished behind silent watches, the objects a
   }
   await sync("1");
   cluster.isWatchBehind = true;
-  cluster.remove(PARENT);
+  cluster.remove(STATE);
   cluster.remove("ConfigMap/shop/a");
   await sync("2");
   expect(cluster.objects.has(keyFrom("ConfigMap/shop/a"))).toBe(true);

@@ -2,12 +2,12 @@ import { describe, expect, test } from "vitest";
 import type { Command } from "../../../../src/cli/arguments/command.ts";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
 import type { Parsed } from "../../../../src/core/base/problem.ts";
-import { describeProblem } from "../../../../src/core/messages/errors.ts";
+import { describeValidationError } from "../../../../src/core/messages/errors.ts";
 
 const HOUR_MS = 3_600_000;
 
 function brief(parsed: Parsed<Command>): string {
-  if (!parsed.ok) return parsed.problems.map(describeProblem).join(" | ");
+  if (!parsed.ok) return parsed.problems.map(describeValidationError).join(" | ");
   return Object.entries(parsed.value)
     .filter(([, value]) => value !== undefined)
     .map(([key, value]) => (key === "name" ? `${value}` : `${key}=${value}`))

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { type Surroundings, tryLines } from "../../../../src/cli/commands/run.ts";
+import { type ExamplePaths, exampleHintLines } from "../../../../src/cli/commands/run.ts";
 import { paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 
-const USUAL: Surroundings = {
+const USUAL: ExamplePaths = {
   kubeconfig: ".lockstep/kubeconfig",
   repository: ".lockstep/repository",
   pageUrl: "http://127.0.0.1:8080",
@@ -11,8 +11,8 @@ const USUAL: Surroundings = {
   report: "drift-reports/demo/example.md",
 };
 
-function text(surroundings: Surroundings): readonly string[] {
-  return tryLines(surroundings).map((line) => paintLine(line, PLAIN));
+function text(paths: ExamplePaths): readonly string[] {
+  return exampleHintLines(paths).map((line) => paintLine(line, PLAIN));
 }
 
 test("the hint has three commands, each below its description", () => {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
-import { describeUnseen } from "../../../../src/cli/commands/status.ts";
+import { statusBeforeFirstSync } from "../../../../src/cli/commands/status.ts";
 import { SourceError } from "../../../../src/core/base/errors.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
@@ -20,7 +20,7 @@ test.each([
       { ...setup, config: { ...config, source: { ...config.source, url } } },
       new StackRegistry(),
     );
-    const status = await describeUnseen(unseen);
+    const status = await statusBeforeFirstSync(unseen);
     expect(source.requests).toEqual(asks);
     expect(status.refusals.map(({ code }) => code)).toEqual(says);
   },

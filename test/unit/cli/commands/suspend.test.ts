@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { renderSuspension, type Suspended } from "../../../../src/cli/commands/suspend.ts";
+import { renderSuspension, type SuspensionResult } from "../../../../src/cli/commands/suspend.ts";
 
 const HELD = { reason: "night", until: "" };
 const TIMED = { reason: "", until: "2026-01-01T00:00:00.000Z" };
 
-test.each<{ readonly suspension: Suspended["suspension"]; readonly line: string }>([
+test.each<{ readonly suspension: SuspensionResult["suspension"]; readonly line: string }>([
   { suspension: undefined, line: "shop: resumed\n" },
   { suspension: HELD, line: "shop: suspended\n" },
   { suspension: TIMED, line: "shop: suspended until 2026-01-01T00:00:00.000Z\n" },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { renderProblems, renderRefusal } from "../../../../src/cli/output/errors.ts";
+import { renderApiError, renderValidationErrors } from "../../../../src/cli/output/errors.ts";
 import { choosePalette, PLAIN } from "../../../../src/cli/terminal/palette.ts";
 
 describe("validation errors, one line each", () => {
@@ -18,7 +18,7 @@ describe("validation errors, one line each", () => {
       "a.yaml: two lines\\u001b[31m; expected \\u202eone\n",
     ],
   ])("%j", (problem, text) => {
-    expect(renderProblems([problem, problem], PLAIN)).toBe(text + text);
+    expect(renderValidationErrors([problem, problem], PLAIN)).toBe(text + text);
   });
 });
 
@@ -52,7 +52,7 @@ describe("an API or Git error is one sentence with advice", () => {
     ["", "brand-new", "something", "something (brand-new)"],
     ["", "toString", "an inherited name is no code", "an inherited name is no code (toString)"],
   ] as const)("%j %s %j", (...[id, code, message, sentence]) => {
-    expect(renderRefusal({ id, code, message }, PLAIN)).toBe(`error: ${sentence}\n`);
+    expect(renderApiError({ id, code, message }, PLAIN)).toBe(`error: ${sentence}\n`);
   });
 });
 
@@ -63,10 +63,10 @@ describe("colour", () => {
     { isTerminal: true, noColor: "1", term: "xterm", coloured: false },
     { isTerminal: true, noColor: undefined, term: "dumb", coloured: false },
     { isTerminal: false, noColor: undefined, term: "xterm", coloured: false },
-  ])("$isTerminal, NO_COLOR=$noColor, TERM=$term → $coloured", ({ coloured, ...surroundings }) => {
-    const text = renderProblems(
+  ])("$isTerminal, NO_COLOR=$noColor, TERM=$term → $coloured", ({ coloured, ...environment }) => {
+    const text = renderValidationErrors(
       [{ where: "a", what: "b", expected: "" }],
-      choosePalette(surroundings),
+      choosePalette(environment),
     );
     expect(text).toBe(coloured ? "\u001B[31ma: b\u001B[0m\n" : "a: b\n");
   });

@@ -10,7 +10,7 @@ import {
 } from "../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";
-const calm = stackStatus({ objects: [objectStatus(WEB)] });
+const settled = stackStatus({ objects: [objectStatus(WEB)] });
 const drift = driftStatus(WEB, { path: "/spec/template/spec/containers/[name=web]/image" });
 // oxlint-disable-next-line no-control-regex -- what moves the cursor and clears
 const MOVES = /\u001B\[\d*[A-Z]|\r/g;
@@ -45,9 +45,9 @@ function open(
 
 test("on a terminal, drift is printed above the frame and wrapped at spaces", () => {
   const progress = open(true);
-  progress.show(calm);
+  progress.show(settled);
   progress.written();
-  progress.show({ ...calm, drift: [drift] });
+  progress.show({ ...settled, drift: [drift] });
   expect(progress.written()).toEqual([
     "shop: drift: Deployment/shop/web: kubectl-edit changed",
     "    spec.template.spec.containers[name=web].image",
@@ -59,18 +59,18 @@ test("on a terminal, drift is printed above the frame and wrapped at spaces", ()
 
 test("the same drift is printed once", () => {
   const progress = open(true);
-  progress.show(calm);
-  progress.show({ ...calm, drift: [drift] });
+  progress.show(settled);
+  progress.show({ ...settled, drift: [drift] });
   progress.written();
-  progress.show({ ...calm, drift: [drift], inSync: false });
+  progress.show({ ...settled, drift: [drift], inSync: false });
   expect(progress.written().filter((line) => line.includes("drift"))).toEqual([]);
 });
 
 test("in a pipe, drift is one line", () => {
   const progress = open(false);
-  progress.show(calm);
+  progress.show(settled);
   progress.written();
-  progress.show({ ...calm, drift: [drift] });
+  progress.show({ ...settled, drift: [drift] });
   expect(progress.written()).toEqual([
     "shop: drift: Deployment/shop/web: kubectl-edit changed spec.template.spec.containers[name=web].image from 3 to 5, 2m ago: reverted",
   ]);
@@ -78,16 +78,16 @@ test("in a pipe, drift is one line", () => {
 
 test("in a pipe, a standby names the leader once and does not print its work", () => {
   const progress = open(false);
-  const other = { ...calm, revision: "5d6e7f8a9b", inSync: false };
-  progress.show(calm, "host\u001B[2J_1");
+  const other = { ...settled, revision: "5d6e7f8a9b", inSync: false };
+  progress.show(settled, "host\u001B[2J_1");
   progress.show(other, "host\u001B[2J_1");
-  progress.show({ ...calm, drift: [drift] }, "host\u001B[2J_1");
+  progress.show({ ...settled, drift: [drift] }, "host\u001B[2J_1");
   const [line = "", ...more] = progress.written();
   expect(line).toMatch(
     /^shop: another agent \(host.*_1\) holds the stack's Lease: this agent is on standby and takes over when the leader stops$/,
   );
   expect([line.includes("\u001B"), more]).toEqual([false, []]);
-  progress.show(calm);
+  progress.show(settled);
   expect(progress.written()).toEqual([
     "shop: syncing commit 1a2b3c4",
     "shop: in sync at 1a2b3c4 (1 object)",
@@ -96,13 +96,13 @@ test("in a pipe, a standby names the leader once and does not print its work", (
 
 test("on a terminal, a standby's frame names the leader until it takes over", () => {
   const progress = open(true);
-  progress.show({ ...calm, drift: [drift] }, "host_1");
+  progress.show({ ...settled, drift: [drift] }, "host_1");
   expect(progress.written()).toEqual([
     "shop: in sync at 1a2b3c4 (1 object)",
     "  watching: another agent (host_1) holds the stack's Lease…",
     "  tier 0 ████████████████████ 1 of 1 ready",
   ]);
-  progress.show(calm);
+  progress.show(settled);
   expect(progress.written()).not.toContainEqual(expect.stringContaining("watching"));
 });
 
@@ -114,17 +114,20 @@ test.each([
   const progress = open(isTerminal, () => nowMs);
   const path = "/spec/paused";
   const before = driftStatus(WEB, { path: "/spec/replicas", seenAt: ago(300) });
-  progress.show(calm);
-  progress.show({ ...calm, drift: [driftStatus(WEB, { action: "open" })] }, "host_1");
+  progress.show(settled);
+  progress.show({ ...settled, drift: [driftStatus(WEB, { action: "open" })] }, "host_1");
   nowMs = NOW_MS - 60_000;
-  progress.show({ ...calm, drift: [before] }, "host_1");
+  progress.show({ ...settled, drift: [before] }, "host_1");
   progress.written();
   nowMs = NOW_MS;
   const theirs = driftStatus(WEB, { path: "/spec/template", seenAt: ago(200) });
-  progress.show({ ...calm, drift: [driftStatus(WEB, { path, seenAt: ago(1) }), theirs, before] });
+  progress.show({
+    ...settled,
+    drift: [driftStatus(WEB, { path, seenAt: ago(1) }), theirs, before],
+  });
   const told = progress.written().filter((line) => line.includes("drift:"));
   expect(told.length).toBe(1);
   expect(told[0]).toContain("kubectl-edit changed");
-  progress.show({ ...calm, drift: [driftStatus(WEB, { seenAt: ago(2) })] });
+  progress.show({ ...settled, drift: [driftStatus(WEB, { seenAt: ago(2) })] });
   expect(progress.written().filter((line) => line.includes("drift:")).length).toBe(1);
 });

@@ -154,7 +154,7 @@ describe("at the start", () => {
 });
 
 describe("one change, one line", () => {
-  const calm = stackStatus({ objects: [objectStatus(DB)] });
+  const settled = stackStatus({ objects: [objectStatus(DB)] });
   const open = stackStatus({
     objects: [objectStatus(DB)],
     inSync: false,
@@ -163,10 +163,10 @@ describe("one change, one line", () => {
   const problem = { where: "a.yaml:1:1", what: "is broken", expected: "" };
   const refusal = { id: DB, code: "quota", message: "exceeded" };
   test.each([
-    { title: "nothing", from: calm, to: calm, told: [] },
+    { title: "nothing", from: settled, to: settled, told: [] },
     {
       title: "drift found",
-      from: calm,
+      from: settled,
       to: open,
       told: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: not reverted yet",
@@ -175,7 +175,7 @@ describe("one change, one line", () => {
     {
       title: "drift reverted",
       from: open,
-      to: { ...calm, drift: [driftStatus(DB)] },
+      to: { ...settled, drift: [driftStatus(DB)] },
       told: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted",
         "in sync at 1a2b3c4 (1 object)",
@@ -203,8 +203,8 @@ describe("one change, one line", () => {
     },
     {
       title: "a tip that is not applied",
-      from: calm,
-      to: { ...calm, inSync: false, tip: NEXT, problems: [problem] },
+      from: settled,
+      to: { ...settled, inSync: false, tip: NEXT, problems: [problem] },
       told: ["invalid: a.yaml:1:1: is broken"],
     },
     {
@@ -217,7 +217,7 @@ describe("one change, one line", () => {
     },
     {
       title: "a new object, taken over, ready at once",
-      from: calm,
+      from: settled,
       to: stackStatus({
         objects: [objectStatus(DB), objectStatus("ConfigMap/shop/a", { takesOver: ["helm"] })],
       }),

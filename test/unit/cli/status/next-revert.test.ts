@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { listRemarks } from "../../../../src/cli/status/remarks.ts";
+import { listFindings } from "../../../../src/cli/status/remarks.ts";
 import type { FightStatus } from "../../../../src/core/documents/status-document.ts";
 import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";
 
@@ -14,11 +14,11 @@ const FIGHT: FightStatus = {
   state: "contested",
 };
 
-const TOLD = "painter changed data.x 7 times: further reverts are rate-limited, last 1m ago";
+const FIGHT_TEXT = "painter changed data.x 7 times: further reverts are rate-limited, last 1m ago";
 
 /** The status line of a fight. */
-function told(fight: FightStatus): string {
-  const lines = listRemarks(stackStatus({ fights: [fight] }), { nowMs: NOW_MS, tense: "done" });
+function fightLine(fight: FightStatus): string {
+  const lines = listFindings(stackStatus({ fights: [fight] }), { nowMs: NOW_MS, tense: "done" });
   return lines
     .flat()
     .map((part) => (typeof part === "string" ? part : part.text))
@@ -26,14 +26,14 @@ function told(fight: FightStatus): string {
 }
 
 test.each([
-  [90_000, `${TOLD}, next revert in 1m`],
-  [20_000, `${TOLD}, next revert in 20s`],
-  [-1_000, `${TOLD}, next revert now`],
+  [90_000, `${FIGHT_TEXT}, next revert in 1m`],
+  [20_000, `${FIGHT_TEXT}, next revert in 20s`],
+  [-1_000, `${FIGHT_TEXT}, next revert now`],
 ])("a contested field shows its next revert in %d ms", (inMs, text) => {
   const nextRevertAt = new Date(NOW_MS + inMs).toISOString();
-  expect(told({ ...FIGHT, nextRevertAt })).toContain(text);
+  expect(fightLine({ ...FIGHT, nextRevertAt })).toContain(text);
 });
 
 test("a fight without a pending revert shows no time for it", () => {
-  expect(told(FIGHT).endsWith(TOLD)).toBe(true);
+  expect(fightLine(FIGHT).endsWith(FIGHT_TEXT)).toBe(true);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { shellText } from "../../../../src/cli/terminal/shell-quote.ts";
+import { shellQuote } from "../../../../src/cli/terminal/shell-quote.ts";
 
 test.each([
   [".lockstep/kubeconfig", ".lockstep/kubeconfig"],
@@ -9,5 +9,5 @@ test.each([
   ["$(rm -r .)", "'$(rm -r .)'"],
   ["", "''"],
 ])("%s is quoted as %s", (word, typed) => {
-  expect(shellText(word)).toBe(typed);
+  expect(shellQuote(word)).toBe(typed);
 });

@@ -13,7 +13,7 @@ const DRIFT: AdoptableDrift = {
 };
 
 function manifestIn(file: string): Manifest {
-  return { id: ID, apiVersion: "v1", body: {}, place: { file, line: 1, column: 1 } };
+  return { id: ID, apiVersion: "v1", body: {}, location: { file, line: 1, column: 1 } };
 }
 
 interface Row {

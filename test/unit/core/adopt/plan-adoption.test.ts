@@ -209,7 +209,7 @@ describe("drifts that cannot be adopted", () => {
     if (manifest === undefined) throw new Error("there is one");
     const asked: AdoptableDrift = { ...drift, ...change };
     const plan = planAdoption({
-      manifests: [{ ...manifest, place: { file, line: 1, column: 1 } }],
+      manifests: [{ ...manifest, location: { file, line: 1, column: 1 } }],
       files: new Map([[FILE, text]]),
       drifts: [asked],
     });

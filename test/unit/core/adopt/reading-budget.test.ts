@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type EditedParts, editParts } from "../../../../src/core/adopt/document-edits.ts";
 import { planAdoption } from "../../../../src/core/adopt/plan.ts";
-import { READING_MAX } from "../../../../src/core/adopt/reading-budget.ts";
+import { PARSE_BUDGET_MAX } from "../../../../src/core/adopt/reading-budget.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
 import { FILE, HEAD, manifestsOf } from "../../../support/adopt/adopt-text.ts";
 
@@ -22,7 +22,7 @@ function lines(count: number, draw: (index: number) => string): string {
   return times(count, (index) => `  ${draw(index)}\n`).join("");
 }
 
-function edit(text: string, asked: readonly Asked[], readingMax = READING_MAX): Edited {
+function edit(text: string, asked: readonly Asked[], readingMax = PARSE_BUDGET_MAX): Edited {
   const manifests = manifestsOf(text);
   const budget = { left: readingMax };
   const wishes = asked.map(([object, name, live]) => {
@@ -30,10 +30,10 @@ function edit(text: string, asked: readonly Asked[], readingMax = READING_MAX): 
     const path = [{ kind: "field" as const, name: "m" }, ...below];
     return {
       wish: { path, live, desired: undefined, isAddition: false },
-      place: manifests[object]?.place ?? { file: FILE, line: 1, column: 1 },
+      location: manifests[object]?.location ?? { file: FILE, line: 1, column: 1 },
     };
   });
-  const edited = editParts(FILE, { text, manifests }, { wishes, budget });
+  const edited = editParts(FILE, { text, manifests }, { edits: wishes, budget });
   const count = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
   return { ...edited, read: readingMax - budget.left, count };
 }

@@ -5,7 +5,7 @@ import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { compileHealth } from "../../../../src/core/rollout/health/compile-health.ts";
 import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
 import { indexByKind } from "../../../../src/core/rollout/health-rule.ts";
-import { judgeState, parseState, readStates } from "../../../support/rollout/health-states.ts";
+import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 import { briefVerdict, readingOf } from "../../../support/rollout/rollout-builders.ts";
 
 const STATES = readStates("catalogue");
@@ -32,7 +32,7 @@ test("no kind has two health entries", () => {
 });
 
 test.each(STATES.map((state) => [state.title, state] as const))("%s", (_title, state) => {
-  expect(judgeState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.label);
 });
 
 test.each(CATALOGUE.filter(({ health }) => health !== undefined))(

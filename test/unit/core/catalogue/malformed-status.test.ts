@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
 import { findMalformedField } from "../../../../src/core/rollout/health/health.ts";
-import { judgeState, parseState, readStates } from "../../../support/rollout/health-states.ts";
+import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 
 /** Copies of a value in which one part has the wrong shape. */
 function malform(value: Json): readonly Json[] {
@@ -21,7 +21,7 @@ test.each(["catalogue", "conventions"])(
   (name) => {
     const states = readStates(name)
       .filter(
-        (state) => judgeState(state) !== "ready" && findMalformedField(state.object) === undefined,
+        (state) => assessState(state) !== "ready" && findMalformedField(state.object) === undefined,
       )
       .flatMap((state) =>
         malform(state.object["status"] ?? {}).map((status) => ({
@@ -31,7 +31,7 @@ test.each(["catalogue", "conventions"])(
         })),
       );
     expect(states.length).toBeGreaterThan(100);
-    const opened = states.filter((each) => judgeState(each) === "ready");
+    const opened = states.filter((each) => assessState(each) === "ready");
     expect(opened.map(({ title }) => title)).toEqual([]);
   },
 );
@@ -50,5 +50,5 @@ test.each([
   "ready | | status: active, httpStatus: 200, previousState: [Failed]",
 ])("a state field of an unexpected type holds the gate if it may hide a failure: %s", (line) => {
   const state = parseState("Thing.example.com", line);
-  expect(judgeState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.label);
 });

@@ -12,7 +12,7 @@ test("by default, report commits use the agent's name and have no trailers or si
     branch: "lockstep/demo/shop",
     everyMs: 300_000,
     values: true,
-    offerMs: 604_800_000,
+    proposalMs: 604_800_000,
     people: [],
     pullRequest: undefined,
     author: undefined,

@@ -45,11 +45,11 @@ test("the configuration accepts exactly the hosts that the embedded cluster can 
   const host = "127.0.0.2";
   expect(CHECK_TEXT.loopbackListen(hostPort(host)).ok).toBe(false);
   const started = startApiServer({
-    world: openWorld(),
+    context: openWorld(),
     listen: { host, port: 0 },
     token: "t",
     certificate: await makeCertificate(Date.parse("2026-01-01T00:00:00Z")),
-    onDefect: () => undefined,
+    onInternalError: () => undefined,
   });
   await expect(started).rejects.toThrow(`${host} is not one of ${LOOPBACK_HOSTS.join(", ")};`);
 });

@@ -12,7 +12,7 @@ type Stack = Extract<
 >["value"]["config"]["stacks"][number];
 
 /** A configuration that spells out most keys, mainly with their defaults. */
-const DESIGN = `cluster:
+const FULL_CONFIG = `cluster:
   name: demo
   connect: kubeconfig
   kubeconfig: ./kubeconfig
@@ -134,7 +134,7 @@ describe("a valid configuration", () => {
   });
 
   test("the whole example is accepted", () => {
-    expect(briefConfig(DESIGN)).toEqual(["ok"]);
+    expect(briefConfig(FULL_CONFIG)).toEqual(["ok"]);
   });
 
   interface Row {

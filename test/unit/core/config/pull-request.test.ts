@@ -33,7 +33,7 @@ test("a pull request gets its branch name, and its API URL loses trailing slashe
 test("offer is converted to milliseconds, and people accepts manager patterns", () => {
   const lines = "reports: { offer: 24h, people: ['kubectl*', '/^alice@/'] }";
   expect(reportsOf(stackWith(lines))).toMatchObject({
-    offerMs: 86_400_000,
+    proposalMs: 86_400_000,
     people: ["kubectl*", "/^alice@/"],
     pullRequest: undefined,
   });

@@ -19,7 +19,7 @@ function certain(manager: string, lastApplied: string | undefined): readonly str
       }),
     ],
   );
-  const { found } = findGivenDrift({ live, intent: { spec: { git: 1 } } });
+  const { found } = findGivenDrift({ live, desired: { spec: { git: 1 } } });
   return found
     .filter(({ drift }) => drift.class === "added")
     .filter((each) => isCertainlyAdded(each, live))

@@ -11,13 +11,13 @@ import { managed, rawEntry } from "../../../support/ownership/managed-object.ts"
 
 describe("findDrift for each drift class", () => {
   const own = { "f:data": { "f:a": {} } };
-  const intent = body({ a: "1" });
+  const desired = body({ a: "1" });
   const ours = rawEntry("lockstep/Apply", own);
 
   test.each<{ what: string; given: GivenDrift; out: readonly string[] }>([
     {
       what: "nothing",
-      given: { live: live({ a: "1" }, ours), intent, applied: body({ a: "1" }) },
+      given: { live: live({ a: "1" }, ours), desired, applied: body({ a: "1" }) },
       out: [],
     },
     {
@@ -29,7 +29,7 @@ describe("findDrift for each drift class", () => {
           rawEntry("x", { "f:data": { "f:b": {} } }),
           rawEntry("y/Apply", { "f:data": { "f:b": {} } }, { time: "2026-01-02T00:00:00Z" }),
         ),
-        intent,
+        desired,
       },
       out: [`added /data/b - → "2" by x/Update (shared with y) !`],
     },
@@ -42,7 +42,7 @@ describe("findDrift for each drift class", () => {
           rawEntry("x", { "f:data": { "f:b": {} } }),
           rawEntry("op", { "f:data": { "f:b": {} } }),
         ),
-        intent,
+        desired,
         rules: ownershipRules(allowing("op")),
       },
       out: [],
@@ -55,7 +55,7 @@ describe("findDrift for each drift class", () => {
           rawEntry("lockstep/Apply", { "f:data": {} }),
           rawEntry("x", { "f:data": { "f:a": {}, "f:b": {} } }),
         ),
-        intent,
+        desired,
         applied: body({ a: "1", b: "2" }),
       },
       out: [
@@ -70,7 +70,7 @@ describe("findDrift for each drift class", () => {
           { a: "1", b: "2" },
           rawEntry("lockstep/Apply", { "f:data": { "f:a": {}, "f:b": {} } }),
         ),
-        intent,
+        desired,
         applied: body({ a: "1" }),
       },
       out: [`added /data/b - → "2" by nobody (unknown)`],
@@ -83,7 +83,7 @@ describe("findDrift for each drift class", () => {
           ours,
           rawEntry("kubectl-create", { "f:data": { "f:b": {}, "f:c": {} } }),
         ),
-        intent,
+        desired,
         clean: body({ a: "1", b: "default", c: "default" }),
       },
       out: [`added /data/c - → "x" by kubectl-create/Update (recorded) !`],
@@ -92,7 +92,7 @@ describe("findDrift for each drift class", () => {
       what: "a removal leaves no owner",
       given: {
         live: live({}, rawEntry("lockstep/Apply", { "f:metadata": { "f:labels": {} } })),
-        intent,
+        desired,
         applied: body({ a: "1" }),
       },
       out: [`removed /data/a "1" → - by nobody (unknown)`],
@@ -105,7 +105,7 @@ describe("findDrift for each drift class", () => {
           rawEntry("peer/Apply", own),
           rawEntry("x", { "f:data": { "f:b": {} } }),
         ),
-        intent: body({ a: "1", b: "2" }),
+        desired: body({ a: "1", b: "2" }),
         applied: body({ a: "1", b: "2" }),
       },
       out: [`removed /data/a "1" → - by nobody (unknown)`],
@@ -119,7 +119,7 @@ describe("findDrift for each drift class", () => {
           rawEntry("ancient-changes", own),
           rawEntry("peer/Apply", own, { time: "2026-01-02T00:00:00Z" }),
         ),
-        intent,
+        desired,
         applied: body({ a: "1" }),
       },
       out: [`changed /data/a "1" → "9" by ancient-changes/Update (unknown with peer)`],
@@ -128,7 +128,7 @@ describe("findDrift for each drift class", () => {
       what: "a removal without a dry run",
       given: {
         live: live({ b: "1" }, rawEntry("lockstep/Apply", { "f:data": { "f:b": {} } })),
-        intent: body({ a: "1", b: "1" }),
+        desired: body({ a: "1", b: "1" }),
       },
       out: [`removed /data/a "1" → - by nobody (unknown)`],
     },
@@ -136,7 +136,7 @@ describe("findDrift for each drift class", () => {
       what: "a co-owner is not blamed for a value that a webhook rewrote",
       given: {
         live: live({ a: "rewritten" }, ours, rawEntry("peer/Apply", own)),
-        intent,
+        desired,
         applied: body({ a: "1" }),
         rules: ownershipRules(allowing("peer")),
       },
@@ -150,14 +150,14 @@ describe("findDrift for each drift class", () => {
           rawEntry("kube-controller-manager", { "f:data": { "f:a": {}, "f:b": {} } }),
           rawEntry("lockstep/Apply", { "f:metadata": { "f:labels": {} } }),
         ),
-        intent,
+        desired,
         applied: body({ a: "1", b: "2" }),
       },
       out: [`changed /data/a "1" → "9" by kube-controller-manager/Update (recorded)`],
     },
     {
       what: "without a dry run, a value that the server normalized is not drift",
-      given: { live: live({ a: "1" }, ours), intent: body({ a: "1000m" }) },
+      given: { live: live({ a: "1" }, ours), desired: body({ a: "1000m" }) },
       out: [],
     },
     {
@@ -168,8 +168,8 @@ describe("findDrift for each drift class", () => {
           rawEntry("lockstep/Apply", { "f:metadata": { "f:labels": {} } }),
           rawEntry("x", { "f:data": { "f:a": {}, "f:b": {} } }),
         ),
-        intent: "unknown",
-        pending: intent,
+        desired: "unknown",
+        pending: desired,
       },
       out: [
         `changed /data/a - → "9" by x/Update (recorded)`,
@@ -180,7 +180,7 @@ describe("findDrift for each drift class", () => {
       what: "if no desired object is known, nothing is transferred",
       given: {
         live: live({ a: "1", b: "2" }, ours, rawEntry("x", { "f:data": { "f:b": {} } })),
-        intent: "unknown",
+        desired: "unknown",
       },
       out: [`changed /data/b - → "2" by x/Update (recorded)`],
     },
@@ -191,14 +191,14 @@ describe("findDrift for each drift class", () => {
           ours,
           rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
         ]),
-        intent: {},
+        desired: {},
         applied: { spec: { replicas: 3 } },
       },
       out: [],
     },
     {
       what: "differing values on an object without managedFields",
-      given: { live: body({ a: "9" }), intent, applied: body({ a: "1" }) },
+      given: { live: body({ a: "9" }), desired, applied: body({ a: "1" }) },
       out: [`changed /data/a "1" → "9" by nobody (unknown)`],
     },
   ])("$what", ({ given, out }) => {
@@ -208,11 +208,11 @@ describe("findDrift for each drift class", () => {
   test("an addition needs a probe until a dry-run create is available", () => {
     const given = {
       live: live({ a: "1", b: "2" }, ours, rawEntry("x", { "f:data": { "f:b": {} } })),
-      intent,
+      desired,
     };
     expect([
       findGivenDrift(given).needsProbe,
-      findGivenDrift({ ...given, clean: intent }).needsProbe,
+      findGivenDrift({ ...given, clean: desired }).needsProbe,
     ]).toEqual([true, false]);
   });
 });

@@ -13,7 +13,7 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
   const web = {
     id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
     live: foreignDeployment("live"),
-    intent: foreignDeployment("intent"),
+    desired: foreignDeployment("intent"),
     clean: foreignDeployment("clean"),
   };
   const container = "/spec/template/spec/containers/[name=web]";

@@ -13,7 +13,7 @@ import { managed, rawEntry } from "../../../support/ownership/managed-object.ts"
 describe("findDrift in keyed lists", () => {
   const all = { ".": {}, "f:name": {}, "f:port": {}, "f:protocol": {}, "f:targetPort": {} };
   const service = { group: "", kind: "Service", namespace: "shop", name: "s" };
-  const intent: JsonObject = {
+  const desired: JsonObject = {
     spec: { selector: { a: "b" }, ports: [{ port: 80, name: "http" }] },
   };
   const selector = rawEntry("lockstep/Apply", { "f:spec": { "f:selector": {} } });
@@ -24,7 +24,7 @@ describe("findDrift in keyed lists", () => {
       selector,
       rawEntry("kubectl-edit", { "f:spec": { "f:ports": { [item(81)]: all } } }),
     ]);
-    expect(driftLines({ id: service, live, intent })).toEqual([
+    expect(driftLines({ id: service, live, desired })).toEqual([
       `removed /spec/ports/[port=80,protocol=TCP] {"port":80,"name":"http"} → - by nobody (unknown)`,
       `added /spec/ports/[port=81,protocol=TCP] - → ${JSON.stringify(port)} by kubectl-edit/Update (recorded) !`,
     ]);
@@ -51,7 +51,7 @@ describe("findDrift in keyed lists", () => {
         },
       }),
     ]);
-    expect(driftLines({ id: service, live, intent })).toEqual([
+    expect(driftLines({ id: service, live, desired })).toEqual([
       `added /spec/ports/[port=81,protocol=TCP] - → ${JSON.stringify(ports[1])} by kubectl-edit/Update (recorded) !`,
     ]);
   });
@@ -75,7 +75,7 @@ describe("findDrift in keyed lists", () => {
         rawEntry("op", { "f:spec": { "f:ports": { [item(81)]: owned } } }),
       ]),
     );
-    const given = { id: service, intent, rules: ownershipRules(allowing("op")) };
+    const given = { id: service, desired, rules: ownershipRules(allowing("op")) };
     expect(driftLines({ ...given, live: mixed ?? {} })).toEqual([
       `added /spec/ports/[port=81,protocol=TCP] - → ${JSON.stringify(ports[1])} by kubectl-edit/Update (shared with op) !`,
     ]);
@@ -91,7 +91,7 @@ describe("findDrift in keyed lists", () => {
     expect(
       driftLines({
         live: managed(names(["b", "a"]), [ours]),
-        intent: names(["a", "b"]),
+        desired: names(["a", "b"]),
         applied: names(["a", "b"]),
       }),
     ).toEqual([
@@ -100,7 +100,7 @@ describe("findDrift in keyed lists", () => {
     const op = rawEntry("op", items("x"));
     const given = {
       live: managed(names(["x", "a", "b"]), [ours, op]),
-      intent: names(["a", "b"]),
+      desired: names(["a", "b"]),
       applied: names(["a", "x", "b"]),
     };
     expect(driftLines({ ...given, rules: ownershipRules(allowing("op")) })).toEqual([]);
@@ -111,10 +111,10 @@ describe("findDrift in keyed lists", () => {
       rawEntry("lockstep/Apply", { "f:spec": { "f:x": {} } }),
       rawEntry("team/Apply", { "f:spec": { "f:args": {} } }),
     ]);
-    expect(driftLines({ live, intent: { spec: { args: ["a"] } } })).toEqual([
+    expect(driftLines({ live, desired: { spec: { args: ["a"] } } })).toEqual([
       `changed /spec/args ["a"] → ["c"] by team/Apply (unknown)`,
     ]);
-    expect(driftLines({ live, intent: { spec: {} } })).toEqual([
+    expect(driftLines({ live, desired: { spec: {} } })).toEqual([
       `added /spec/args - → ["c"] by team/Apply (unknown) !`,
     ]);
   });
@@ -125,7 +125,7 @@ describe("findDrift in keyed lists", () => {
       rawEntry("team/Apply", { "f:spec": { "f:selector": {} } }),
     ]);
     const applied: JsonObject = { spec: { selector: { a: "1" } } };
-    expect(driftLines({ live, intent: applied, applied })).toEqual([
+    expect(driftLines({ live, desired: applied, applied })).toEqual([
       `changed /spec/selector {"a":"1"} → {"a":"x","b":"2"} by team/Apply (unknown)`,
     ]);
   });
@@ -142,7 +142,7 @@ describe("findDrift in keyed lists", () => {
     ]);
     const found = findGivenDrift({
       live,
-      intent: {},
+      desired: {},
       clean: { spec: { security: {} } },
       rules: ownershipRules(allowing("op")),
     }).found;
@@ -162,7 +162,7 @@ describe("findDrift in keyed lists", () => {
     const applied: JsonObject = {
       spec: { containers: [{ name: "a" }, { name: "b", injected: 1 }] },
     };
-    expect(driftLines({ live, intent: names(["a"]), applied })).toEqual([
+    expect(driftLines({ live, desired: names(["a"]), applied })).toEqual([
       `added /spec/containers/[name=b] - → {"name":"b"} by x/Update (recorded) !`,
     ]);
   });

@@ -21,14 +21,14 @@ function withToken(suffix: string, more: JsonObject = {}): JsonObject {
   });
 }
 
-const INTENT = pod({ containers: [{ name: "web", image: "web:1" }] });
+const DESIRED = pod({ containers: [{ name: "web", image: "web:1" }] });
 const LIVE = withToken("abcde", { nodeName: "n1", ephemeralContainers: [{ name: "debugger" }] });
 const CLEAN = withToken("fghij");
 
 test("server-injected fields of a Pod are not claimed after its ownership was lost", () => {
   const kubelet = rawEntry("kubelet", { "f:status": { "f:phase": {} } }, { subresource: "status" });
   const live = managed(LIVE, [kubelet]);
-  expect(driftLines({ id: ID, live, intent: INTENT, clean: CLEAN })).toEqual([
+  expect(driftLines({ id: ID, live, desired: DESIRED, clean: CLEAN })).toEqual([
     "legacy  - → - by nobody (unknown)",
   ]);
 });
@@ -54,5 +54,5 @@ test("server-injected fields of a Pod are not additions when before-first-apply 
     "f:metadata": { "f:labels": { "f:lockstep.dev/stack": {} } },
   });
   const live = managed(LIVE, [ours, rawEntry("before-first-apply", all)]);
-  expect(driftLines({ id: ID, live, intent: INTENT, clean: CLEAN })).toEqual([]);
+  expect(driftLines({ id: ID, live, desired: DESIRED, clean: CLEAN })).toEqual([]);
 });

@@ -9,20 +9,20 @@ import { managed, rawEntry } from "../../../support/ownership/managed-object.ts"
 
 describe("findDrift for ownership drift", () => {
   const own = { "f:data": { "f:a": {} } };
-  const intent = body({ a: "1" });
+  const desired = body({ a: "1" });
   const ours = rawEntry("lockstep/Apply", own);
 
   test.each<{ what: string; given: GivenDrift; out: readonly string[] }>([
     {
       what: "another manager that applied the same value",
-      given: { live: live({ a: "1" }, ours, rawEntry("peer/Apply", own)), intent },
+      given: { live: live({ a: "1" }, ours, rawEntry("peer/Apply", own)), desired },
       out: [`coowned /data/a "1" → "1" by peer/Apply (recorded) !`],
     },
     {
       what: "an Update under Lockstep's name is foreign",
       given: {
         live: live({ a: "1", b: "2" }, ours, rawEntry("lockstep", { "f:data": { "f:b": {} } })),
-        intent,
+        desired,
       },
       out: [`added /data/b - → "2" by lockstep/Update (recorded) !`],
     },
@@ -34,7 +34,7 @@ describe("findDrift for ownership drift", () => {
           ours,
           rawEntry("kubectl-client-side-apply", { "f:data": { ".": {}, "f:a": {}, "f:b": {} } }),
         ),
-        intent,
+        desired,
       },
       out: [
         `legacy /data - → - by kubectl-client-side-apply/Update (recorded) !`,
@@ -49,7 +49,7 @@ describe("findDrift for ownership drift", () => {
           ours,
           rawEntry("before-first-apply", { "f:data": { ".": {}, "f:a": {}, "f:b": {} } }),
         ),
-        intent,
+        desired,
       },
       out: [
         `legacy /data - → - by before-first-apply/Update (unknown) !`,
@@ -64,7 +64,7 @@ describe("findDrift for ownership drift", () => {
           ours,
           rawEntry("ancient-changes", { "f:data": { "f:b": {} } }),
         ),
-        intent,
+        desired,
       },
       out: [`added /data/b - → "2" by ancient-changes/Update (unknown)`],
     },
@@ -76,7 +76,7 @@ describe("findDrift for ownership drift", () => {
           ours,
           rawEntry("x", { "f:data": { "f:b": {} } }, { apiVersion: "v1beta1" }),
         ),
-        intent,
+        desired,
       },
       out: [`added /data/b - → "2" by x/Update (recorded)`],
     },
@@ -88,7 +88,7 @@ describe("findDrift for ownership drift", () => {
           ours,
           rawEntry("ancient-changes", { "f:data": { "f:b": {} } }),
         ),
-        intent,
+        desired,
         neverTouched: { revert: ["/data/b"], labels: [] },
       },
       out: [`added /data/b - → "2" by ancient-changes/Update (unknown) !`],
@@ -101,7 +101,7 @@ describe("findDrift for ownership drift", () => {
           ours,
           rawEntry("old/Apply", { "f:data": { "f:a": {}, "f:b": {} } }),
         ),
-        intent,
+        desired,
         rules: { manager: "lockstep", renamedFrom: ["old"], allow: [] },
       },
       out: [`legacy /data - → - by old/Apply (recorded) !`],
@@ -115,7 +115,7 @@ describe("findDrift for ownership drift", () => {
       live: managed(labelled({ a: "1", b: "2", d: "default" }), [
         rawEntry("x", { "f:data": { "f:c": {} } }),
       ]),
-      intent: labelled({ a: "1" }),
+      desired: labelled({ a: "1" }),
     };
     expect(findGivenDrift(given)).toMatchObject({
       needsProbe: true,

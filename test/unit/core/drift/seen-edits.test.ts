@@ -1,6 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { Drift } from "../../../../src/core/drift/drift.ts";
-import { attributeSeen, noteEdits, type SeenEdit } from "../../../../src/core/drift/seen-edits.ts";
+import {
+  attributeFromWatch,
+  recordEdits,
+  type WatchedEdit,
+} from "../../../../src/core/drift/seen-edits.ts";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
@@ -23,7 +27,7 @@ const marked = rawEntry(
 );
 const before = live({ a: "1", b: "1", c: "1" }, ours, rawEntry("k9s", fields("c")));
 
-function brief(edits: readonly SeenEdit[]): readonly string[] {
+function brief(edits: readonly WatchedEdit[]): readonly string[] {
   return edits.map(
     ({ path, before: value, after, writer }) =>
       `${path} = ${JSON.stringify(value)}${after === undefined ? "" : ` → ${JSON.stringify(after)}`} by ${writer === undefined ? "?" : `${writer.manager}/${writer.operation}`}`,
@@ -94,11 +98,11 @@ describe("recording which write removed or set a field", () => {
       seen: [],
     },
   ])("$what", ({ after, seen }) => {
-    expect(brief(noteEdits([], before, after))).toEqual(seen);
+    expect(brief(recordEdits([], before, after))).toEqual(seen);
   });
 
   test("a later write to the same path replaces the earlier edit", () => {
-    const known: readonly SeenEdit[] = [
+    const known: readonly WatchedEdit[] = [
       {
         path: "/data/a",
         before: "1",
@@ -113,8 +117,8 @@ describe("recording which write removed or set a field", () => {
       },
     ];
     const without = live({ b: "1", c: "1" }, oursWithoutA);
-    expect(brief(noteEdits(known, without, before))).toEqual([`/data/z = "1" by k9s/Update`]);
-    expect(brief(noteEdits(known, before, without))).toEqual([
+    expect(brief(recordEdits(known, without, before))).toEqual([`/data/z = "1" by k9s/Update`]);
+    expect(brief(recordEdits(known, before, without))).toEqual([
       `/data/z = "1" by k9s/Update`,
       `/data/a = "1" by ?`,
     ]);
@@ -122,9 +126,11 @@ describe("recording which write removed or set a field", () => {
 
   test("keeps at most 16 edits, and none with a large value", () => {
     const many = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]));
-    expect(noteEdits([], live({ ...many, a: "1" }, ours), live({ a: "1" }, ours))).toHaveLength(16);
+    expect(recordEdits([], live({ ...many, a: "1" }, ours), live({ a: "1" }, ours))).toHaveLength(
+      16,
+    );
     const large = live({ a: "1", b: "x".repeat(5000) }, ours);
-    expect(noteEdits([], large, live({ a: "1" }, ours))).toEqual([]);
+    expect(recordEdits([], large, live({ a: "1" }, ours))).toEqual([]);
   });
 });
 
@@ -146,7 +152,7 @@ describe("attributing a removal", () => {
   const k9s = { manager: "k9s", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{
     what: string;
-    seen?: Partial<SeenEdit>;
+    seen?: Partial<WatchedEdit>;
     value?: Json;
     drift?: Partial<Drift>;
     named: string;
@@ -168,7 +174,7 @@ describe("attributing a removal", () => {
     },
   ])("$what → $named", ({ seen = {}, value = held, drift = {}, named }) => {
     const edits = [{ path: "/data/a", before: value, after: undefined, writer: k9s, ...seen }];
-    const { manager, attribution } = attributeSeen(
+    const { manager, attribution } = attributeFromWatch(
       { ...REMOVED, ...drift },
       { edits, ownManager: "lockstep" },
     );
@@ -179,7 +185,7 @@ describe("attributing a removal", () => {
 describe("attributing a value that an apply set", () => {
   const held: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
   const helm = { manager: "helm", operation: "Apply", time: "2026-01-01T00:00:00Z" } as const;
-  test.each<{ what: string; seen?: Partial<SeenEdit>; drift?: Partial<Drift>; named: string }>([
+  test.each<{ what: string; seen?: Partial<WatchedEdit>; drift?: Partial<Drift>; named: string }>([
     { what: "the watch saw a writer that no longer owns the value", named: "helm (recorded)" },
     { what: "the live value has changed since", seen: { after: "3" }, named: "argocd (unknown)" },
     { what: "an edit of another path", seen: { path: "/data/b" }, named: "argocd (unknown)" },
@@ -196,7 +202,7 @@ describe("attributing a value that an apply set", () => {
     },
   ])("$what → $named", ({ seen = {}, drift = {}, named }) => {
     const edits = [{ path: "/data/a", before: "1", after: "2", writer: helm, ...seen }];
-    const { manager, attribution } = attributeSeen(
+    const { manager, attribution } = attributeFromWatch(
       { ...REMOVED, class: "changed", ...held, ...drift },
       { edits, ownManager: "lockstep" },
     );

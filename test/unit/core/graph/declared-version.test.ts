@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { memberPath } from "../../../../src/core/expression/expression.ts";
-import { declaredVersion, isScaledToNothing } from "../../../../src/core/graph/declared-version.ts";
+import { declaredVersion, isScaledToZero } from "../../../../src/core/graph/declared-version.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
 import { liveObject } from "../../../support/rollout/rollout-builders.ts";
 import { parseTable } from "../../../support/runner/parse-table.ts";
@@ -96,6 +96,6 @@ describe("isScaledToZero", () => {
     ["Kibana.kibana.k8s.elastic.co/n/x", "{spec: {count: 1}}", false],
     ["Thing.example.com/n/x", "{spec: {count: 0}}", false],
   ])("%s %s: %s", (id, members, expected) => {
-    expect(isScaledToNothing(liveObject(id, members))).toBe(expected);
+    expect(isScaledToZero(liveObject(id, members))).toBe(expected);
   });
 });

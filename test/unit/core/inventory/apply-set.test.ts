@@ -5,7 +5,7 @@ import {
   applySetId,
   isWithinScope,
   scopeOf,
-  uniteScopes,
+  unionScopes,
 } from "../../../../src/core/inventory/apply-set.ts";
 import { idFrom } from "../../../support/plan/graph-builders.ts";
 
@@ -64,7 +64,7 @@ describe("scopes", () => {
       kinds: ["ClusterRole.rbac.authorization.k8s.io", "ConfigMap"],
       namespaces: ["a"],
     };
-    expect(uniteScopes(scope, other)).toEqual({
+    expect(unionScopes(scope, other)).toEqual({
       kinds: ["ClusterRole.rbac.authorization.k8s.io", "ConfigMap", "Deployment.apps"],
       namespaces: ["a", "shop"],
     });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assessWatch } from "../../../../src/core/inventory/agent-liveness.ts";
-import type { Sighting } from "../../../../src/core/object/sighting.ts";
+import type { Observation } from "../../../../src/core/object/sighting.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
 
 const NOW = "2026-01-01T12:00:00Z";
@@ -12,12 +12,12 @@ metadata:
   - {manager: lockstep, operation: Apply, time: "2026-01-01T09:00:00Z", fieldsV1: {}}
 `);
 
-function lease(holder: string, renewTime: string): Sighting {
+function lease(holder: string, renewTime: string): Observation {
   const spec = { holderIdentity: holder, leaseDurationSeconds: 15, renewTime };
   return { kind: "present", object: { spec } };
 }
 
-test.each<readonly [string, Sighting, string]>([
+test.each<readonly [string, Observation, string]>([
   [
     "a converged agent writes nothing, and renews its Lease",
     lease("a-1", "2026-01-01T11:59:56.000000Z"),
@@ -58,8 +58,8 @@ test.each<readonly [string, Sighting, string]>([
     lease("a-1", "soon"),
     "unwatched by  as of 2026-01-01T09:00:00Z",
   ],
-])("%s", (_, sighting, told) => {
-  const signs = { lease: sighting, parent, manager: "lockstep", nowMs: Date.parse(NOW) };
+])("%s", (_, observation, told) => {
+  const signs = { lease: observation, parent, manager: "lockstep", nowMs: Date.parse(NOW) };
   const { state, holder, asOf } = assessWatch(signs);
   expect(`${state} by ${holder} as of ${asOf}`).toBe(told);
 });

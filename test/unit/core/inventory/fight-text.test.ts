@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { utf8Size } from "../../../../src/core/base/encoding.ts";
 import type { ObjectFights } from "../../../../src/core/drift/fights/fight.ts";
 import { readFights, renderFights } from "../../../../src/core/inventory/fight-text.ts";
-import { every, HOUR_MS, playFight } from "../../../support/drift/play-fight.ts";
+import { every, HOUR_MS, simulateFight } from "../../../support/drift/play-fight.ts";
 
 const ID = "ConfigMap/shop/a";
-const { fights } = playFight(every(15_000, HOUR_MS), HOUR_MS);
+const { fights } = simulateFight(every(15_000, HOUR_MS), HOUR_MS);
 
 describe("fights in the state ConfigMap", () => {
   test("survive a round trip, except for the time when they were last seen", () => {
@@ -40,7 +40,7 @@ describe("fights in the state ConfigMap", () => {
       })).map((move) => ({ ...move, atMs: move.atMs + index }));
       return [
         `ConfigMap/shop/c${index}`,
-        index < 3 ? playFight(moves, HOUR_MS).fights : fights,
+        index < 3 ? simulateFight(moves, HOUR_MS).fights : fights,
       ] as const;
     });
     const [, [, newest] = ["", fights]] = many.toSorted(

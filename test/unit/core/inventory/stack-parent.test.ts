@@ -1,17 +1,17 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
-  EMPTY_PARENT,
-  isForeignParent,
-  parentId,
-  readParent,
-  renderParent,
-  type StackParent,
+  EMPTY_STORED_STATE,
+  isForeignApplySet,
+  readStoredState,
+  renderStateConfigMap,
+  type StoredState,
+  stateConfigMapId,
 } from "../../../../src/core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
 
-const id = parentId("shop", "agents");
+const id = stateConfigMapId("shop", "agents");
 const of = { id, stack: "shop", applySetId: "applyset-x-v1", version: "1.2.3" };
 
 function parentWith(metadata: string): JsonObject {
@@ -20,7 +20,7 @@ function parentWith(metadata: string): JsonObject {
 
 describe("the state ConfigMap", () => {
   test("is a ConfigMap in the agent's namespace with the keys that kubectl writes", () => {
-    const parent: StackParent = {
+    const parent: StoredState = {
       scope: { kinds: ["ConfigMap", "Deployment.apps"], namespaces: ["bar", "shop"] },
       revision: "c0ffee",
       status: "{}",
@@ -34,7 +34,7 @@ describe("the state ConfigMap", () => {
       restarts: "",
       suspension: undefined,
     };
-    expect(renderParent(parent, of)).toEqual(
+    expect(renderStateConfigMap(parent, of)).toEqual(
       yaml(`
         apiVersion: v1
         kind: ConfigMap
@@ -73,7 +73,7 @@ describe("the state ConfigMap", () => {
         .dictionary(
           fc.stringMatching(/^Job\.batch\/[a-z]{1,9}\/[a-z]{1,9}$/),
           fc.record({
-            intentHash: fc.stringMatching(/^[0-9a-f]{16}$/),
+            desiredHash: fc.stringMatching(/^[0-9a-f]{16}$/),
             outcome: fc.constantFrom("complete", "failed"),
           }),
         )
@@ -81,7 +81,7 @@ describe("the state ConfigMap", () => {
     });
     fc.assert(
       fc.property(parents, (parent) => {
-        expect(readParent(renderParent(parent, of))).toEqual(parent);
+        expect(readStoredState(renderStateConfigMap(parent, of))).toEqual(parent);
       }),
     );
   });
@@ -97,7 +97,7 @@ describe("the state ConfigMap", () => {
     },
     { title: "data that is a list", live: { ...parentWith("{name: a}"), data: ["x"] } },
   ])("$title reads as empty", ({ live }) => {
-    expect(readParent(live)).toEqual(EMPTY_PARENT);
+    expect(readStoredState(live)).toEqual(EMPTY_STORED_STATE);
   });
 
   test.each([
@@ -117,6 +117,6 @@ describe("the state ConfigMap", () => {
     { metadata: "{labels: {applyset.kubernetes.io/id: applyset-x-v1}}", isForeign: false },
     { metadata: "{labels: {applyset.kubernetes.io/id: applyset-y-v1}}", isForeign: true },
   ])("$metadata belongs to another ApplySet: $isForeign", ({ metadata, isForeign }) => {
-    expect(isForeignParent(parentWith(metadata), "applyset-x-v1")).toBe(isForeign);
+    expect(isForeignApplySet(parentWith(metadata), "applyset-x-v1")).toBe(isForeign);
   });
 });

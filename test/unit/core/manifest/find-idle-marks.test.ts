@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { findIdleMarks } from "../../../../src/core/manifest/parsing/normalization.ts";
+import { findIneffectiveKeys } from "../../../../src/core/manifest/parsing/normalization.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 
 const AFTER = "Deployment.apps/shop/db";
 const WATCHED = { "lockstep.dev/watched-by": "lockstep" };
 
-function told(body: JsonObject): readonly string[] {
-  const found = findIdleMarks({ apiVersion: "apps/v1", kind: "Deployment", ...body });
+function reported(body: JsonObject): readonly string[] {
+  const found = findIneffectiveKeys({ apiVersion: "apps/v1", kind: "Deployment", ...body });
   return found.map(({ path, what }) => `${path.slice(0, -1).join(".")}: ${what}`);
 }
 
@@ -25,7 +25,9 @@ describe("findIneffectiveKeys", () => {
     const template = {
       metadata: { annotations: { "lockstep.dev/version": "1", "lockstep.dev/after": AFTER } },
     };
-    expect(told({ metadata: { annotations, labels: WATCHED }, spec: { template } })).toEqual([]);
+    expect(reported({ metadata: { annotations, labels: WATCHED }, spec: { template } })).toEqual(
+      [],
+    );
   });
 
   test.each<[string, JsonObject, string]>([
@@ -60,14 +62,14 @@ describe("findIneffectiveKeys", () => {
       'spec.template.metadata.annotations: annotation of the pod template "lockstep.dev/mode" has no effect here; it is expected as annotation',
     ],
   ])("%s", (_, body, is) => {
-    expect(told(body)).toEqual([is]);
+    expect(reported(body)).toEqual([is]);
   });
 
   test("does not check a Pod, or the template of a kind that is not a workload", () => {
     const template = { metadata: { labels: WATCHED } };
     const sealed = { apiVersion: "bitnami.com/v1alpha1", kind: "SealedSecret", spec: { template } };
-    expect(told(sealed)).toEqual([]);
+    expect(reported(sealed)).toEqual([]);
     const metadata = { annotations: { "lockstep.dev/version": "1" } };
-    expect(told({ apiVersion: "v1", kind: "Pod", metadata })).toEqual([]);
+    expect(reported({ apiVersion: "v1", kind: "Pod", metadata })).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
-import { describeProblem } from "../../../../src/core/messages/errors.ts";
+import { describeValidationError } from "../../../../src/core/messages/errors.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";
 
@@ -203,7 +203,7 @@ describe("parseFile, misspelt keys", () => {
     ],
   ])("%s", (_, text, want) => {
     const parsed = parseFile({ path: "f.yaml", text });
-    const told = parsed.ok ? [] : parsed.problems.map(describeProblem);
-    expect(told.map((line) => line.replace(/; expected .*/, ""))).toEqual(want);
+    const reported = parsed.ok ? [] : parsed.problems.map(describeValidationError);
+    expect(reported.map((line) => line.replace(/; expected .*/, ""))).toEqual(want);
   });
 });

@@ -10,7 +10,8 @@ function brief(text: string): readonly string[] {
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `${where} ${what}`);
   return [
     ...parsed.value.manifests.map(
-      ({ id, place }) => `${objectKey(id)} at ${String(place.line)}:${String(place.column)}`,
+      ({ id, location: place }) =>
+        `${objectKey(id)} at ${String(place.line)}:${String(place.column)}`,
     ),
     ...parsed.value.lints.map(({ where, what }) => `lint ${where} ${what}`),
   ];
@@ -92,8 +93,8 @@ describe("parseFile, objects", () => {
 function leftOut(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `problem ${where} ${what}`);
-  const told = parsed.value.leftOut.map(({ where, fault }) => `${where} ${fault ?? ""}`.trim());
-  return [...told, ...brief(text)];
+  const reported = parsed.value.leftOut.map(({ where, fault }) => `${where} ${fault ?? ""}`.trim());
+  return [...reported, ...brief(text)];
 }
 
 describe("parseFile skips and reports files without Kubernetes objects", () => {
@@ -130,8 +131,8 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
     ["a control character", "a: b\u0007\n", "f.yaml:1:5 control characters are not allowed"],
     ["a directive", "%TAG ! x\n---\na: 1\n", "f.yaml:1:1 unsupported YAML directive"],
   ])("%s without object keys is skipped with its syntax error", (_, text, want) => {
-    const [told = "", ...others] = leftOut(text);
-    expect([told.slice(0, want.length), ...others]).toEqual([want]);
+    const [reported = "", ...others] = leftOut(text);
+    expect([reported.slice(0, want.length), ...others]).toEqual([want]);
   });
 
   test("a file with an object is not skipped", () => {

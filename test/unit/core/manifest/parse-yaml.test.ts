@@ -166,7 +166,7 @@ describe("parseYaml, positions", () => {
     [1, ["z", "y"], "7:1"],
     [1, ["m", "y"], "8:1"],
   ])("document %i, %j → %s", (index, steps, want) => {
-    const place = [...parseYaml(text)][index]?.placeOf(steps);
+    const place = [...parseYaml(text)][index]?.positionOf(steps);
     expect(`${String(place?.line)}:${String(place?.column)}`).toBe(want);
   });
 });

@@ -5,7 +5,7 @@ const MARKER = "MARKERpw";
 const HEAD = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\n";
 
 /** Every error, warning and skip reason for a file. */
-function remarks(text: string): string {
+function messagesOf(text: string): string {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return JSON.stringify(parsed.problems);
   const { lints, leftOut } = parsed.value;
@@ -70,10 +70,10 @@ const VALUES = [
 describe("no message about a file contains a Secret's value", () => {
   test.each(VALUES)("%j", (value) => {
     for (const field of ["stringData", "data"]) {
-      expect(remarks(`${HEAD}${field}:\n  k: ${value}\n`)).not.toContain("MARKER");
-      expect(remarks(`${HEAD}${field}: {k: ${value}}\n`)).not.toContain("MARKER");
+      expect(messagesOf(`${HEAD}${field}:\n  k: ${value}\n`)).not.toContain("MARKER");
+      expect(messagesOf(`${HEAD}${field}: {k: ${value}}\n`)).not.toContain("MARKER");
       expect(
-        remarks(
+        messagesOf(
           `apiVersion: v1\nkind: List\nitems:\n- ${HEAD.trim().replaceAll("\n", "\n  ")}\n  ${field}: {k: ${value}}\n`,
         ),
       ).not.toContain("MARKER");
@@ -82,7 +82,7 @@ describe("no message about a file contains a Secret's value", () => {
 
   test("also not for a JSON file", () => {
     const text = `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"},"data":{"k":"\\q${MARKER}","k":${MARKER}}}`;
-    expect(remarks(text)).not.toContain("MARKER");
+    expect(messagesOf(text)).not.toContain("MARKER");
   });
 
   test.each([

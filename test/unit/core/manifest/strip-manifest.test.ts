@@ -8,8 +8,8 @@ const SECRET = { apiVersion: "v1", kind: "Secret" };
 function brief(body: JsonObject): string {
   const { body: bare, lints, problems } = stripManifest({ ...SECRET, ...body });
   const { apiVersion: _, kind: __, ...rest } = bare;
-  const told = [...lints, ...problems].map(({ path, what }) => `${path.join(".")}: ${what}`);
-  return [JSON.stringify(rest), ...told].join(" | ");
+  const reported = [...lints, ...problems].map(({ path, what }) => `${path.join(".")}: ${what}`);
+  return [JSON.stringify(rest), ...reported].join(" | ");
 }
 
 describe("stripManifest", () => {

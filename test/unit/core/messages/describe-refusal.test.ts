@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { describeRefusal } from "../../../../src/core/messages/errors.ts";
+import { describeApiError } from "../../../../src/core/messages/errors.ts";
 
 const WEB = "Deployment.apps/shop/web";
 
@@ -31,5 +31,5 @@ test.each([
     "the folder a does not exist: check source.url (not-found)",
   ],
 ])("%j", (refusal, sentence) => {
-  expect(describeRefusal(refusal)).toBe(sentence);
+  expect(describeApiError(refusal)).toBe(sentence);
 });

@@ -1,25 +1,25 @@
 import { expect, test } from "vitest";
-import { explainDeadlock, type FirmWait } from "../../../../src/core/messages/blockers.ts";
+import { explainDeadlock, type PermanentWait } from "../../../../src/core/messages/blockers.ts";
 import { idFrom } from "../../../support/plan/graph-builders.ts";
 
-function wait(from: string, to: string, more: Partial<FirmWait> = {}): FirmWait {
+function wait(from: string, to: string, more: Partial<PermanentWait> = {}): PermanentWait {
   return {
     dependent: idFrom(`ConfigMap/shop/${from}`),
     target: idFrom(`ConfigMap/shop/${to}`),
     gate: "rolled-out",
     origin: "association:spec.ref",
     reason: "TargetNotApplied",
-    isOfTarget: false,
+    isReverse: false,
     others: 0,
     ...more,
   };
 }
 
-const LOWERED = { reason: "VersionAhead", gate: "lockstep", isOfTarget: true } as const;
+const LOWERED = { reason: "VersionAhead", gate: "lockstep", isReverse: true } as const;
 const WAVE = "annotation:argocd.argoproj.io/sync-wave";
 const AFTER = "annotation:lockstep.dev/after";
 
-test.each<{ readonly circle: readonly FirmWait[]; readonly advice: string }>([
+test.each<{ readonly circle: readonly PermanentWait[]; readonly advice: string }>([
   {
     circle: [wait("a", "b"), wait("b", "a", LOWERED)],
     advice: "add ConfigMap/shop/b@none to lockstep.dev/after of ConfigMap/shop/a",

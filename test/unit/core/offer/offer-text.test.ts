@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import {
   identityOf,
-  isOfferable,
+  isProposable,
   NO_NOTES,
-  type OfferedDrift,
+  type ProposedDrift,
 } from "../../../../src/core/offer/offer.ts";
-import { readOffers, renderOffers } from "../../../../src/core/offer/storage.ts";
-import { answerOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
-import { found, lookAt, offered } from "../../../support/documents/offer-builder.ts";
+import { parseProposals, serializeProposals } from "../../../../src/core/offer/storage.ts";
+import { applyPullRequestState, assignPullRequest } from "../../../../src/core/offer/tracking.ts";
+import { found, lookAt, proposed } from "../../../support/documents/offer-builder.ts";
 
 describe("proposals in the state ConfigMap", () => {
   test("survive a round trip", () => {
@@ -15,56 +15,59 @@ describe("proposals in the state ConfigMap", () => {
     const book = lookAt(
       [],
       3,
-      values.map((live, index) => found(offered(`k${index}`, { live }), "observed")),
+      values.map((live, index) => found(proposed(`k${index}`, { live }), "observed")),
     );
     const kept = {
       book,
       notes: { ...NO_NOTES, pushed: "0123abcd", newest: 7, isUnlabelled: true },
     };
-    expect(readOffers(renderOffers(kept))).toEqual(kept);
-    expect(readOffers(renderOffers({ ...kept, book: [] }))).toEqual({ ...kept, book: [] });
-    expect(renderOffers({ book: [], notes: NO_NOTES })).toBe("");
+    expect(parseProposals(serializeProposals(kept))).toEqual(kept);
+    expect(parseProposals(serializeProposals({ ...kept, book: [] }))).toEqual({
+      ...kept,
+      book: [],
+    });
+    expect(serializeProposals({ book: [], notes: NO_NOTES })).toBe("");
   });
 
   test.each(['"', "\n", "\u0001"])(
     "a value of many %j is stored along with the other entries",
     (character) => {
-      const drift = offered("k", { live: character.repeat(1_024) });
-      expect(isOfferable(drift)).toBe(true);
-      const book = lookAt([], 3, [found(offered("x"), "observed"), found(drift, "observed")]);
+      const drift = proposed("k", { live: character.repeat(1_024) });
+      expect(isProposable(drift)).toBe(true);
+      const book = lookAt([], 3, [found(proposed("x"), "observed"), found(drift, "observed")]);
       const kept = { book, notes: { ...NO_NOTES, newest: 7 } };
-      expect(readOffers(renderOffers(kept))).toEqual(kept);
+      expect(parseProposals(serializeProposals(kept))).toEqual(kept);
     },
   );
 
   test("a malformed entry is dropped without affecting the others", () => {
-    const drifts = [found(offered("x"), "observed"), found(offered("y"), "observed")];
-    const text = renderOffers({ book: lookAt([], 3, drifts), notes: NO_NOTES });
-    const { book } = readOffers(text.replace('"open"', '"lost"'));
+    const drifts = [found(proposed("x"), "observed"), found(proposed("y"), "observed")];
+    const text = serializeProposals({ book: lookAt([], 3, drifts), notes: NO_NOTES });
+    const { book } = parseProposals(text.replace('"open"', '"lost"'));
     expect(book.map(({ drift }) => drift.path)).toEqual(["/data/y"]);
   });
 
   test("only the newest are stored if the list is too long", () => {
     const live = "x".repeat(1000);
     const drifts = Array.from({ length: 100 }, (_, index) =>
-      found(offered(`k${index}`, { live: live + index }), "observed"),
+      found(proposed(`k${index}`, { live: live + index }), "observed"),
     );
-    const text = renderOffers({ book: lookAt([], 0, drifts), notes: NO_NOTES });
+    const text = serializeProposals({ book: lookAt([], 0, drifts), notes: NO_NOTES });
     expect(text.length).toBeLessThanOrEqual(60_000);
-    expect(readOffers(text).book.at(-1)?.drift.path).toBe("/data/k99");
+    expect(parseProposals(text).book.at(-1)?.drift.path).toBe("/data/k99");
   });
 
   test("declined changes are stored in preference to newer ones", () => {
     const live = "x".repeat(1000);
-    const all = Array.from({ length: 100 }, (_, index) => offered(`k${index}`, { live }));
+    const all = Array.from({ length: 100 }, (_, index) => proposed(`k${index}`, { live }));
     const looked = lookAt(
       [],
       0,
       all.map((drift) => found(drift, "observed")),
     );
-    const told = enterPullRequest(looked, 3, new Set(all.slice(0, 1).map(identityOf)));
-    const book = answerOffers(told, { number: 3, state: "closed", base: "main" }, "main");
-    const { book: kept } = readOffers(renderOffers({ book, notes: NO_NOTES }));
+    const told = assignPullRequest(looked, 3, new Set(all.slice(0, 1).map(identityOf)));
+    const book = applyPullRequestState(told, { number: 3, state: "closed", base: "main" }, "main");
+    const { book: kept } = parseProposals(serializeProposals({ book, notes: NO_NOTES }));
     expect(kept[0]).toMatchObject({ drift: { path: "/data/k0" }, isDeclined: true });
     expect(kept.at(-1)?.drift.path).toBe("/data/k99");
   });
@@ -79,11 +82,11 @@ describe("proposals in the state ConfigMap", () => {
     ["a whole object", textWith({ path: "" })],
     ["a value that is not JSON", textWith({ live: "[".repeat(500) })],
   ])("%s reads as nothing", (_, text) => {
-    expect(readOffers(text)).toEqual({ book: [], notes: NO_NOTES });
+    expect(parseProposals(text)).toEqual({ book: [], notes: NO_NOTES });
   });
 });
 
-test.each<[string, Partial<OfferedDrift>, boolean]>([
+test.each<[string, Partial<ProposedDrift>, boolean]>([
   ["a value", {}, true],
   ["a value that is gone", { live: undefined, class: "removed" }, true],
   [
@@ -99,7 +102,7 @@ test.each<[string, Partial<OfferedDrift>, boolean]>([
   ["a manager that a report masks", { manager: "https://bot:hunter2@host" }, false],
   ["a path that a report masks", { path: "/data/https:~1~1bot:hunter2@host" }, false],
 ])("%s: proposable is %o", (_, drift, expected) => {
-  expect(isOfferable(offered("x", drift))).toBe(expected);
+  expect(isProposable(proposed("x", drift))).toBe(expected);
 });
 
 function textWith(change: Readonly<Record<string, string>>): string {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { SecretValues } from "../../../../src/core/inputs/secret-values.ts";
 import type { Manifest } from "../../../../src/core/manifest/manifest.ts";
 import { PrivateValues } from "../../../../src/core/offer/private-values.ts";
-import { offered } from "../../../support/documents/offer-builder.ts";
+import { proposed } from "../../../support/documents/offer-builder.ts";
 import {
   blockerStatus,
   objectStatus,
@@ -10,10 +10,10 @@ import {
 } from "../../../support/documents/status-builder.ts";
 
 const MANIFEST: Manifest = {
-  id: offered("x").id,
+  id: proposed("x").id,
   apiVersion: "v1",
   body: { data: { zone: "eu", key: "random", image: "prod/web:1" } },
-  place: { file: "kustomization.yaml", line: 1, column: 1 },
+  location: { file: "kustomization.yaml", line: 1, column: 1 },
   rendering: {
     isSensitive: false,
     substituted: [["data", "zone"]],
@@ -35,7 +35,7 @@ test.each([
   ["/data/image", "prod/web:2", undefined],
   ["/data/new", ["--password=hunter2"], "encrypted"],
 ])("%s set to %j is private as %s", (path, live, reason) => {
-  expect(HIDDEN.find(offered("x", { path, live }))).toBe(reason);
+  expect(HIDDEN.find(proposed("x", { path, live }))).toBe(reason);
 });
 
 test("a blocker does not quote a version that comes from a variable", () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { AdoptedDrift, UnadoptedDrift } from "../../../../src/core/adopt/adoption.ts";
 import { parseObjectId } from "../../../../src/core/object/object-id.ts";
-import type { Offer, OfferedDrift } from "../../../../src/core/offer/offer.ts";
-import { renderOffer } from "../../../../src/core/offer/pull-request.ts";
+import type { ProposedChange, ProposedDrift } from "../../../../src/core/offer/offer.ts";
+import { renderPullRequest } from "../../../../src/core/offer/pull-request.ts";
 
 const BODY_MAX = 65_536;
 const STATES = ["reverted", "open"] as const;
@@ -108,8 +108,8 @@ Lockstep-Offer: demo/shop
 });
 
 function drift(
-  written: Partial<Omit<OfferedDrift, "id">> & { readonly id?: string } = {},
-): OfferedDrift {
+  written: Partial<Omit<ProposedDrift, "id">> & { readonly id?: string } = {},
+): ProposedDrift {
   const { id = "ConfigMap/shop/colours", ...rest } = written;
   const parsed = parseObjectId(id);
   if (parsed === undefined) throw new Error(`no id: ${id}`);
@@ -132,33 +132,33 @@ function render({
   bodyMax = BODY_MAX,
   page = "https://git.example/report",
 }: {
-  readonly edited: readonly OfferedDrift[];
-  readonly refused?: readonly OfferedDrift[];
-  readonly states?: readonly Offer["state"][];
+  readonly edited: readonly ProposedDrift[];
+  readonly refused?: readonly ProposedDrift[];
+  readonly states?: readonly ProposedChange["state"][];
   readonly bodyMax?: number;
   /** Empty if the URL is unknown. */
   readonly page?: string;
-}): ReturnType<typeof renderOffer> {
-  const offers = edited.map((each, at): [OfferedDrift, Offer] => {
+}): ReturnType<typeof renderPullRequest> {
+  const offers = edited.map((each, at): [ProposedDrift, ProposedChange] => {
     const state = states[at % states.length] ?? "open";
     return [each, { drift: each, state, foundAtMs: 0, pullRequest: 0, isDeclined: false }];
   });
   const adopted = edited.map(
-    (each, at): AdoptedDrift<OfferedDrift> => ({
+    (each, at): AdoptedDrift<ProposedDrift> => ({
       drift: each,
       file: "shop/colours.yaml",
       line: 7 + at,
     }),
   );
   const left = refused.map(
-    (each): UnadoptedDrift<OfferedDrift> => ({
+    (each): UnadoptedDrift<ProposedDrift> => ({
       drift: each,
       reason: "shared-anchor",
       file: "shop/web.yaml",
       line: 3,
     }),
   );
-  return renderOffer({
+  return renderPullRequest({
     stack: "shop",
     cluster: "demo",
     adoption: { files: new Map(), edited: adopted, refused: left },

@@ -1,7 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { findCoOwners } from "../../../../src/core/ownership/co-owners.ts";
-import { findHusks, findRemovedPaths } from "../../../../src/core/ownership/dropped-paths.ts";
+import {
+  findEmptiedContainers,
+  findRemovedPaths,
+} from "../../../../src/core/ownership/dropped-paths.ts";
 import { EMPTY_SET, isEmptySet } from "../../../../src/core/ownership/fields/field-set.ts";
 import { formatFieldSet } from "../../../../src/core/ownership/fields/fields-v1.ts";
 import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
@@ -14,7 +17,7 @@ describe("findRemovedPaths and findCoOwners", () => {
   const applied = rawEntry("lockstep/Apply", {
     "f:spec": { "f:volumes": volumes, "f:paused": {} },
   });
-  const intent: JsonObject = { spec: { paused: true, volumes: [] } };
+  const desired: JsonObject = { spec: { paused: true, volumes: [] } };
   const rules = {
     manager: "lockstep",
     renamedFrom: [],
@@ -45,13 +48,13 @@ describe("findRemovedPaths and findCoOwners", () => {
       ),
       rawEntry("bystander", { "f:spec": { "f:paused": {} } }),
     ]);
-    const removed = findRemovedPaths(entryOf(live, "lockstep/Apply").fields, intent);
+    const removed = findRemovedPaths(entryOf(live, "lockstep/Apply").fields, desired);
     expect(formatFieldSet(removed)).toEqual({ "f:spec": { "f:volumes": volumes } });
     const found = findCoOwners({
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
       entries: readManagerEntries(live).entries,
       removed,
-      husks: EMPTY_SET,
+      emptyContainers: EMPTY_SET,
       rules,
     });
     expect(text(found.moves)).toEqual([
@@ -72,8 +75,8 @@ describe("findRemovedPaths and findCoOwners", () => {
     const found = findCoOwners({
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
       entries: readManagerEntries(live).entries,
-      removed: findRemovedPaths(entryOf(live, "lockstep/Apply").fields, intent),
-      husks: EMPTY_SET,
+      removed: findRemovedPaths(entryOf(live, "lockstep/Apply").fields, desired),
+      emptyContainers: EMPTY_SET,
       rules,
     });
     expect([text(found.moves), text(found.stays)]).toEqual([
@@ -129,7 +132,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
       entries: readManagerEntries(live).entries,
       removed: findRemovedPaths(fields, {}),
-      husks: findHusks(fields, {}),
+      emptyContainers: findEmptiedContainers(fields, {}),
       rules,
     });
     expect(text(found.moves)).toEqual(moves);

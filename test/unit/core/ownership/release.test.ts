@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
-import { isLetGo, planLetGo } from "../../../../src/core/ownership/release.ts";
+import { planObjectRelease, wasReleased } from "../../../../src/core/ownership/release.ts";
 import { settings } from "../../../support/manifests/kube-manifests.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
@@ -39,7 +39,7 @@ const NOTED = settings(
 
 /** Summarizes the patch as `-removed key | remaining managers | resourceVersion`. */
 function brief(live: JsonObject): string {
-  const patch = planLetGo({ live, managers: ["lockstep", "keel"], time: TIME });
+  const patch = planObjectRelease({ live, managers: ["lockstep", "keel"], time: TIME });
   return patch
     .map(({ op, path, value }) => {
       if (op === "remove") return `-${path.split("/").at(-1) ?? ""}`;
@@ -81,11 +81,11 @@ describe("planObjectRelease", () => {
 
   test("keeps other entries unchanged, and adds a marker that owns no existing field", () => {
     const live = managed(MARKED, [OWN, PERSON]);
-    const patch = planLetGo({ live, managers: ["lockstep"], time: TIME });
+    const patch = planObjectRelease({ live, managers: ["lockstep"], time: TIME });
     const list = patch.find(({ path }) => path === "/metadata/managedFields")?.value ?? null;
     expect(list).toEqual([PERSON, MARK]);
     const entries = listAt({ list }, "list").filter(isJsonObject);
-    expect(isLetGo(managed(BARE, entries))).toBe(true);
-    expect(isLetGo(managed(BARE, [PERSON]))).toBe(false);
+    expect(wasReleased(managed(BARE, entries))).toBe(true);
+    expect(wasReleased(managed(BARE, [PERSON]))).toBe(false);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findTakenPaths } from "../../../../src/core/ownership/dropped-paths.ts";
+import { findPathsOwnedByOthers } from "../../../../src/core/ownership/dropped-paths.ts";
 import { pathsOf } from "../../../../src/core/ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
 import { formatPath } from "../../../../src/core/ownership/fields/path.ts";
@@ -10,7 +10,7 @@ const LIVE = managed({ apiVersion: "v1", kind: "ConfigMap", data: { a: "1", b: "
   rawEntry("helm/Apply", { "f:data": { "f:b": {} } }),
   { ...rawEntry("scaler", { "f:data": { "f:c": {} } }), subresource: "scale" },
 ]);
-const INTENT = { data: { a: "1", b: "1", c: "1" } };
+const DESIRED = { data: { a: "1", b: "1", c: "1" } };
 
 test.each([
   {
@@ -20,9 +20,9 @@ test.each([
   },
   { what: "skips exempt paths", left: "/data/a", taken: ["/data/b"] },
 ])("$what, excluding scale writes and additions", ({ left, taken }) => {
-  const found = findTakenPaths(
+  const found = findPathsOwnedByOthers(
     readManagerEntries(LIVE).entries,
-    INTENT,
+    DESIRED,
     (path) => formatPath(path) === left,
   );
   expect(pathsOf(found).map(formatPath)).toEqual(taken);

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { uidOf } from "../../../../src/core/object/live-object.ts";
 import {
-  NO_MEMORY,
-  type ObjectMemory,
-  type WriteRefusal,
+  NO_HISTORY,
+  type ObjectHistory,
+  type WriteError,
 } from "../../../../src/core/plan/model/look.ts";
 import type { StepResult } from "../../../../src/core/status/summary.ts";
 import { learnOutcomes } from "../../../support/plan/full-pass.ts";
@@ -11,10 +11,10 @@ import { manifest } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   memoryOf,
   NEW,
   NOW_MS,
+  snapshotOf,
 } from "../../../support/plan/look-builder.ts";
 import { objectPlan, planOf, resultsOf, writeStep } from "../../../support/plan/plan-builder.ts";
 
@@ -22,30 +22,30 @@ const ID = "ConfigMap/shop/a";
 const a = manifest(ID);
 const b = manifest("ConfigMap/shop/b", { after: `${ID}@exists` });
 
-function refusalOf(retry: WriteRefusal["retry"]): WriteRefusal {
+function refusalOf(retry: WriteError["retry"]): WriteError {
   return { code: "code", message: "no", retry };
 }
 
-function refusedAt(attempts: number, intentHash = "hash"): NonNullable<ObjectMemory["refused"]> {
-  return { intentHash, refusal: refusalOf("after-wait"), attempts, retryAtMs: NOW_MS };
+function refusedAt(attempts: number, desiredHash = "hash"): NonNullable<ObjectHistory["refused"]> {
+  return { desiredHash, refusal: refusalOf("after-wait"), attempts, retryAtMs: NOW_MS };
 }
 
 /** What is remembered of `a` after its step came to that. */
 function learnt(
   result: StepResult & { readonly object?: ReturnType<typeof appliedAt> },
-  before: Partial<ObjectMemory> = {},
-): ObjectMemory | undefined {
+  before: Partial<ObjectHistory> = {},
+): ObjectHistory | undefined {
   const memory = memoryOf({ [ID]: before });
-  const learned = { ...NO_MEMORY, ...before };
-  const plan = planOf(objectPlan(ID, { step: writeStep(ID), learned }));
-  return learnOutcomes(plan, resultsOf({ [ID]: result }), lookOf({ git: [a], memory })).get(
+  const learned = { ...NO_HISTORY, ...before };
+  const plan = planOf(objectPlan(ID, { step: writeStep(ID), nextHistory: learned }));
+  return learnOutcomes(plan, resultsOf({ [ID]: result }), snapshotOf({ git: [a], memory })).get(
     keyFrom(ID),
   );
 }
 
 describe("learnOutcomes, how long a refused write waits", () => {
   test.each<{
-    readonly retry: WriteRefusal["retry"];
+    readonly retry: WriteError["retry"];
     readonly before: number;
     readonly seconds: number;
   }>([
@@ -63,7 +63,7 @@ describe("learnOutcomes, how long a refused write waits", () => {
     const refusal = refusalOf(retry);
     const known = before === 0 ? undefined : refusedAt(before);
     expect(learnt({ kind: "refused", refusal }, { refused: known })?.refused).toEqual({
-      intentHash: "hash",
+      desiredHash: "hash",
       refusal,
       attempts: before + 1,
       retryAtMs: NOW_MS + seconds * 1_000,
@@ -79,14 +79,14 @@ describe("learnOutcomes, how long a refused write waits", () => {
 
 describe("learnOutcomes, a refused preflight", () => {
   const outcome = refusalOf("after-change");
-  const preflight = { intentHash: "hash", outcome };
+  const preflight = { desiredHash: "hash", outcome };
 
-  function learntFrom(before: Partial<ObjectMemory>, now: ObjectMemory["preflight"]): unknown {
+  function learntFrom(before: Partial<ObjectHistory>, now: ObjectHistory["preflight"]): unknown {
     const memory = memoryOf({ [ID]: before });
-    const learned = { ...NO_MEMORY, ...before, preflight: now };
-    const plan = planOf(objectPlan(ID, { learned, refusal: outcome }));
-    const look = lookOf({ git: [a], memory });
-    return learnOutcomes(plan, new Map(), look).get(keyFrom(ID))?.refused;
+    const learned = { ...NO_HISTORY, ...before, preflight: now };
+    const plan = planOf(objectPlan(ID, { nextHistory: learned, refusal: outcome }));
+    const snapshot = snapshotOf({ git: [a], memory });
+    return learnOutcomes(plan, new Map(), snapshot).get(keyFrom(ID))?.refused;
   }
 
   test("asked in this pass: it waits like a refused write", () => {
@@ -107,7 +107,7 @@ describe("learnOutcomes, a refused preflight", () => {
   });
 
   test("passed: nothing waits", () => {
-    expect(learntFrom({}, { intentHash: "hash", outcome: "passed" })).toBeUndefined();
+    expect(learntFrom({}, { desiredHash: "hash", outcome: "passed" })).toBeUndefined();
   });
 });
 
@@ -117,7 +117,7 @@ describe("learnOutcomes, what a write teaches", () => {
   test("written: what we own now is verified, and nothing is refused any more", () => {
     const before = { refused: refusedAt(3), progress: { fingerprint: "f", sinceMs: 1 } };
     expect(learnt({ kind: "written", object }, before)).toMatchObject({
-      verified: { intentHash: "hash" },
+      verified: { desiredHash: "hash" },
       uid: uidOf(object),
       appliedRevision: NEW,
       refused: undefined,
@@ -125,22 +125,35 @@ describe("learnOutcomes, what a write teaches", () => {
     });
   });
 
-  test.each<{ readonly result: StepResult; readonly lostRaces: number }>([
-    { result: { kind: "conflict" }, lostRaces: 3 },
-    { result: { kind: "skipped" }, lostRaces: 2 },
-  ])("$result.kind: what the look taught, and whether a race was lost", ({ result, lostRaces }) => {
-    const before: Partial<ObjectMemory> = { uid: "u", appliedRevision: "before", lostRaces: 2 };
-    expect(learnt(result, before)).toEqual({ ...NO_MEMORY, ...before, lostRaces });
-  });
+  test.each<{ readonly result: StepResult; readonly conflictCount: number }>([
+    { result: { kind: "conflict" }, conflictCount: 3 },
+    { result: { kind: "skipped" }, conflictCount: 2 },
+  ])(
+    "$result.kind: what the look taught, and whether a race was lost",
+    ({ result, conflictCount: lostRaces }) => {
+      const before: Partial<ObjectHistory> = {
+        uid: "u",
+        appliedRevision: "before",
+        conflictCount: 2,
+      };
+      expect(learnt(result, before)).toEqual({
+        ...NO_HISTORY,
+        ...before,
+        conflictCount: lostRaces,
+      });
+    },
+  );
 
   test("races that were lost are over with a write, or with a look that could judge", () => {
-    const learned = { ...NO_MEMORY, lostRaces: 2 };
-    const look = lookOf({ git: [a] });
+    const learned = { ...NO_HISTORY, conflictCount: 2 };
+    const snapshot = snapshotOf({ git: [a] });
     function racesAfter(isUnsettled: boolean): number | undefined {
-      const plan = planOf(objectPlan(ID, { learned, isUnsettled }));
-      return learnOutcomes(plan, new Map(), look).get(keyFrom(ID))?.lostRaces;
+      const plan = planOf(objectPlan(ID, { nextHistory: learned, isDriftUnknown: isUnsettled }));
+      return learnOutcomes(plan, new Map(), snapshot).get(keyFrom(ID))?.conflictCount;
     }
-    expect(learnt({ kind: "written", object }, { lostRaces: 2 })).toMatchObject({ lostRaces: 0 });
+    expect(learnt({ kind: "written", object }, { conflictCount: 2 })).toMatchObject({
+      conflictCount: 0,
+    });
     expect([racesAfter(true), racesAfter(false)]).toEqual([3, 0]);
   });
 });
@@ -148,13 +161,13 @@ describe("learnOutcomes, what a write teaches", () => {
 test("learnOutcomes: a delete for a new one that is refused waits as such, and not as the change that was refused before", () => {
   const refusal = refusalOf("after-change");
   const immutable = { ...refusal, code: "immutable" };
-  const learned = { ...NO_MEMORY, preflight: { intentHash: "hash", outcome: immutable } };
+  const learned = { ...NO_HISTORY, preflight: { desiredHash: "hash", outcome: immutable } };
   const step = { ...writeStep(ID), why: "recreate" } as const;
   const results = resultsOf({ [ID]: { kind: "refused", refusal } });
   const after = learnOutcomes(
-    planOf(objectPlan(ID, { step, learned })),
+    planOf(objectPlan(ID, { step, nextHistory: learned })),
     results,
-    lookOf({ git: [a] }),
+    snapshotOf({ git: [a] }),
   );
   expect(after.get(keyFrom(ID))?.refused).toMatchObject({ refusal, retryAtMs: NOW_MS + 30_000 });
 });
@@ -165,7 +178,7 @@ describe("learnOutcomes, a refusal that a predecessor may have caused", () => {
   const memory = memoryOf({ [B]: { refused } });
   const plan = planOf(
     objectPlan(ID, { step: writeStep(ID) }),
-    objectPlan(B, { learned: { ...NO_MEMORY, refused } }),
+    objectPlan(B, { nextHistory: { ...NO_HISTORY, refused } }),
   );
 
   test.each<{ readonly result: StepResult; readonly retryAtMs: number }>([
@@ -173,8 +186,8 @@ describe("learnOutcomes, a refusal that a predecessor may have caused", () => {
     { result: { kind: "conflict" }, retryAtMs: 9e9 },
     { result: { kind: "refused", refusal: refusalOf("after-wait") }, retryAtMs: 9e9 },
   ])("the predecessor came to $result.kind: tried again at $retryAtMs", ({ result, retryAtMs }) => {
-    const look = lookOf({ git: [a, b], memory });
-    const learned = learnOutcomes(plan, resultsOf({ [ID]: result }), look);
+    const snapshot = snapshotOf({ git: [a, b], memory });
+    const learned = learnOutcomes(plan, resultsOf({ [ID]: result }), snapshot);
     expect(learned.get(keyFrom(B))?.refused).toEqual({ ...refused, retryAtMs });
   });
 });

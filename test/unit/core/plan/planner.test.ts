@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { Memos } from "../../../../src/core/base/memoize.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../../src/core/object/object-id.ts";
-import type { Sighting } from "../../../../src/core/object/sighting.ts";
-import { type Look, manifestAtKey } from "../../../../src/core/plan/model/look.ts";
+import type { Observation } from "../../../../src/core/object/sighting.ts";
+import { manifestAtKey, type Snapshot } from "../../../../src/core/plan/model/look.ts";
 import { Planner } from "../../../../src/core/plan/planner.ts";
-import type { RolloutReading } from "../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../src/core/rollout/reading.ts";
 import { emptyStatus } from "../../../../src/core/status/empty-status.ts";
 import { StatusSummarizer } from "../../../../src/core/status/summary.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
@@ -17,12 +17,12 @@ import {
   desiredOf,
   keyFrom,
   keyOf,
-  lookOf,
   NEW,
   OLD,
   readingOf,
   rulesOf,
   runningAt,
+  snapshotOf,
 } from "../../../support/plan/look-builder.ts";
 import { findChangedKeys } from "../../../support/plan/look-changes.ts";
 import { passRecord } from "../../../support/plan/plan-builder.ts";
@@ -34,87 +34,93 @@ const a2 = manifest(ID, { rest: "data: {x: '2'}" });
 const live = appliedAt(a, NEW);
 
 /** A look at an object at rest, decided once before. */
-function restedLook(object: JsonObject): Look {
-  const first = decide(lookOf({ git: [a], live: [object] }));
-  const look = { ...first.look, memory: learnOutcomes(first.plan, new Map(), first.look) };
-  return look;
+function restedSnapshot(object: JsonObject): Snapshot {
+  const first = decide(snapshotOf({ git: [a], live: [object] }));
+  const snapshot = {
+    ...first.snapshot,
+    memory: learnOutcomes(first.plan, new Map(), first.snapshot),
+  };
+  return snapshot;
 }
 
 /** Another look at the same cluster: other maps, the same objects in them. */
-function again(look: Look): Look {
+function again(snapshot: Snapshot): Snapshot {
   return {
-    ...look,
-    nowMs: look.nowMs + 1,
-    sightings: new Map(look.sightings),
-    readings: new Map([...look.readings].map(([key, each]) => [key, { ...each }])),
-    memory: new Map(look.memory),
+    ...snapshot,
+    nowMs: snapshot.nowMs + 1,
+    observations: new Map(snapshot.observations),
+    readings: new Map([...snapshot.readings].map(([key, each]) => [key, { ...each }])),
+    memory: new Map(snapshot.memory),
   };
 }
 
-function withReading(look: Look, more: Partial<RolloutReading>): Look {
+function withReading(snapshot: Snapshot, more: Partial<RolloutStatus>): Snapshot {
   const reading = { ...readingOf(live, "cache"), ...more };
-  return { ...look, readings: new Map([...look.readings, [keyFrom(ID), reading]]) };
+  return { ...snapshot, readings: new Map([...snapshot.readings, [keyFrom(ID), reading]]) };
 }
 
-function withFacts(look: Look, more: Partial<RolloutReading["facts"]>): Look {
+function withFacts(snapshot: Snapshot, more: Partial<RolloutStatus["facts"]>): Snapshot {
   const { facts } = readingOf(live, "cache");
-  return withReading(look, { facts: { ...facts, ...more } });
+  return withReading(snapshot, { facts: { ...facts, ...more } });
 }
 
-function withLive(look: Look, object: JsonObject): Look {
+function withLive(snapshot: Snapshot, object: JsonObject): Snapshot {
   return {
-    ...look,
-    sightings: new Map([[keyOf(object), { kind: "present", object }]]),
+    ...snapshot,
+    observations: new Map([[keyOf(object), { kind: "present", object }]]),
     readings: new Map([[keyOf(object), readingOf(object, "cache")]]),
   };
 }
 
 describe("an object at rest", () => {
   test("keeps its plan while nothing that it read changes", () => {
-    const look = restedLook(live);
+    const snapshot = restedSnapshot(live);
     const planner = new Planner();
-    const { objects } = planWith(planner, look, "all");
-    expect(planWith(planner, again(look), new Set()).objects).toBe(objects);
-    expect(planWith(planner, again(look), new Set([keyFrom(ID)])).objects).toBe(objects);
-    expect(planLines(planPass(again(look)))).toEqual([`keep ${ID} [Ready]`]);
+    const { objects } = planWith(planner, snapshot, "all");
+    expect(planWith(planner, again(snapshot), new Set()).objects).toBe(objects);
+    expect(planWith(planner, again(snapshot), new Set([keyFrom(ID)])).objects).toBe(objects);
+    expect(planLines(planPass(again(snapshot)))).toEqual([`keep ${ID} [Ready]`]);
   });
 
-  test.each<{ readonly what: string; readonly change: (look: Look) => Look }>([
-    { what: "the live object", change: (look) => withLive(look, edited()) },
-    { what: "Git", change: (look) => ({ ...look, desired: desiredOf([a2]) }) },
+  test.each<{ readonly what: string; readonly change: (snapshot: Snapshot) => Snapshot }>([
+    { what: "the live object", change: (snapshot) => withLive(snapshot, edited()) },
+    { what: "Git", change: (snapshot) => ({ ...snapshot, desired: desiredOf([a2]) }) },
     {
       what: "the commit in force",
-      change: (look) => ({
-        ...look,
+      change: (snapshot) => ({
+        ...snapshot,
         desired: desiredOf([a], OLD),
         earlier: new Map([[manifestAtKey(keyFrom(ID), NEW), a]]),
       }),
     },
-    { what: "the mode", change: (look) => ({ ...look, rules: rulesOf({ mode: "off" }) }) },
-    { what: "the memory", change: (look) => ({ ...look, memory: new Map() }) },
-    { what: "its pods", change: (look) => withReading(look, { pods: [yaml("kind: Pod")] }) },
+    { what: "the mode", change: (snapshot) => ({ ...snapshot, rules: rulesOf({ mode: "off" }) }) },
+    { what: "the memory", change: (snapshot) => ({ ...snapshot, memory: new Map() }) },
+    {
+      what: "its pods",
+      change: (snapshot) => withReading(snapshot, { pods: [yaml("kind: Pod")] }),
+    },
     {
       what: "whether its kind has a status",
-      change: (look) => withFacts(look, { hasStatusSubresource: true }),
+      change: (snapshot) => withFacts(snapshot, { hasStatusSubresource: true }),
     },
     {
       what: "whether its status is to name the generation",
-      change: (look) => withFacts(look, { declaresObservedGeneration: true }),
+      change: (snapshot) => withFacts(snapshot, { declaresObservedGeneration: true }),
     },
     {
       what: "the graph: the object is refused",
-      change: (look) => {
-        const { desired } = look;
+      change: (snapshot) => {
+        const { desired } = snapshot;
         const refused = new Map([[keyFrom(ID), [{ where: ID, what: "bad", expected: "good" }]]]);
-        return { ...look, desired: { ...desired, graph: { ...desired.graph, refused } } };
+        return { ...snapshot, desired: { ...desired, graph: { ...desired.graph, refused } } };
       },
     },
   ])("$what changed: the decision is that of a look that knows no earlier one", ({ change }) => {
-    const look = restedLook(live);
+    const snapshot = restedSnapshot(live);
     const planner = new Planner();
-    planWith(planner, look, "all");
-    const changed = change(look);
-    const plan = planWith(planner, changed, findChangedKeys(look, changed));
+    planWith(planner, snapshot, "all");
+    const changed = change(snapshot);
+    const plan = planWith(planner, changed, findChangedKeys(snapshot, changed));
     expect(plan).toEqual(planPass(changed));
     // Clones have never been decided on.
     expect(planLines(plan)).toEqual(planLines(planPass(cloned(changed))));
@@ -126,8 +132,8 @@ function edited(): JsonObject {
 }
 
 /** The digest is a function, which cannot be cloned. */
-function cloned({ digest, ...look }: Look): Look {
-  return { ...structuredClone(look), digest, memos: new Memos() };
+function cloned({ digest, ...snapshot }: Snapshot): Snapshot {
+  return { ...structuredClone(snapshot), digest, memos: new Memos() };
 }
 
 /** Notes which objects the planner looks up. */
@@ -148,50 +154,60 @@ describe("in a larger stack", () => {
   const orphan = manifest("ConfigMap/shop/orphan");
   const git = [a, held, ...others];
 
-  function settle(): { planner: Planner; look: Look; sightings: WatchedMap<Sighting> } {
+  function settle(): {
+    planner: Planner;
+    snapshot: Snapshot;
+    observations: WatchedMap<Observation>;
+  } {
     const applied = [a, orphan, ...others].map((each) => appliedAt(each, NEW));
     const first = decide(
-      lookOf({ git, live: applied, absent: ["ConfigMap/shop/missing"], unparsed: ["x.yaml"] }),
+      snapshotOf({ git, live: applied, absent: ["ConfigMap/shop/missing"], unparsed: ["x.yaml"] }),
     );
-    const sightings = new WatchedMap(first.look.sightings);
-    const look = {
-      ...first.look,
-      sightings,
-      memory: learnOutcomes(first.plan, new Map(), first.look),
+    const observations = new WatchedMap(first.snapshot.observations);
+    const snapshot = {
+      ...first.snapshot,
+      observations,
+      memory: learnOutcomes(first.plan, new Map(), first.snapshot),
     };
     const planner = new Planner();
-    expect(planWith(planner, look, "all").active.map(({ ref }) => ref.id.name)).toEqual(["held"]);
-    sightings.lookups.clear();
-    return { planner, look, sightings };
+    expect(planWith(planner, snapshot, "all").active.map(({ ref }) => ref.id.name)).toEqual([
+      "held",
+    ]);
+    observations.lookups.clear();
+    return { planner, snapshot, observations };
   }
 
   test("an event replans neither objects at rest nor held ones", () => {
-    const { planner, look, sightings } = settle();
-    sightings.set(keyFrom(ID), { kind: "present", object: edited() });
-    const plan = planWith(planner, { ...look, nowMs: look.nowMs + 1 }, new Set([keyFrom(ID)]));
-    expect([...sightings.lookups]).toEqual([ID]);
-    expect(plan.questions.map(({ ask }) => ask)).toEqual(["dry-run"]);
+    const { planner, snapshot, observations } = settle();
+    observations.set(keyFrom(ID), { kind: "present", object: edited() });
+    const plan = planWith(
+      planner,
+      { ...snapshot, nowMs: snapshot.nowMs + 1 },
+      new Set([keyFrom(ID)]),
+    );
+    expect([...observations.lookups]).toEqual([ID]);
+    expect(plan.queries.map(({ ask }) => ask)).toEqual(["dry-run"]);
   });
 
   test("a commit skips unchanged objects at rest, and needs no checkout of the previous one", () => {
-    const { planner, look, sightings } = settle();
-    const next = { ...look, desired: desiredOf([a2, held, ...others], OLD) };
+    const { planner, snapshot, observations } = settle();
+    const next = { ...snapshot, desired: desiredOf([a2, held, ...others], OLD) };
     const plan = planWith(planner, next, new Set());
-    expect([...sightings.lookups].filter((key) => key.includes("other"))).toEqual([]);
-    expect(plan.questions).toEqual([]);
+    expect([...observations.lookups].filter((key) => key.includes("other"))).toEqual([]);
+    expect(plan.queries).toEqual([]);
     const changed = plan.objects.find(({ ref }) => objectKey(ref.id) === ID);
     expect(changed?.step).toMatchObject({ why: "change", revision: OLD });
-    expect(planWith(planner, next, new Set(sightings.keys())).objects).toBe(plan.objects);
+    expect(planWith(planner, next, new Set(observations.keys())).objects).toBe(plan.objects);
   });
 
   test("the status of unchanged objects keeps its identity", () => {
-    const { planner, look } = settle();
+    const { planner, snapshot } = settle();
     const summarizer = new StatusSummarizer();
     let previous = emptyStatus("shop");
     const [first, same, changed] = [
-      look,
-      look,
-      { ...look, desired: desiredOf([a2, held, ...others], OLD) },
+      snapshot,
+      snapshot,
+      { ...snapshot, desired: desiredOf([a2, held, ...others], OLD) },
     ].map((each) => {
       previous = summarizer.summarize(
         passRecord(planWith(planner, each, new Set()), { previous }),
@@ -210,7 +226,7 @@ describe("an unreadable object", () => {
 
   test("holds only itself and its dependents", () => {
     const git = [a, manifest("ConfigMap/shop/b"), manifest("ConfigMap/shop/c", { after: ID })];
-    const { plan } = decide(lookOf({ git, seen }));
+    const { plan } = decide(snapshotOf({ git, seen }));
     expect(plan.objects.map(({ ref, action }) => `${action} ${ref.id.name}`)).toEqual([
       "hold a",
       "apply b",
@@ -221,7 +237,7 @@ describe("an unreadable object", () => {
   test("holds the pruning of what its live version may still use", () => {
     const web = "Deployment.apps/shop/web";
     const { plan } = decide(
-      lookOf({
+      snapshotOf({
         git: [manifest(web)],
         live: [live, appliedAt(manifest(web), NEW)],
         seen: { [web]: seen[ID] },
@@ -237,26 +253,25 @@ describe("an unreadable object", () => {
     const dependent = appliedAt(
       manifest(kb, { spec: "{ version: 9.1.0, elasticsearchRef: { name: es } }" }),
     );
-    const look = lookOf({
+    const snapshot = snapshotOf({
       git: [es, kb].map((id) => manifest(id, { spec: "version: 9.0.0" })),
       before: [target],
       live: [runningAt(target, OLD, "9.1.0")],
       seen: { [kb]: seen[ID] },
     });
-    const { plan } = decide(look, { dependents: { objects: [dependent], unseen: [] } });
+    const { plan } = decide(snapshot, { dependents: { objects: [dependent], unseen: [] } });
     expect(plan.objects[0]?.blockers).toMatchObject([{ to: { name: "kb" }, reason: "Unreadable" }]);
   });
 
   test("that is an orphan stays in the plan, and holds the orphans that it may depend on", () => {
     const b = manifest("ConfigMap/shop/b");
-    const look = lookOf({
+    const snapshot = snapshotOf({
       git: [b],
       live: [live, appliedAt(b, NEW), appliedAt(manifest("ConfigMap/shop/c"))],
       seen,
     });
-    expect(decide(look).plan.orphans.map(({ ref, action }) => `${action} ${ref.id.name}`)).toEqual([
-      "hold c",
-      "hold a",
-    ]);
+    expect(
+      decide(snapshot).plan.orphans.map(({ ref, action }) => `${action} ${ref.id.name}`),
+    ).toEqual(["hold c", "hold a"]);
   });
 });

@@ -1,7 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
 import type { IgnoreRule } from "../../../../src/core/released/released-path.ts";
-import { findReleased, type ReleaseGrounds } from "../../../../src/core/released/releases.ts";
+import {
+  findUnmanagedPaths,
+  type UnmanagedPathInputs,
+} from "../../../../src/core/released/releases.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 import { idFrom, yaml } from "../../../support/plan/graph-builders.ts";
 
@@ -21,16 +24,16 @@ function rule(more: Partial<IgnoreRule>): IgnoreRule {
 }
 
 function lines(
-  grounds: Partial<ReleaseGrounds>,
+  inputs: Partial<UnmanagedPathInputs>,
   entries: readonly ReturnType<typeof rawEntry>[] = [],
 ): readonly string[] {
-  const { paths, atomic } = findReleased(
+  const { paths, atomic } = findUnmanagedPaths(
     { id: ID, body: BODY, live: managed(BODY, entries) },
-    { autoscalers: new Map(), unlisted: new Map(), ignore: [], nowMs: 100, ...grounds },
+    { autoscalers: new Map(), unlisted: new Map(), ignore: [], nowMs: 100, ...inputs },
   );
   return [
     ...paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`),
-    ...atomic.map(({ rule: path, place }) => `not ${path} in ${place}`),
+    ...atomic.map(({ rule: path, location: place }) => `not ${path} in ${place}`),
   ];
 }
 
@@ -100,8 +103,8 @@ describe("findUnmanagedPaths", () => {
   ])("the CA bundle of a webhook with the annotation $asks", ({ asks, is }) => {
     const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
     const body = yaml(`metadata: {annotations: {${asks}: a/b}}`);
-    const grounds = { autoscalers: new Map(), unlisted: new Map(), ignore: [], nowMs: 0 };
-    const { paths } = findReleased({ id, body, live: undefined }, grounds);
+    const inputs = { autoscalers: new Map(), unlisted: new Map(), ignore: [], nowMs: 0 };
+    const { paths } = findUnmanagedPaths({ id, body, live: undefined }, inputs);
     expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(is);
   });
 });

@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { parseFieldSet } from "../../../../src/core/ownership/fields/fields-v1.ts";
 import { shapeOf } from "../../../../src/core/ownership/fields/merge-shape.ts";
 import { formatPath } from "../../../../src/core/ownership/fields/path.ts";
-import type { ReleasedPath } from "../../../../src/core/released/released-path.ts";
-import { replaceReleased } from "../../../../src/core/released/replacement.ts";
+import type { UnmanagedPath } from "../../../../src/core/released/released-path.ts";
+import { replaceUnmanaged } from "../../../../src/core/released/replacement.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
 
-function pattern(path: string, kind: ReleasedPath["kind"] = "pattern"): ReleasedPath {
+function pattern(path: string, kind: UnmanagedPath["kind"] = "pattern"): UnmanagedPath {
   return { kind, path, by: "ignore", holder: "" };
 }
 
@@ -32,7 +32,7 @@ const PARSED = parseFieldSet({
 const SHAPE = PARSED.ok ? shapeOf([PARSED.value]) : undefined;
 
 test.each<{
-  readonly paths: readonly ReleasedPath[];
+  readonly paths: readonly UnmanagedPath[];
   readonly places: readonly string[];
   readonly left: string;
 }>([
@@ -69,7 +69,7 @@ test.each<{
     left: '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
 ])("omits $places", ({ paths, places, left }) => {
-  const { body, places: found } = replaceReleased(BODY, {
+  const { body, places: found } = replaceUnmanaged(BODY, {
     released: paths,
     shape: SHAPE,
     choose: () => undefined,
@@ -79,7 +79,7 @@ test.each<{
 });
 
 test("a list without known merge keys is matched by the keys in the path", () => {
-  const { body } = replaceReleased(BODY, {
+  const { body } = replaceUnmanaged(BODY, {
     released: [pattern("/spec/containers/[name=side]")],
     shape: undefined,
     choose: () => undefined,
@@ -89,7 +89,7 @@ test("a list without known merge keys is matched by the keys in the path", () =>
 
 test("replaces an unmanaged value, but never Lockstep's own labels", () => {
   const ours = yaml('metadata: {labels: {lockstep.dev/stack: shop, a: "1"}}');
-  const { body } = replaceReleased(ours, {
+  const { body } = replaceUnmanaged(ours, {
     released: [pattern("/metadata/labels/*")],
     shape: undefined,
     choose: () => "live",

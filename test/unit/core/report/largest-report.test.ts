@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { utf8Size } from "../../../../src/core/base/encoding.ts";
-import { showText } from "../../../../src/core/base/masking.ts";
+import { maskedName } from "../../../../src/core/base/masking.ts";
 import type { DriftReport } from "../../../../src/core/documents/drift-report.ts";
-import { redactAgain, showPath } from "../../../../src/core/documents/redaction.ts";
+import { redactStored, showPath } from "../../../../src/core/documents/redaction.ts";
 import type { DriftStatus } from "../../../../src/core/documents/status-document.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
 import { parseReport } from "../../../../src/core/report/json-report.ts";
@@ -36,7 +36,7 @@ function nested(depth: number): Json {
 }
 
 function driftsOf(value: Json, text: string, action: string): readonly DriftStatus[] {
-  const [shown, path, live] = [showText(text), showPath(`/data/${text}`), redactAgain(value)];
+  const [shown, path, live] = [maskedName(text), showPath(`/data/${text}`), redactStored(value)];
   return Array.from({ length: MANY }, (_, index) =>
     driftStatus(`ConfigMap/shop/a${index}`, {
       path,
@@ -68,9 +68,9 @@ function commit(value: Json, text: string): Committed {
 
 function plan(value: Json, text: string, previous: DriftReport | undefined): ReportDecision {
   const ids = Array.from({ length: MANY }, (_, index) => `ConfigMap/shop/a${index}`);
-  const shown = showText(text);
+  const shown = maskedName(text);
   return planReport({
-    place: { path: "drift-reports", cluster: "demo", stack: "shop" },
+    location: { path: "drift-reports", cluster: "demo", stack: "shop" },
     previous,
     drifts: [...driftsOf(value, text, "open"), ...driftsOf(value, text, "ignored")],
     queue: EMPTY_QUEUE,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { redactAgain } from "../../../../src/core/documents/redaction.ts";
+import { redactStored } from "../../../../src/core/documents/redaction.ts";
 import { renderReportJson } from "../../../../src/core/report/json-report.ts";
 import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
 import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
@@ -148,7 +148,7 @@ test("lists the newest drift first, using the time it was seen if none was recor
     reportEntry("D/ours", {
       class: "removed",
       path: "/metadata/labels/lockstep.dev~1stack",
-      desired: redactAgain("shop"),
+      desired: redactStored("shop"),
       live: null,
       at: ago(50),
     }),
@@ -193,7 +193,7 @@ describe("untrusted text is escaped", () => {
     ["half a character", "\uD800", '"\\ud800"'],
     ["a long text", "x".repeat(500), `"${"x".repeat(59)}…`],
   ])("%s", (_title, live, shown) => {
-    const entry = reportEntry("ConfigMap/shop/a", { live: redactAgain(live) });
+    const entry = reportEntry("ConfigMap/shop/a", { live: redactStored(live) });
     const text = renderReportMarkdown(driftReport({ entries: [entry] }), "");
     const row = text.split("\n").find((line) => line.startsWith("| reverted"));
     expect(row?.split(" | ").at(1)?.split(" → ").at(1)).toBe(`\`${shown}\``);

@@ -9,7 +9,7 @@ import { blockerStatus, objectStatus } from "../../../support/documents/status-b
 
 describe("the files", () => {
   const input = {
-    place: { path: "drift-reports", cluster: "demo", stack: "shop" },
+    location: { path: "drift-reports", cluster: "demo", stack: "shop" },
     drifts: [driftAt("a=1", 0)],
     queue: EMPTY_QUEUE,
     nowMs: 0,

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import {
   EMPTY_QUEUE,
+  enqueueDrift,
   forgetCommitted,
-  noteLook,
   type ReportQueue,
 } from "../../../../src/core/report/queue.ts";
 import { driftAt } from "../../../support/documents/report-ledger.ts";
@@ -11,7 +11,7 @@ import { driftAt } from "../../../support/documents/report-ledger.ts";
 function after(queue: ReportQueue, ...looks: readonly (readonly string[])[]): ReportQueue {
   return looks.reduce(
     (before, written) =>
-      noteLook(before, { drifts: written.map((text) => driftAt(text, 0)), nowMs: 0 }),
+      enqueueDrift(before, { drifts: written.map((text) => driftAt(text, 0)), nowMs: 0 }),
     queue,
   );
 }

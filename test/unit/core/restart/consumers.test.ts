@@ -136,12 +136,12 @@ test.each<Row>([
   const metadata = { name: "web", namespace: "shop", annotations };
   const object = { apiVersion, kind: name, metadata, ...body };
   const place = { file: "web.yaml", line: 1, column: 1 };
-  const written = { id: idOf(object), apiVersion, body: object, place };
+  const written = { id: idOf(object), apiVersion, body: object, location: place };
   const rules = rulesOf();
   const found = describeConsumers(SOURCE, [written], {
     agent: "lockstep",
     restarts: { ...rules.restarts, ...restarts },
-    sighting: { kind: "present", object: { metadata: { labels } } },
+    observation: { kind: "present", object: { metadata: { labels } } },
     modeOf: () => (annotations["lockstep.dev/mode"] === "observe" ? "observe" : "enforce"),
   });
   expect(found.map(({ effect, why }) => `${effect}: ${why}`)).toEqual([expected]);

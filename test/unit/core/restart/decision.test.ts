@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import {
+  type ConfigSource,
+  type ConfigSourceState,
   decideMarks,
-  type Source,
-  type SourceState,
 } from "../../../../src/core/restart/decision.ts";
 import {
   marksText,
@@ -27,13 +27,13 @@ function contentOf(object: JsonObject): string {
   return typeof object["data"] === "string" ? object["data"] : "";
 }
 
-function present(content: string, uid = ""): SourceState {
+function present(content: string, uid = ""): ConfigSourceState {
   return { kind: "present", object: { data: content, metadata: { uid } }, isLive: true };
 }
 
 const SLOT = slotOf({ kind: "Secret", name: "db" }, digest);
 
-function source(state: SourceState, isOptional = false): Source {
+function source(state: ConfigSourceState, isOptional = false): ConfigSource {
   return { kind: "Secret", name: "db", slot: SLOT, isOptional, state };
 }
 
@@ -48,7 +48,7 @@ function text(marks: RestartMarks): string {
 interface Row {
   readonly what: string;
   readonly mark?: RestartMark;
-  readonly state: SourceState;
+  readonly state: ConfigSourceState;
   readonly isOptional?: boolean;
   readonly recorded: string;
   /** The default is the same as `recorded`, which means no restart. */
@@ -154,11 +154,11 @@ describe("the mark of a live workload for one source", () => {
 });
 
 describe("the marks of a whole workload", () => {
-  const grounds = { keys: KEYS, isTemplateChanging: false };
+  const inputs = { keys: KEYS, isTemplateChanging: false };
 
   test("a new workload gets the digests on its pod template at once", () => {
     const { recorded, restarted, changed } = decideMarks([source(present("one", "u1"))], {
-      ...grounds,
+      ...inputs,
       present: undefined,
     });
     expect([text(recorded), text(restarted), changed]).toEqual([
@@ -174,14 +174,14 @@ describe("the marks of a whole workload", () => {
   ])(
     "the mark of an unreferenced source is removed only when the template changes (%s)",
     (isTemplateChanging, expected) => {
-      const decided = decideMarks([], { ...grounds, isTemplateChanging, present: carrying(GIVEN) });
+      const decided = decideMarks([], { ...inputs, isTemplateChanging, present: carrying(GIVEN) });
       expect(text(decided.recorded)).toBe(expected);
     },
   );
 
   test("marks are kept while the digest keys are unavailable", () => {
     const { recorded, changed } = decideMarks([source(present("two"))], {
-      ...grounds,
+      ...inputs,
       keys: undefined,
       present: carrying(GIVEN),
     });
@@ -190,8 +190,8 @@ describe("the marks of a whole workload", () => {
 
   test("uid labels follow the existing sources, but none is removed while a source is unreadable", () => {
     const before = carrying(BARE, ["old"]);
-    const seen = decideMarks([source(present("one", "new"))], { ...grounds, present: before });
-    const unseen = decideMarks([source({ kind: "unknown" })], { ...grounds, present: before });
+    const seen = decideMarks([source(present("one", "new"))], { ...inputs, present: before });
+    const unseen = decideMarks([source({ kind: "unknown" })], { ...inputs, present: before });
     expect([[...seen.recorded.uids], [...unseen.recorded.uids]]).toEqual([["new"], ["old"]]);
   });
 });

@@ -1,25 +1,25 @@
 import { describe, expect, test } from "vitest";
 import { NO_FIGHTS } from "../../../../src/core/drift/fights/fight.ts";
 import {
-  findPutOff,
+  findDeferredUntil,
   listSlowed,
-  noteChanged,
-  noteRestart,
-  paceRules,
-  type RestartPace,
+  type RestartRateLimit,
+  rateLimitRules,
+  recordChangedSources,
+  recordRestart,
 } from "../../../../src/core/restart/rate-limit.ts";
 import { keyFrom } from "../../../support/plan/look-builder.ts";
 
 const MINUTE_MS = 60_000;
-const RULES = paceRules({ budget: 3 }, { windowMs: 10 * MINUTE_MS });
+const RULES = rateLimitRules({ budget: 3 }, { windowMs: 10 * MINUTE_MS });
 const DB = keyFrom("Secret/shop/db");
 const LOGIN = keyFrom("Secret/shop/login");
 
 /** The history after restarts for the Secret at these minutes. */
-function restartedAt(...minutes: readonly number[]): RestartPace {
-  return minutes.reduce<RestartPace>((pace, minute) => {
+function restartedAt(...minutes: readonly number[]): RestartRateLimit {
+  return minutes.reduce<RestartRateLimit>((pace, minute) => {
     const at = { rules: RULES, nowMs: minute * MINUTE_MS };
-    return noteRestart(noteChanged(pace, [DB], at), [DB], at);
+    return recordRestart(recordChangedSources(pace, [DB], at), [DB], at);
   }, NO_FIGHTS);
 }
 
@@ -41,21 +41,21 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     { what: "quiet for a window since", minutes: [0, 1, 2], now: 12, next: undefined },
   ])("$what: the next one at minute $next", ({ minutes, now, next }) => {
     const at = { rules: RULES, nowMs: now * MINUTE_MS };
-    const pace = noteChanged(restartedAt(...minutes), [DB], at);
-    const putOff = findPutOff(pace, [DB], at);
-    expect(putOff === undefined ? undefined : putOff / MINUTE_MS).toBe(next);
+    const pace = recordChangedSources(restartedAt(...minutes), [DB], at);
+    const deferredUntil = findDeferredUntil(pace, [DB], at);
+    expect(deferredUntil === undefined ? undefined : deferredUntil / MINUTE_MS).toBe(next);
   });
 
   test("a change to another source allows an immediate restart for both", () => {
     const at = { rules: RULES, nowMs: 2 * MINUTE_MS };
-    expect(findPutOff(restartedAt(0, 1, 2), [DB, LOGIN], at)).toBeUndefined();
+    expect(findDeferredUntil(restartedAt(0, 1, 2), [DB, LOGIN], at)).toBeUndefined();
   });
 
   test("many sources that change in turn share a budget four times as large", () => {
     const names = Array.from({ length: 12 }, (_, index) => keyFrom(`Secret/shop/s${index}`));
     const at = { rules: RULES, nowMs: 0 };
-    const pace = names.reduce((before, name) => noteRestart(before, [name], at), NO_FIGHTS);
-    expect(findPutOff(pace, [LOGIN], at)).toBe(MINUTE_MS);
+    const pace = names.reduce((before, name) => recordRestart(before, [name], at), NO_FIGHTS);
+    expect(findDeferredUntil(pace, [LOGIN], at)).toBe(MINUTE_MS);
     expect(listSlowed(pace, at)).toEqual([
       { source: "", count: 12, firstMs: 0, endsMs: 10 * MINUTE_MS },
     ]);
@@ -67,12 +67,12 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     expect(listSlowed(pace, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([told]);
     const later = { rules: RULES, nowMs: 12 * MINUTE_MS };
     expect(listSlowed(pace, later)).toEqual([]);
-    expect(noteChanged(pace, [], later)).toBe(NO_FIGHTS);
+    expect(recordChangedSources(pace, [], later)).toBe(NO_FIGHTS);
   });
 
   test("a check that finds nothing new returns the same history object", () => {
     const at = { rules: RULES, nowMs: 3 * MINUTE_MS };
-    const pace = noteChanged(restartedAt(0, 1, 2), [], at);
-    expect(noteChanged(pace, [], at)).toBe(pace);
+    const pace = recordChangedSources(restartedAt(0, 1, 2), [], at);
+    expect(recordChangedSources(pace, [], at)).toBe(pace);
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { ReleasedPath } from "../../../../src/core/released/released-path.ts";
+import type { UnmanagedPath } from "../../../../src/core/released/released-path.ts";
 import { describeBlame } from "../../../../src/core/status/blame.ts";
 import { allowing } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
@@ -13,17 +13,17 @@ function fields(...keys: readonly string[]): JsonObject {
 }
 
 function gitOf(
-  intent: JsonObject | undefined,
-  released: readonly ReleasedPath[] = [],
+  desired: JsonObject | undefined,
+  released: readonly UnmanagedPath[] = [],
 ): Parameters<typeof describeBlame>[0]["git"] {
-  return intent === undefined ? undefined : { intent, revision: "c0ffee", released };
+  return desired === undefined ? undefined : { desired, revision: "c0ffee", released };
 }
 
 /** `path = value (Git: desired): manager standing: why`, one line for each owner. */
 function lines(
   live: JsonObject,
   intent: JsonObject | undefined,
-  { id = ID, released = [] }: { id?: typeof ID; released?: readonly ReleasedPath[] } = {},
+  { id = ID, released = [] }: { id?: typeof ID; released?: readonly UnmanagedPath[] } = {},
 ): readonly string[] {
   const rules = rulesOf({ allow: [allowing("op", ["/data/tuned"])] });
   const blame = describeBlame({
@@ -79,8 +79,8 @@ test("an unmanaged path names its rule or controller, for every owner", () => {
     holder: "ignore /data/b",
   } as const;
   const scaler = { kind: "place", path: "/data/a", by: "controller", holder: "HPA/x" } as const;
-  const intent = { data: { a: "1", b: "1" } };
-  const told = lines(live, intent, { released: [rule, scaler] });
+  const desired = { data: { a: "1", b: "1" } };
+  const told = lines(live, desired, { released: [rule, scaler] });
   expect(told.slice(0, 3)).toEqual([
     `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
     `data.a = "1": peer released: released: HPA/x sets it`,

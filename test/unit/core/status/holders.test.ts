@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
-import { findHolders } from "../../../../src/core/status/waits.ts";
+import { findUnmanagedBlockers } from "../../../../src/core/status/waits.ts";
 import { planPass } from "../../../support/plan/full-pass.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf } from "../../../support/plan/look-builder.ts";
+import { appliedAt, snapshotOf } from "../../../support/plan/look-builder.ts";
 
 const other = manifest("ConfigMap/shop/other");
 
@@ -17,7 +17,7 @@ test("only unmanaged blockers are watched, each once", () => {
     manifest(`ConfigMap/shop/second-${index}`, { after }),
   );
   const git = [...first, ...second];
-  const look = lookOf({
+  const snapshot = snapshotOf({
     git,
     live: [
       {
@@ -35,9 +35,12 @@ test("only unmanaged blockers are watched, each once", () => {
       return each.id;
     },
   }));
-  const plan = planPass(look);
+  const plan = planPass(snapshot);
   const blockers = plan.objects.flatMap((each) => each.blockers);
-  const holders = findHolders(plan, { ...look, desired: { ...look.desired, manifests: counted } });
+  const holders = findUnmanagedBlockers(plan, {
+    ...snapshot,
+    desired: { ...snapshot.desired, manifests: counted },
+  });
   expect([blockers.length, holders.map(({ id }) => objectKey(id)), asked]).toEqual([
     count + count * count,
     ["ConfigMap/shop/other"],

@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import type { IgnoreRule } from "../../../../src/core/released/released-path.ts";
-import { findLeftFights } from "../../../../src/core/status/waits.ts";
+import { findUnenforcedFights } from "../../../../src/core/status/waits.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { every, MINUTE_MS, playFight } from "../../../support/drift/play-fight.ts";
+import { every, MINUTE_MS, simulateFight } from "../../../support/drift/play-fight.ts";
 import { decide } from "../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   memoryOf,
   NEW,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
@@ -26,7 +26,7 @@ const skipped = editObject(
 );
 
 /** Five reverts of `/data/x`, the last one at minute 1. */
-const { fights } = playFight(every(15_000, 75_000), 2 * MINUTE_MS);
+const { fights } = simulateFight(every(15_000, 75_000), 2 * MINUTE_MS);
 
 const IGNORED: IgnoreRule = {
   kinds: [],
@@ -36,8 +36,8 @@ const IGNORED: IgnoreRule = {
   untilMs: undefined,
 };
 
-function fought(written: Partial<WrittenLook>): ReturnType<typeof lookOf> {
-  return lookOf({
+function fought(written: Partial<WrittenSnapshot>): ReturnType<typeof snapshotOf> {
+  return snapshotOf({
     git: [a],
     live: [taken],
     memory: memoryOf({ [ID]: { fights, appliedRevision: NEW } }),
@@ -48,7 +48,7 @@ function fought(written: Partial<WrittenLook>): ReturnType<typeof lookOf> {
 
 test.each<{
   readonly what: string;
-  readonly written: Partial<WrittenLook>;
+  readonly written: Partial<WrittenSnapshot>;
   readonly left: readonly (readonly [string, string])[];
   readonly isContested?: boolean;
 }>([
@@ -96,19 +96,19 @@ test.each<{
   },
 ])("$what: $left", ({ written, left, isContested = false }) => {
   const { plan } = decide(fought(written));
-  expect([...(findLeftFights(plan).get(ID) ?? [])]).toEqual(left);
+  expect([...(findUnenforcedFights(plan).get(ID) ?? [])]).toEqual(left);
   const conditions = plan.objects.flatMap((each) => each.conditions.map(({ type }) => type));
   expect(conditions.includes("Contested")).toBe(isContested);
 });
 
 test("an orphan's fights are kept while it is held, its delete fails or it is terminating", () => {
-  const { plan, look } = decide(fought({ git: [], live: [live] }));
+  const { plan, snapshot } = decide(fought({ git: [], live: [live] }));
   const key = keyFrom(ID);
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
   const kept = [
     new Map(),
     new Map([[key, { kind: "refused", refusal } as const]]),
     new Map([[key, { kind: "deleted" } as const]]),
-  ].map((outcomes) => learnOutcomes(plan, outcomes, look).get(key)?.fights);
+  ].map((outcomes) => learnOutcomes(plan, outcomes, snapshot).get(key)?.fights);
   expect(kept).toEqual([fights, fights, fights]);
 });

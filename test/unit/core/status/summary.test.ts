@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
-import { NO_MEMORY } from "../../../../src/core/plan/model/look.ts";
+import { NO_HISTORY } from "../../../../src/core/plan/model/look.ts";
 import type { OrphanPlan } from "../../../../src/core/plan/model/plan.ts";
-import type { PassRecord, StepResult } from "../../../../src/core/status/summary.ts";
+import type { PassResult, StepResult } from "../../../../src/core/status/summary.ts";
 import { summarizePass } from "../../../support/plan/full-pass.ts";
 import { OLD } from "../../../support/plan/look-builder.ts";
 import {
@@ -125,7 +125,7 @@ describe("the status of one object", () => {
     expect(brief(summarizePass(passRecord(planOf(plan), { results })).status)).toBe(status);
   });
 
-  test.each<{ readonly title: string; readonly written: Partial<PassRecord> }>([
+  test.each<{ readonly title: string; readonly written: Partial<PassResult> }>([
     {
       title: "a validation error in the newest commit",
       written: { problems: [{ where: "a", what: "b", expected: "c" }] },
@@ -158,7 +158,10 @@ describe("the status of one object", () => {
   test("a revert that conflicts repeatedly is reported as open", () => {
     const results = resultsOf({ [ID]: { kind: "conflict" } });
     const told = [2, 3].map((lostRaces) => {
-      const plan = planOf({ ...reverting, learned: { ...NO_MEMORY, lostRaces } });
+      const plan = planOf({
+        ...reverting,
+        nextHistory: { ...NO_HISTORY, conflictCount: lostRaces },
+      });
       return summarizePass(passRecord(plan, { results })).drift.map(({ action }) => action);
     });
     expect(told).toEqual([[], ["open"]]);
@@ -167,7 +170,7 @@ describe("the status of one object", () => {
   test("an object that could not be checked is out of sync, and keeps its open drift", () => {
     const results = resultsOf({ [ID]: { kind: "conflict" } });
     const { status: previous } = summarizePass(passRecord(planOf(reverting), { results }));
-    const unsettled = planOf(objectPlan(ID, { isUnsettled: true }));
+    const unsettled = planOf(objectPlan(ID, { isDriftUnknown: true }));
     const { status } = summarizePass(passRecord(unsettled, { previous }));
     expect(status.inSync).toBe(false);
     expect(status.drift).toEqual(previous.drift);
@@ -239,7 +242,7 @@ test.each<{ readonly action: OrphanPlan["action"]; readonly inSync: boolean }>([
   { action: "keep", inSync: true },
 ])("an orphan to $action is named with the reason; in sync: $inSync", ({ action, inSync }) => {
   const ref = { id: held.ref.id, apiVersion: "v1" };
-  const rest = { behind: [], lookAgainAtMs: undefined, step: undefined };
+  const rest = { behind: [], requeueAtMs: undefined, step: undefined };
   const orphans = [{ ref, action, reason: "gone from Git", ...rest }];
   const { status } = summarizePass(passRecord({ ...planOf(), orphans }));
   expect(status.orphans).toEqual([{ id: ID, action, reason: "gone from Git" }]);

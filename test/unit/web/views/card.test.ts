@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ObjectStatus } from "../../../../src/core/documents/status-document.ts";
 import { renderCard } from "../../../../src/web/views/card.ts";
-import { openScene } from "../../../../src/web/views/stack-context.ts";
+import { createStackContext } from "../../../../src/web/views/stack-context.ts";
 import {
   ago,
   blockerStatus,
@@ -18,7 +18,7 @@ const DB = "StatefulSet.apps/shop/db";
 function brief(written: Partial<ObjectStatus>): readonly (string | undefined)[] {
   const object = objectStatus(WEB, written);
   const status = stackStatus({ objects: [object, objectStatus(DB)] });
-  const card = renderCard(object, openScene(pageStack(status)));
+  const card = renderCard(object, createStackContext(pageStack(status)));
   const [summary = ""] = pageLines(card);
   return [card.attributes["data-group"], summary, ...withClass(card, "notes").flatMap(pageLines)];
 }
@@ -146,7 +146,7 @@ test("an open card names the whole id, the commit, and the edges on both sides",
     pageEdge(WEB, DB, "ready", "annotation:lockstep.dev/after"),
     pageEdge(WEB, "Secret/shop/gone", "exists", "association:spec.secret"),
   ];
-  const scene = openScene(pageStack(stackStatus({ objects }), { edges }));
+  const scene = createStackContext(pageStack(stackStatus({ objects }), { edges }));
   expect(objects.map((object) => pageLines(renderCard(object, scene)).slice(1))).toEqual([
     [
       "Object",
@@ -182,7 +182,7 @@ test("an object with many edges lists twelve and counts the rest", () => {
   const ids = Array.from({ length: 15 }, (_, index) => `ConfigMap/shop/c${index}`);
   const hub = objectStatus("Namespace/shop");
   const edges = ids.map((id) => pageEdge(id, hub.id, "exists", "structure:Namespace"));
-  const scene = openScene(
+  const scene = createStackContext(
     pageStack(stackStatus({ objects: [hub, ...ids.map((id) => objectStatus(id))] }), { edges }),
   );
   expect(pageLines(renderCard(hub, scene)).slice(-2)).toEqual([
@@ -195,7 +195,10 @@ test("a card shows the same phase name in its summary and its details", () => {
   const phases = ["DelayingChanges", "ApplyingChanges", "Pruning", "Ready"] as const;
   const names = phases.map((phase) => {
     const object = objectStatus(WEB, { phase });
-    const card = renderCard(object, openScene(pageStack(stackStatus({ objects: [object] }))));
+    const card = renderCard(
+      object,
+      createStackContext(pageStack(stackStatus({ objects: [object] }))),
+    );
     const lines = pageLines(card);
     return [...withClass(card, "card-phase").flatMap(pageLines), lines[lines.indexOf("Phase") + 1]];
   });
@@ -208,7 +211,10 @@ test("a held object shows its pending change", () => {
     fields: [{ path: "/spec/replicas", before: 1, after: 2 }],
   } as const;
   const object = objectStatus(WEB, { action: "hold", diff });
-  const card = renderCard(object, openScene(pageStack(stackStatus({ objects: [object] }))));
+  const card = renderCard(
+    object,
+    createStackContext(pageStack(stackStatus({ objects: [object] }))),
+  );
   expect(withClass(card, "diff")[0].children.flatMap(pageLines)).toEqual([
     "spec.replicas:",
     "- 1",

@@ -1,16 +1,21 @@
 import { explainImmutable, mayRecreate } from "../../apply/recreate.ts";
-import type { World } from "../../context/world.ts";
-import type { IntendedWrite } from "../../desired/intent.ts";
-import type { ObjectCase } from "../../desired/object-case.ts";
-import { isOrphanGone, type WriteRefusal } from "../../model/look.ts";
+import type { PlanContext } from "../../context/world.ts";
+import type { CandidateWrite } from "../../desired/intent.ts";
+import type { ObjectState } from "../../desired/object-case.ts";
+import { isOrphanGone, type WriteError } from "../../model/look.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, WriteSubject } from "./subject.ts";
 
 /** Holds a write that the API server rejected until its retry time. */
-export function checkWriteBackoff({ item, write, earlierError, world }: WriteSubject): ApplyCheck {
-  const { rules } = world.look;
-  const last = findBackOff(item, write, world);
-  if (last === undefined || (isWayToRecreation(last) && mayRecreate(item, write, rules))) {
+export function checkWriteBackoff({
+  item,
+  write,
+  earlierError,
+  context,
+}: WriteSubject): ApplyCheck {
+  const { rules } = context.snapshot;
+  const last = findBackoff(item, write, context);
+  if (last === undefined || (leadsToRecreate(last) && mayRecreate(item, write, rules))) {
     return PASS;
   }
   return holdWith(
@@ -20,20 +25,20 @@ export function checkWriteBackoff({ item, write, earlierError, world }: WriteSub
 }
 
 /** A refused write is not tried again before its time, unless the intent changed. */
-export function findBackOff(
-  item: ObjectCase,
-  write: IntendedWrite,
-  world: World,
-): WriteRefusal | undefined {
+export function findBackoff(
+  item: ObjectState,
+  write: CandidateWrite,
+  context: PlanContext,
+): WriteError | undefined {
   const { refused } = item.memory;
   const isWaiting =
-    refused?.intentHash === write.intent.hash &&
-    world.look.nowMs < refused.retryAtMs &&
-    !isOrphanGone(refused, world.look);
+    refused?.desiredHash === write.desired.hash &&
+    context.snapshot.nowMs < refused.retryAtMs &&
+    !isOrphanGone(refused, context.snapshot);
   return isWaiting ? refused.refusal : undefined;
 }
 
 /** That it cannot be changed is why it is made anew; only when the new one was refused, too, does it wait. */
-function isWayToRecreation({ code, keepsOld }: WriteRefusal): boolean {
+function leadsToRecreate({ code, isReplacementRejected: keepsOld }: WriteError): boolean {
   return code === "immutable" && keepsOld !== true;
 }

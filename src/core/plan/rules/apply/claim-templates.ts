@@ -3,7 +3,7 @@ import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, WriteSubject } from "./subject.ts";
 
 /** Holds a change of a StatefulSet's claim templates that its existing claims do not satisfy. */
-export function checkClaimTemplates({ item, write, world }: WriteSubject): ApplyCheck {
-  const refusal = write.kind === "change" ? findClaimsHold(item, world) : undefined;
+export function checkClaimTemplates({ item, write, context }: WriteSubject): ApplyCheck {
+  const refusal = write.kind === "change" ? findClaimsHold(item, context) : undefined;
   return refusal === undefined ? PASS : holdWith({ refusal }, "event");
 }

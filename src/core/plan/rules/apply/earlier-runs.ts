@@ -1,14 +1,14 @@
 import type { ObjectId } from "../../../object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
-import { type Queried, selectOrphan, type World } from "../../context/world.ts";
+import { type PlanContext, type Queried, selectOrphan } from "../../context/world.ts";
 import { findActiveTask } from "../../hooks/cleanup.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /** A task must not overlap an unfinished run: its own, or one of a hook that Git has since renamed or removed. */
-export function checkEarlierRuns({ item, world }: ObjectSubject): ApplyCheck {
-  const orphans = world.shared(findActiveOrphans);
-  const own = findActiveTask(item.key, world);
+export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
+  const orphans = context.shared(findActiveOrphans);
+  const own = findActiveTask(item.key, context);
   const runs = own === undefined ? orphans : [own, ...orphans];
   if (runs.length === 0) return PASS;
   const blockers = runs.map(
@@ -28,6 +28,8 @@ export function checkEarlierRuns({ item, world }: ObjectSubject): ApplyCheck {
   );
 }
 
-function findActiveOrphans(world: World): readonly Queried<ObjectId>[] {
-  return [...world.select(selectOrphan).keys()].flatMap((key) => findActiveTask(key, world) ?? []);
+function findActiveOrphans(context: PlanContext): readonly Queried<ObjectId>[] {
+  return [...context.select(selectOrphan).keys()].flatMap(
+    (key) => findActiveTask(key, context) ?? [],
+  );
 }

@@ -1,8 +1,8 @@
 import { type JsonObject, listAt, textAt, valueAt } from "../../../object/json.ts";
 import { objectKey } from "../../../object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
-import type { World } from "../../context/world.ts";
-import type { ObjectCase } from "../../desired/object-case.ts";
+import type { PlanContext } from "../../context/world.ts";
+import type { ObjectState } from "../../desired/object-case.ts";
 import { findStackBlockers } from "../../gates/stacks.ts";
 import { holdWith, PASS } from "../rule.ts";
 import { type ApplyCheck, type ObjectSubject, ownBlocker } from "./subject.ts";
@@ -10,21 +10,21 @@ import { type ApplyCheck, type ObjectSubject, ownBlocker } from "./subject.ts";
 const CRD_ORIGIN = "structure:CustomResourceDefinition";
 
 /** Holds an object whose kind the cluster does not serve. An unfinished stack of `dependsOn` is named first: it may bring the CRD. */
-export function checkKindServed({ item, world }: ObjectSubject): ApplyCheck {
-  if (item.sighting?.kind !== "not-served") return PASS;
-  const { value: stacks, queries } = findStackBlockers(item.ref, world);
+export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
+  if (item.observation?.kind !== "not-served") return PASS;
+  const { value: stacks, queries } = findStackBlockers(item.ref, context);
   return holdWith(
-    { blockers: stacks.length > 0 ? stacks : [notServed(item, world)] },
+    { blockers: stacks.length > 0 ? stacks : [notServed(item, context)] },
     "event",
     queries,
   );
 }
 
 /** A kind whose CRD is in Git comes when the server has taken the CRD in; for any other kind somebody has to do something. */
-function notServed(item: ObjectCase, world: World): Blocker {
+function notServed(item: ObjectState, context: PlanContext): Blocker {
   const want = item.ref.apiVersion;
-  const edge = (world.edgesFrom.get(item.key) ?? []).find(({ origin }) => origin === CRD_ORIGIN);
-  const crd = edge === undefined ? undefined : world.cases.get(objectKey(edge.target));
+  const edge = (context.edgesFrom.get(item.key) ?? []).find(({ origin }) => origin === CRD_ORIGIN);
+  const crd = edge === undefined ? undefined : context.states.get(objectKey(edge.target));
   if (crd !== undefined && servesVersion(crd.manifest.body, want)) {
     const have = "the cluster does not serve this kind yet";
     const { id } = crd.manifest;

@@ -7,5 +7,5 @@ import type { ApplyCheck, GateSubject } from "./subject.ts";
  */
 export function checkPendingSources({ item: { live, restart }, write }: GateSubject): ApplyCheck {
   const isDeferred = (write.kind === "change" || live === undefined) && restart.waitsForSource;
-  return isDeferred ? holdWith({ waitsForLook: true }, "event") : PASS;
+  return isDeferred ? holdWith({ waitsForNextPass: true }, "event") : PASS;
 }

@@ -3,10 +3,10 @@ import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./su
 
 /** Holds an object that cannot be read, or whose last applied commit cannot. That commit may be newer than ours. */
 export function checkReadable({ item }: ObjectSubject): ApplyCheck {
-  const { sighting, lastApplied } = item;
-  if (sighting?.kind === "unreadable") {
+  const { observation, lastApplied } = item;
+  if (observation?.kind === "unreadable") {
     return blockWith(
-      [ownBlocker(item, { reason: "Unreadable", want: "readable", have: sighting.reason })],
+      [ownBlocker(item, { reason: "Unreadable", want: "readable", have: observation.reason })],
       "event",
     );
   }

@@ -3,12 +3,12 @@ import type { Phase } from "../../../documents/status-document.ts";
 import { type ObjectKey, objectKey } from "../../../object/object-id.ts";
 import { readMarks } from "../../../restart/marks.ts";
 import { templateOf } from "../../../restart/rules.ts";
-import { sourceId } from "../../../restart/source-view.ts";
-import { findSources } from "../../../restart/sources.ts";
-import { restsByStrategy } from "../../../rollout/health/workloads.ts";
+import { configSourceId } from "../../../restart/source-view.ts";
+import { findConfigSources } from "../../../restart/sources.ts";
+import { isPausedByStrategy } from "../../../rollout/health/workloads.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
-import { restsAsItIs, type World } from "../../context/world.ts";
-import type { ObjectCase } from "../../desired/object-case.ts";
+import { isLiveRolledOut, type PlanContext } from "../../context/world.ts";
+import type { ObjectState } from "../../desired/object-case.ts";
 import type { ObjectPlan } from "../../model/plan.ts";
 import { phaseOfRollout } from "../../result/phase.ts";
 import { PASS } from "../rule.ts";
@@ -23,15 +23,15 @@ const ORIGIN = "limit:secrets.rollAtOnce";
  * content may be what it needs, and no more of them roll than before.
  */
 export function checkRestartLimit(subject: GateSubject): ApplyCheck {
-  const { item, world } = subject;
-  if (!isPlainRestart(subject) || !restsAsItIs(item.manifest.id, world)) return PASS;
-  const { rollAtOnce } = world.look.rules.restarts;
-  const restarting = world.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));
-  const inTheWay = [...new Set([...restarting, ...findRollingInTheWay(item, world)])]
+  const { item, context } = subject;
+  if (!isPlainRestart(subject) || !isLiveRolledOut(item.manifest.id, context)) return PASS;
+  const { rollAtOnce } = context.snapshot.rules.restarts;
+  const restarting = context.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));
+  const competing = [...new Set([...restarting, ...findCompetingRollouts(item, context)])]
     .toSorted(compareText)
-    .flatMap((key) => world.cases.get(key) ?? []);
-  if (inTheWay.length < rollAtOnce) return PASS;
-  const blockers = inTheWay.slice(0, rollAtOnce).map(
+    .flatMap((key) => context.states.get(key) ?? []);
+  if (competing.length < rollAtOnce) return PASS;
+  const blockers = competing.slice(0, rollAtOnce).map(
     ({ manifest }): Blocker => ({
       to: manifest.id,
       gate: "rolled-out",
@@ -49,52 +49,54 @@ function isRestarting({ step }: ObjectPlan): boolean {
 }
 
 /** The first ones by key, up to the limit. */
-function findRollingInTheWay(item: ObjectCase, world: World): readonly ObjectKey[] {
+function findCompetingRollouts(item: ObjectState, context: PlanContext): readonly ObjectKey[] {
   const found: ObjectKey[] = [];
-  for (const [key, state] of world.shared(findRolling)) {
-    if (found.length >= world.look.rules.restarts.rollAtOnce) break;
-    const other = world.cases.get(key);
+  for (const [key, state] of context.shared(findRolling)) {
+    if (found.length >= context.snapshot.rules.restarts.rollAtOnce) break;
+    const other = context.states.get(key);
     if (other === undefined || key === item.key) continue;
-    if (state === "moves" || sharesSource(other, item, world)) found.push(key);
+    if (state === "moves" || sharesSource(other, item, context)) found.push(key);
   }
   return found;
 }
 
 /** Time can turn a rollout into a stall, or end the wait for a first status, but cannot start a rollout. */
-function selectRolling(key: ObjectKey, world: World): true | undefined {
-  const phase = phaseOfGiven(key, world);
+function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {
+  const phase = phaseAfterRestart(key, context);
   return phase === undefined || phase === "Ready" ? undefined : true;
 }
 
 /** The workloads that were given a content and are not rolled out. What rests until a person acts does not roll. */
-function findRolling(world: World): ReadonlyMap<ObjectKey, "moves" | "stalled"> {
+function findRolling(context: PlanContext): ReadonlyMap<ObjectKey, "moves" | "stalled"> {
   return new Map(
-    [...world.select(selectRolling).keys()].flatMap((key) => {
-      const phase = phaseOfGiven(key, world);
+    [...context.select(selectRolling).keys()].flatMap((key) => {
+      const phase = phaseAfterRestart(key, context);
       if (phase === undefined || phase === "Ready") return [];
       return [[key, phase === "Stalled" ? "stalled" : "moves"] as const];
     }),
   );
 }
 
-function phaseOfGiven(key: ObjectKey, world: World): Phase | undefined {
-  const item = world.cases.get(key);
+function phaseAfterRestart(key: ObjectKey, context: PlanContext): Phase | undefined {
+  const item = context.states.get(key);
   if (item === undefined) return undefined;
-  const { manager, renamedFrom, restarts } = world.look.rules;
+  const { manager, renamedFrom, restarts } = context.snapshot.rules;
   const { live, manifest } = item;
   const template = templateOf(manifest.id, restarts);
-  const reading = world.look.readings.get(key);
-  if (template === undefined || live === undefined || reading === undefined) return undefined;
+  const rollout = context.snapshot.readings.get(key);
+  if (template === undefined || live === undefined || rollout === undefined) return undefined;
   const { bySlot } = readMarks(live, { names: [manager, ...renamedFrom], template });
-  const isGiven = [...bySlot.values()].some(({ content }) => content !== undefined);
-  return isGiven && !restsByStrategy(live) ? phaseOfRollout(item, reading, world).phase : undefined;
+  const wasRestarted = [...bySlot.values()].some(({ content }) => content !== undefined);
+  return wasRestarted && !isPausedByStrategy(live)
+    ? phaseOfRollout(item, rollout, context).phase
+    : undefined;
 }
 
-function sharesSource(other: ObjectCase, item: ObjectCase, { look }: World): boolean {
-  const template = templateOf(other.manifest.id, look.rules.restarts) ?? [];
+function sharesSource(other: ObjectState, item: ObjectState, { snapshot }: PlanContext): boolean {
+  const template = templateOf(other.manifest.id, snapshot.rules.restarts) ?? [];
   const { namespace } = other.manifest.id;
-  const used = look.memos
-    .call(findSources, other.manifest.body, template, look.rules.restarts)
-    .map((source): ObjectKey => objectKey(sourceId(source, namespace)));
+  const used = snapshot.memos
+    .call(findConfigSources, other.manifest.body, template, snapshot.rules.restarts)
+    .map((source): ObjectKey => objectKey(configSourceId(source, namespace)));
   return used.some((key) => item.restart.changed.includes(key));
 }

@@ -6,9 +6,9 @@ import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
 export function checkStackDependencies({
   item,
   write,
-  world,
+  context,
 }: Omit<GateSubject, "edges">): ApplyCheck {
   if (write.kind !== "change") return PASS;
-  const { value, queries } = findChangeBlockers(item, world);
+  const { value, queries } = findChangeBlockers(item, context);
   return queries.length > 0 ? needs(queries) : blockWith(value, "event");
 }

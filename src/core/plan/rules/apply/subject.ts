@@ -1,28 +1,28 @@
 import { type Blocker, OWN_ORIGIN } from "../../../rollout/verdict.ts";
-import type { World } from "../../context/world.ts";
-import type { IntendedWrite } from "../../desired/intent.ts";
-import type { ObjectCase } from "../../desired/object-case.ts";
+import type { PlanContext } from "../../context/world.ts";
+import type { CandidateWrite } from "../../desired/intent.ts";
+import type { ObjectState } from "../../desired/object-case.ts";
 import type { GatedWrite, WriteEdges } from "../../gates/edges.ts";
-import type { WriteRefusal } from "../../model/look.ts";
+import type { WriteError } from "../../model/look.ts";
 import type { Decision } from "../../result/decision.ts";
 import { type Check, holdWith, PASS, type Until } from "../rule.ts";
 
 /** What a rule about an apply puts into the object's decision. */
 export type ApplyHold = Partial<
-  Pick<Decision, "blockers" | "refusal" | "isSkipped" | "waitsForLook">
+  Pick<Decision, "blockers" | "refusal" | "isSkipped" | "waitsForNextPass">
 >;
 
 export type ApplyCheck = Check<ApplyHold>;
 
 export interface ObjectSubject {
-  readonly item: ObjectCase;
-  readonly world: World;
+  readonly item: ObjectState;
+  readonly context: PlanContext;
 }
 
 export interface WriteSubject extends ObjectSubject {
-  readonly write: IntendedWrite;
+  readonly write: CandidateWrite;
   /** The error of the drift check or of the write that was tried before this one. */
-  readonly earlierError: WriteRefusal | undefined;
+  readonly earlierError: WriteError | undefined;
 }
 
 export interface GateSubject extends ObjectSubject {
@@ -37,7 +37,7 @@ export function blockWith(blockers: readonly Blocker[], until: Until): ApplyChec
 
 /** A blocker that names the object itself. */
 export function ownBlocker(
-  { manifest }: ObjectCase,
+  { manifest }: ObjectState,
   cause: Pick<Blocker, "reason" | "want" | "have">,
 ): Blocker {
   return { to: manifest.id, gate: "exists", origin: OWN_ORIGIN, ...cause };

@@ -4,10 +4,10 @@ import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds a delete that the API server rejected, and those of its cycle, until the retry time. */
-export function checkDeleteBackoff({ orphan, inputs, world }: PruneSubject): PruneCheck {
+export function checkDeleteBackoff({ orphan, inputs, context }: PruneSubject): PruneCheck {
   for (const { key } of findCycleMembers(orphan.key, inputs)) {
-    const refused = world.look.memory.get(key)?.refused;
-    if (refused?.intentHash === DELETE_HASH && world.look.nowMs < refused.retryAtMs) {
+    const refused = context.snapshot.memory.get(key)?.refused;
+    if (refused?.desiredHash === DELETE_HASH && context.snapshot.nowMs < refused.retryAtMs) {
       return holdFor(refused.refusal.message, "backoff");
     }
   }

@@ -8,13 +8,13 @@ import type { PruneCheck, PruneSubject } from "./subject.ts";
 export function checkConfirmation({
   orphan: { key, ref },
   inputs,
-  world,
+  context,
 }: PruneSubject): PruneCheck {
-  const reason = inputs.brake ?? findUnconfirmed(key, inputs);
+  const reason = inputs.limitError ?? findUnconfirmed(key, inputs);
   if (reason === undefined) return PASS;
-  const { siblings, heard, desired } = world.look;
+  const { siblings: otherStacks, heard, desired } = context.snapshot;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
-  const mayMove = siblings.length > 0 && !heard.has(key);
+  const mayMove = otherStacks.length > 0 && !heard.has(key);
   return holdWith(
     { reason, confirm: desired.revision },
     "event",
@@ -26,7 +26,7 @@ export function checkConfirmation({
 function findUnconfirmed(key: ObjectKey, inputs: PruneInputs): string | undefined {
   return findCycleMembers(key, inputs)
     .map(({ key: member, object }) => {
-      const reason = findMissingConfirmation(object, inputs.world.look);
+      const reason = findMissingConfirmation(object, inputs.context.snapshot);
       return reason && (member === key ? reason : `it is pruned with ${member}, whose ${reason}`);
     })
     .find((reason) => reason !== undefined);

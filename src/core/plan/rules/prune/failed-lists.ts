@@ -2,8 +2,8 @@ import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds every prune while a kind of the stack cannot be listed. */
-export function checkFailedLists({ world }: PruneSubject): PruneCheck {
-  const [first] = world.look.unlisted;
+export function checkFailedLists({ context }: PruneSubject): PruneCheck {
+  const [first] = context.snapshot.unlisted;
   if (first === undefined) return PASS;
   const [kind, reason] = first;
   return holdFor(

@@ -4,10 +4,10 @@ import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds a prune while the kind of the orphan, or of a member of its cycle, may not be listed. The cached object may be outdated. */
-export function checkForbiddenLists({ orphan, inputs, world }: PruneSubject): PruneCheck {
+export function checkForbiddenLists({ orphan, inputs, context }: PruneSubject): PruneCheck {
   for (const { ref } of findCycleMembers(orphan.key, inputs)) {
     const kind = kindKey(ref.id);
-    const reason = world.look.unlistable.get(kind);
+    const reason = context.snapshot.listForbidden.get(kind);
     if (reason !== undefined) return holdFor(`no permission to list ${kind} (${reason})`, "event");
   }
   return PASS;

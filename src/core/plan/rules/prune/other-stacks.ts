@@ -8,17 +8,17 @@ const RECHECK_MS = 30_000;
  * Holds a prune until the other stacks' repositories were checked in this pass. One commit may move an object to another stack,
  * which may not have fetched that commit yet.
  */
-export function checkOtherStacks({ orphan: { key, ref }, world }: PruneSubject): PruneCheck {
-  const { siblings, heard, nowMs } = world.look;
-  if (siblings.length === 0) return PASS;
-  const last = heard.get(key);
-  const unloaded = siblings.find(
+export function checkOtherStacks({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
+  const { siblings: otherStacks, heard: stackChecks, nowMs } = context.snapshot;
+  if (otherStacks.length === 0) return PASS;
+  const last = stackChecks.get(key);
+  const unloaded = otherStacks.find(
     ({ keys, readings }) => keys === undefined || readings === undefined,
   );
   // A check from an earlier pass can keep the hold, but not end it.
   if (
     last === undefined ||
-    !(last.isNow || (unloaded !== undefined && nowMs - last.atMs < RECHECK_MS))
+    !(last.isFromThisPass || (unloaded !== undefined && nowMs - last.atMs < RECHECK_MS))
   ) {
     return holdWith({ reason: "checking whether another stack uses it" }, "event", [
       { ask: "siblings", ref },

@@ -1,8 +1,8 @@
-import { findNeeds } from "../../../graph/structure/needs.ts";
+import { findPrerequisites } from "../../../graph/structure/needs.ts";
 import { idOf } from "../../../object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../../object/object-id.ts";
 import { findKeptPods } from "../../../rollout/owned/workloads.ts";
-import type { World } from "../../context/world.ts";
+import type { PlanContext } from "../../context/world.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import { indexUsers, listPods, POD_USE_RECHECK_MS, USED_BY_PODS } from "../../prune/pod-use.ts";
 import { holdWith, PASS } from "../rule.ts";
@@ -12,28 +12,31 @@ import type { PruneCheck, PruneSubject } from "./subject.ts";
  * Holds an orphan while a pod that exists, or that a controller is about to create, uses it. It does not matter who owns
  * the pod. A user from an earlier pass keeps the hold, but only a list of this pass ends it.
  */
-export function checkPodUse({ orphan, inputs: { orphans }, world }: PruneSubject): PruneCheck {
-  const untilMs = world.look.nowMs + POD_USE_RECHECK_MS;
-  let user = world.look.podUsers?.get(orphan.key);
+export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubject): PruneCheck {
+  const untilMs = context.snapshot.nowMs + POD_USE_RECHECK_MS;
+  let user = context.snapshot.podUsers?.get(orphan.key);
   for (const id of user === undefined ? findUsedIds(orphan, orphans) : []) {
-    const { value: listed, queries } = listPods(id.namespace, orphan.ref, world);
+    const { value: listed, queries } = listPods(id.namespace, orphan.ref, context);
     if (listed === "unreadable") {
       const reason = `the pods in namespace ${id.namespace} cannot be listed, and may use it`;
       return holdWith({ reason }, untilMs, queries);
     }
     if (listed === "forbidden") continue;
-    user ??= world.look.memos.call(indexUsers, listed).get(objectKey(id));
+    user ??= context.snapshot.memos.call(indexUsers, listed).get(objectKey(id));
   }
   if (user === undefined) return PASS;
   const who = user.key.startsWith("Pod/") ? "which" : "whose next pod";
   const endsByItself =
-    user.isTerminating || [...world.select(selectKeptPods).values()].flat().includes(user.key);
+    user.isTerminating || [...context.select(selectKeptPods).values()].flat().includes(user.key);
   return holdWith({ reason: `waits for ${user.key}, ${who} uses it`, user, endsByItself }, untilMs);
 }
 
-function selectKeptPods(key: ObjectKey, { look }: World): readonly ObjectKey[] | undefined {
-  const reading = look.readings.get(key);
-  return reading?.owned && findKeptPods(reading).map((pod) => objectKey(idOf(pod)));
+function selectKeptPods(
+  key: ObjectKey,
+  { snapshot }: PlanContext,
+): readonly ObjectKey[] | undefined {
+  const rollout = snapshot.readings.get(key);
+  return rollout?.owned && findKeptPods(rollout).map((pod) => objectKey(idOf(pod)));
 }
 
 /**
@@ -46,7 +49,7 @@ function findUsedIds(
 ): readonly ObjectId[] {
   if (USED_BY_PODS.has(kindKey(id))) return [id];
   if (id.group !== "rbac.authorization.k8s.io") return [];
-  return findNeeds({ id, body: object, where: "" }, new Map())
+  return findPrerequisites({ id, body: object, where: "" }, new Map())
     .map((need) => need.id)
     .filter((target) => {
       const account = target.kind === "ServiceAccount" ? orphans.get(objectKey(target)) : undefined;

@@ -1,6 +1,6 @@
 import { objectKey } from "../../../object/object-id.ts";
 import { answered, type Queried } from "../../context/world.ts";
-import { findRoomDeadlock } from "../../prune/contention.ts";
+import { findCapacityDeadlock } from "../../prune/contention.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
 import { causesOutage } from "../../webhooks/repair.ts";
@@ -11,10 +11,10 @@ import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
  * Holds a prune until the orphan's successor can serve its traffic, and while an unfinished rollout may use it. The members of a
  * cycle are deleted together, so a use of one holds them all.
  */
-export function checkRollouts({ orphan, inputs, world }: PruneSubject): PruneCheck {
+export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneCheck {
   // Rollouts may be unable to complete until a dead webhook or APIService is gone, so its whole cycle is exempt.
   // `findUnsettled` separately exempts every admission object, healthy or not, but not the rest of its cycle.
-  if (causesOutage(orphan.object, world)) return PASS;
+  if (causesOutage(orphan.object, context)) return PASS;
   const results = findCycleMembers(orphan.key, inputs).map((each) => findRolloutHold(each, inputs));
   const queries = results.flatMap((each) => each.queries);
   const hold = results.find(({ value }) => value !== undefined)?.value;
@@ -32,7 +32,7 @@ function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold
     successor.value === undefined
       ? `waits for ${id}, which may use it until its rollout completes`
       : `waits for its successor ${id} to become ready`;
-  const deadlock = findRoomDeadlock(plan, orphan.object, inputs.world);
+  const deadlock = findCapacityDeadlock(plan, orphan.object, inputs.context);
   return {
     value: deadlock === undefined ? { reason } : { reason: deadlock.message, deadlock },
     queries,

@@ -3,11 +3,11 @@ import { holdWith } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds a prune until the stacks of `dependsOn` have rolled out. */
-export function checkStackRollouts({ orphan, world }: PruneSubject): PruneCheck {
+export function checkStackRollouts({ orphan, context }: PruneSubject): PruneCheck {
   const {
     value: [first],
     queries,
-  } = findStackBlockers(orphan.ref, world);
+  } = findStackBlockers(orphan.ref, context);
   if (queries.length > 0) {
     return holdWith({ reason: "checking the stacks that it depends on" }, "event", queries);
   }

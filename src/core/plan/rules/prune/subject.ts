@@ -1,4 +1,4 @@
-import type { World } from "../../context/world.ts";
+import type { PlanContext } from "../../context/world.ts";
 import type { OrphanPlan } from "../../model/plan.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import type { PruneInputs } from "../../prune/inputs.ts";
@@ -7,7 +7,7 @@ import { type Check, holdWith, PASS, type Until } from "../rule.ts";
 export interface PruneSubject {
   readonly orphan: Orphan;
   readonly inputs: PruneInputs;
-  readonly world: World;
+  readonly context: PlanContext;
 }
 
 /** What a rule about a prune puts into the orphan's plan. */

@@ -3,8 +3,8 @@ import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds every prune while an applied object cannot be read, because its targets are unknown. */
-export function checkUnreadableObjects({ world }: PruneSubject): PruneCheck {
-  const [first] = world.select(selectUnreadable);
+export function checkUnreadableObjects({ context }: PruneSubject): PruneCheck {
+  const [first] = context.select(selectUnreadable);
   if (first === undefined) return PASS;
   const [key, cause] = first;
   return holdFor(`waits for ${key}, which cannot be read (${cause}) and may depend on it`, "event");

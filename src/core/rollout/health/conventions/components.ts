@@ -16,13 +16,13 @@ import {
   statusPath,
   unreadable,
 } from "./fields.ts";
-import { isBadWord, type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
+import { isBadWord, type Meaning, meaningOf, type Signal } from "./vocabulary.ts";
 
 /** Fields about past or side work, which may have failed without harm to the object. */
 const HISTORY =
   /conditions|constraints|history|attempts|backup|events|jobs|revisions|runs|snapshot|transitions|upgrades/i;
 const FLAGS = ["ready", "healthy", "synced", "applied", "enforced"];
-const NOTHING: ReadonlySet<Json> = new Set([null, false, 0, ""]);
+const EMPTY_VALUES: ReadonlySet<Json> = new Set([null, false, 0, ""]);
 
 /** A value such as `status.agent`, or an item of a list or map such as `status.nodes`. */
 interface Component {
@@ -32,7 +32,7 @@ interface Component {
 
 type Groups = readonly (readonly Component[])[];
 
-export function readComponentCounts(groups: Groups, object: JsonObject): readonly Sign[] {
+export function readComponentCounts(groups: Groups, object: JsonObject): readonly Signal[] {
   return groups
     .flat()
     .flatMap(({ body, steps }) => (isJsonObject(body) ? readPartCounts(body, steps, object) : []));
@@ -42,15 +42,16 @@ export function readComponentCounts(groups: Groups, object: JsonObject): readonl
  * `waiting` means that a component is clearly unhealthy. `unknown` is any other state that is not
  * clearly ready.
  */
-export function readComponents(groups: Groups, object: JsonObject): readonly Sign[] {
+export function readComponents(groups: Groups, object: JsonObject): readonly Signal[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   return groups.flatMap((group) => {
-    const signs = group.map((component) => readComponent(component, generation));
+    const signals = group.map((component) => readComponent(component, generation));
     // Go omits `ready: false`, so an item without a state next to one with a state may not be
     // ready.
-    const isUneven = signs.some((own) => own.length > 0) && signs.some((own) => own.length === 0);
-    const doubt: Sign = { meaning: "unknown", message: "a component reports no state" };
-    return isUneven ? [...signs.flat(), doubt] : signs.flat();
+    const isUneven =
+      signals.some((own) => own.length > 0) && signals.some((own) => own.length === 0);
+    const unknownSignal: Signal = { meaning: "unknown", message: "a component reports no state" };
+    return isUneven ? [...signals.flat(), unknownSignal] : signals.flat();
   });
 }
 
@@ -74,7 +75,7 @@ function isMapOfComponents(value: JsonObject): boolean {
   );
 }
 
-function readComponent({ body, steps }: Component, generation: number): readonly Sign[] {
+function readComponent({ body, steps }: Component, generation: number): readonly Signal[] {
   if (!isJsonObject(body) || body["enabled"] === false) return [];
   return Object.entries(body).flatMap(([key, value]) => {
     if (MAIN_KEYS.includes(key) && isMistypedState(value)) return [unreadable(...steps, key)];
@@ -96,7 +97,7 @@ function meaningOfField(key: string, value: Json, generation: number): Meaning |
   if (!isBadWord(key)) return undefined;
   // Errors, or names sorted by state as in `members: {ready: [a], unready: [b]}`.
   if (isJsonList(value)) return value.length > 0 ? "waiting" : undefined;
-  return NOTHING.has(value) ? undefined : "unknown";
+  return EMPTY_VALUES.has(value) ? undefined : "unknown";
 }
 
 function meaningOfFlag(key: string, flag: boolean | undefined): Meaning {

@@ -1,12 +1,12 @@
 import { describeCondition } from "../../../expression/description.ts";
 import { isJsonList, type Json, type JsonObject, listAt, textAt } from "../../../object/json.ts";
 import {
-  isOnlyAStep,
-  isTask,
-  isWork,
+  isIntermediateStep,
+  isTaskKind,
+  isWorkInProgress,
   type Meaning,
   meaningOf,
-  type Sign,
+  type Signal,
   wordsOf,
 } from "./vocabulary.ts";
 
@@ -21,7 +21,7 @@ const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
 /** False for an idle or finished object too. */
 const OPTIONAL = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
 /** An available update does not affect the health of the running version. */
-const OFFER = /(?:Update|Upgrade|Version)s?Available$/;
+const UPDATE_NOTICE = /(?:Update|Upgrade|Version)s?Available$/;
 /** Reasons that mark a disabled feature. */
 const SWITCHED_OFF = /Disabled|Skipped|Not(?:Applicable|Enabled|Needed|Requested|Required|Used)/;
 /** Operators leave these true as a record of the first start. */
@@ -50,9 +50,9 @@ interface Context {
  * The signals in `status.conditions`. Unless `Ready` is true, nested lists such as
  * `status.parents[]` count too.
  */
-export function readConditions(status: JsonObject, kind: string): readonly Sign[] {
+export function readConditions(status: JsonObject, kind: string): readonly Signal[] {
   const own = readList(status, kind);
-  if (isSummedUp(status)) return own;
+  if (hasReadyCondition(status)) return own;
   const nested = Object.values(status)
     .flatMap((value) => (isJsonList(value) ? value : [value]))
     .flatMap((part) => readList(part, kind));
@@ -60,12 +60,12 @@ export function readConditions(status: JsonObject, kind: string): readonly Sign[
 }
 
 /** Whether the condition `Ready` is true. */
-export function isSummedUp(holder: Json): boolean {
-  return isTrue(latestConditions(holder).get("Ready"));
+export function hasReadyCondition(parent: Json): boolean {
+  return isTrue(latestConditions(parent).get("Ready"));
 }
 
 /** Whether a true condition is about the whole object, as `Available` is and `PodsReady` is not. */
-export function isVouchedFor(status: JsonObject): boolean {
+export function hasSummaryCondition(status: JsonObject): boolean {
   const conditions = latestConditions(status);
   return ["Ready", "Available", "Healthy", "Active"].some((type) => isTrue(conditions.get(type)));
 }
@@ -77,18 +77,18 @@ export function mayBeFirstRun(status: JsonObject): boolean {
 }
 
 /** Some operators append to the list instead of updating it. */
-function latestConditions(holder: Json): ReadonlyMap<string, Json> {
-  return new Map(listAt(holder, "conditions").map((each) => [textAt(each, "type") ?? "", each]));
+function latestConditions(parent: Json): ReadonlyMap<string, Json> {
+  return new Map(listAt(parent, "conditions").map((each) => [textAt(each, "type") ?? "", each]));
 }
 
 function isTrue(condition: Json | undefined): boolean {
   return textAt(condition, "status")?.toLowerCase() === "true";
 }
 
-function readList(holder: Json, kind: string): readonly Sign[] {
-  const conditions = latestConditions(holder);
+function readList(parent: Json, kind: string): readonly Signal[] {
+  const conditions = latestConditions(parent);
   const hasEnded = ENDINGS.some((type) => isTrue(conditions.get(type)));
-  const context = { kind, isReady: isSummedUp(holder), hasEnded };
+  const context = { kind, isReady: hasReadyCondition(parent), hasEnded };
   return [...conditions].flatMap(([type, written]) => {
     const condition = {
       type: type.slice(type.lastIndexOf("/") + 1),
@@ -96,14 +96,14 @@ function readList(holder: Json, kind: string): readonly Sign[] {
       reason: textAt(written, "reason") ?? "",
       severity: textAt(written, "severity") ?? "",
     };
-    if (OFFER.test(type)) return [];
+    if (UPDATE_NOTICE.test(type)) return [];
     const meaning = (isTrue(written) ? meaningIfTrue : meaningUnlessTrue)(condition, context);
     return meaning === "unknown" ? [] : [{ meaning, message: describeCondition(type, written) }];
   });
 }
 
 function meaningIfTrue(condition: Condition, context: Context): Meaning {
-  if (isHistory(condition, context)) return "unknown";
+  if (isLeftOver(condition, context)) return "unknown";
   const { kind, isReady } = context;
   const reason = meaningOf(condition.reason, kind);
   switch (meaningOf(condition.type, kind)) {
@@ -113,23 +113,23 @@ function meaningIfTrue(condition: Condition, context: Context): Meaning {
       return "waiting";
     case "ready":
       if (reason === "failed") return "waiting";
-      return isOnlyAStep(condition.type, kind) ? "unknown" : "ready";
+      return isIntermediateStep(condition.type, kind) ? "unknown" : "ready";
     case "unknown":
       return !isReady && (reason === "waiting" || reason === "failed") ? "waiting" : "unknown";
   }
 }
 
 /** Some operators leave a condition true after the work that it names. */
-function isHistory({ type, reason }: Condition, { kind, isReady, hasEnded }: Context): boolean {
+function isLeftOver({ type, reason }: Condition, { kind, isReady, hasEnded }: Context): boolean {
   if (type === "Running") return hasEnded && reason !== "Running";
   if (isReady && FIRST_START.test(type)) return true;
-  if (!isWork(type)) return false;
+  if (!isWorkInProgress(type)) return false;
   // As with Progressing on a Deployment, the reason may say that the work is done.
   const isDone =
     type === "Progressing"
       ? meaningOf(reason, kind) === "ready"
       : /(?:Completed?|Finished|Succeeded)$/.test(reason) && meaningOf(reason) === "ready";
-  return isDone || (hasEnded && isTask(kind));
+  return isDone || (hasEnded && isTaskKind(kind));
 }
 
 function meaningUnlessTrue(condition: Condition, { isReady }: Context): Meaning {

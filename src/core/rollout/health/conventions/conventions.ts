@@ -10,11 +10,11 @@ import {
 } from "../../../object/json.ts";
 import { idOf } from "../../../object/live-object.ts";
 import { kindKey } from "../../../object/object-id.ts";
-import type { RolloutReading } from "../../reading.ts";
+import type { RolloutStatus } from "../../reading.ts";
 import { conditionsOf, hasStatus, NO_STATUS } from "../../status.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
 import { findGroups, readComponentCounts, readComponents } from "./components.ts";
-import { isSummedUp, mayBeFirstRun, readConditions } from "./conditions.ts";
+import { hasReadyCondition, mayBeFirstRun, readConditions } from "./conditions.ts";
 import { readCounts } from "./counts.ts";
 import {
   findStateFields,
@@ -25,7 +25,7 @@ import {
   statusPath,
   unreadable,
 } from "./fields.ts";
-import { isRecord, isTask, type Sign } from "./vocabulary.ts";
+import { isRecordKind, isTaskKind, type Signal } from "./vocabulary.ts";
 
 const QUOTED_FIELDS_MAX = 6;
 
@@ -33,52 +33,52 @@ const QUOTED_FIELDS_MAX = 6;
  * Assesses a custom resource that has no health rule. It is ready if some signal is positive and
  * none is negative.
  */
-export function assessByConventions(reading: RolloutReading): Verdict {
-  const { object } = reading;
-  const signs = readSigns(reading);
-  const failure = signs.find(({ meaning }) => meaning === "failed");
+export function assessByConventions(rollout: RolloutStatus): Verdict {
+  const { object } = rollout;
+  const signals = readSignals(rollout);
+  const failure = signals.find(({ meaning }) => meaning === "failed");
   if (failure !== undefined) return failed(withStatusMessage(failure.message, object));
-  const delay = signs.find(({ meaning }) => meaning === "waiting");
-  if (delay !== undefined) return waiting("NotReady", withStatusMessage(delay.message, object));
-  const doubt = signs.find(({ meaning }) => meaning === "unknown");
-  if (doubt !== undefined) return inDoubt(doubt.message, object);
-  if (signs.length === 1 && mayBeFirstRun(objectAt(object, "status") ?? {})) {
-    return inDoubt(
+  const pending = signals.find(({ meaning }) => meaning === "waiting");
+  if (pending !== undefined) return waiting("NotReady", withStatusMessage(pending.message, object));
+  const unknown = signals.find(({ meaning }) => meaning === "unknown");
+  if (unknown !== undefined) return inconclusive(unknown.message, object);
+  if (signals.length === 1 && mayBeFirstRun(objectAt(object, "status") ?? {})) {
+    return inconclusive(
       "its status says only Running=True, which may mean that the operator is still working",
       object,
     );
   }
-  if (signs.length > 0 || !expectsStatus(reading) || isReceipt(reading)) return OK;
-  return hasStatus(object) ? inDoubt(outline(object), object) : NO_STATUS;
+  if (signals.length > 0 || !expectsStatus(rollout) || isAcknowledgement(rollout)) return OK;
+  return hasStatus(object) ? inconclusive(outline(object), object) : NO_STATUS;
 }
 
-export function readSigns(reading: RolloutReading): readonly Sign[] {
-  const { object } = reading;
+export function readSignals(rollout: RolloutStatus): readonly Signal[] {
+  const { object } = rollout;
   const { kind } = idOf(object);
   const status = objectAt(object, "status") ?? {};
   const groups = findGroups(status);
-  const counts = [...readCounts(reading), ...readComponentCounts(groups, object)];
-  const components = isSummedUp(status) ? [] : readComponents(groups, object);
-  const signs = [
+  const counts = [...readCounts(rollout), ...readComponentCounts(groups, object)];
+  const components = hasReadyCondition(status) ? [] : readComponents(groups, object);
+  const signals = [
     ...readConditions(status, kind),
     ...readStates(status, kind),
     ...readFlags(status, kind),
     ...readErrors(status),
     // The pods of a task are ready long before it ends.
-    ...counts.filter(({ meaning }) => meaning !== "ready" || !isTask(kind)),
+    ...counts.filter(({ meaning }) => meaning !== "ready" || !isTaskKind(kind)),
     ...components.filter(({ meaning }) => meaning === "waiting"),
     // Signals that the rest of the status describes an earlier spec.
-    ...readGenerations(reading),
-    ...readVersions(reading),
+    ...readGenerations(rollout),
+    ...readVersions(rollout),
   ];
-  if (signs.length > 0 || isTask(kind)) return signs;
+  if (signals.length > 0 || isTaskKind(kind)) return signals;
   // If the object has no signal of its own, it is ready when all its components are.
   const parts = [...components, ...readPartFlags(status, kind)];
   return parts.every(({ meaning }) => meaning === "ready") ? parts : [];
 }
 
 /** Generated CRDs often have a status subresource with no fields, and older ones a phase without the subresource. */
-function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: RolloutReading): boolean {
+function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: RolloutStatus): boolean {
   if (statusSchema === undefined) return hasStatusSubresource;
   const { fields, isOpen } = statusSchema;
   return hasStatusSubresource
@@ -93,7 +93,7 @@ function outline(object: JsonObject): string {
   return `its status has no sign of readiness (${parts.join(", ")})`;
 }
 
-function inDoubt(seen: string, object: JsonObject): Verdict {
+function inconclusive(seen: string, object: JsonObject): Verdict {
   const rule = `{ kind: ${kindKey(idOf(object))}, ready: '${suggestExpression(object).replaceAll("'", "''")}' }`;
   return waiting("NotReady", `${seen}; if that means ready, add to the stack's health: ${rule}`);
 }
@@ -123,7 +123,7 @@ const CURRENT_VERSIONS = ["currentVersion", "observedVersion", "version"];
  * Without a status subresource, each status write bumps the generation, so these fields would
  * always lag.
  */
-function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
+function readGenerations({ object, facts }: RolloutStatus): readonly Signal[] {
   if (!facts.hasStatusSubresource) return [];
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   const status = objectAt(object, "status") ?? {};
@@ -131,7 +131,7 @@ function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
     if (/^generations?$/.test(key)) return NESTED_GENERATIONS.map((inner) => [key, inner]);
     return GENERATION.test(key) ? [[key]] : [];
   });
-  return paths.flatMap((steps): Sign[] => {
+  return paths.flatMap((steps): Signal[] => {
     const value = valueAt(status, ...steps) ?? generation;
     if (typeof value === "object") return [unreadable(...steps)];
     const seen = Number(value);
@@ -141,7 +141,7 @@ function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
   });
 }
 
-function readVersions({ object }: RolloutReading): readonly Sign[] {
+function readVersions({ object }: RolloutStatus): readonly Signal[] {
   const target = TARGET_VERSIONS.find((key) => versionAt(object, key) !== "");
   const current = CURRENT_VERSIONS.find((key) => versionAt(object, key) !== "");
   if (target === undefined || current === undefined) return [];
@@ -163,7 +163,7 @@ const DETAIL = /(?:^name|^url|Name|URL|Url|[Hh]ash|[Cc]hecksum|^last(?:Sync|Upda
  * Whether a status without signals, such as one with only an id, shows that the operator has
  * finished.
  */
-function isReceipt({ object, facts: { statusSchema } }: RolloutReading): boolean {
+function isAcknowledgement({ object, facts: { statusSchema } }: RolloutStatus): boolean {
   const status = objectAt(object, "status") ?? {};
   if (reportsOnlyVersion(status)) return true;
   const keys = Object.keys(status);
@@ -172,11 +172,13 @@ function isReceipt({ object, facts: { statusSchema } }: RolloutReading): boolean
       (typeof value === "string" && value !== "") || (typeof value === "number" && value > 0),
   );
   // If no schema rules out later conditions, trust only kinds that have nothing to start.
-  const isAllThereIs =
+  const isStatusFinal =
     statusSchema === undefined || statusSchema.isOpen
-      ? isRecord(idOf(object).kind)
-      : statusSchema.fields.every(isReceiptField);
-  return isAllThereIs && isFilledIn && keys.every(isReceiptField) && keys.some(isProof);
+      ? isRecordKind(idOf(object).kind)
+      : statusSchema.fields.every(isAcknowledgementField);
+  return (
+    isStatusFinal && isFilledIn && keys.every(isAcknowledgementField) && keys.some(provesReconcile)
+  );
 }
 
 /** If the status has only a running version, that counts as ready. Version gates compare it. */
@@ -186,10 +188,10 @@ function reportsOnlyVersion(status: JsonObject): boolean {
 }
 
 /** `observedGeneration` counts because an outdated one was rejected earlier. */
-function isProof(key: string): boolean {
+function provesReconcile(key: string): boolean {
   return key === "observedGeneration" || IDENTIFIER.test(key);
 }
 
-function isReceiptField(key: string): boolean {
-  return isProof(key) || (DETAIL.test(key) && !/Error|Fail|Status|State|Result/.test(key));
+function isAcknowledgementField(key: string): boolean {
+  return provesReconcile(key) || (DETAIL.test(key) && !/Error|Fail|Status|State|Result/.test(key));
 }

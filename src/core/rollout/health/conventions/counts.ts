@@ -6,10 +6,10 @@ import {
   objectAt,
   type Step,
 } from "../../../object/json.ts";
-import type { RolloutReading } from "../../reading.ts";
-import { isSummedUp } from "./conditions.ts";
+import type { RolloutStatus } from "../../reading.ts";
+import { hasReadyCondition } from "./conditions.ts";
 import { statusPath, unreadable } from "./fields.ts";
-import { type Sign, wordSet, wordsOf } from "./vocabulary.ts";
+import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
 
 type Role = "bad" | "updated" | "ready" | "total";
 
@@ -20,7 +20,7 @@ const ROLES: readonly (readonly [Role, ReadonlySet<string>])[] = [
   ["updated", wordSet("applied synced updated uptodate")],
   ["ready", wordSet("available healthy online ready")],
 ];
-const FILLERS = wordSet("count num number of scheduled");
+const IGNORED_WORDS = wordSet("count num number of scheduled");
 
 /** Other words for a replica. A count of anything else, such as available addresses, may be spare capacity. */
 const REPLICAS = wordSet("instance member node pod replica");
@@ -34,7 +34,7 @@ interface Count {
   readonly value: Json;
 }
 
-export function readCounts({ object, facts }: RolloutReading): readonly Sign[] {
+export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] {
   const status = objectAt(object, "status") ?? {};
   // Go leaves out a count of zero.
   const isNoneReady =
@@ -42,8 +42,8 @@ export function readCounts({ object, facts }: RolloutReading): readonly Sign[] {
     facts.statusSchema?.fields.includes("readyReplicas") === true &&
     !countsIn(status).some(({ role, unit }) => role === "ready" && unit === "replica");
   const counts = isNoneReady ? { ...status, readyReplicas: 0 } : status;
-  const losses = isSummedUp(status) ? [] : readLosses(status);
-  return [...compareCounts(counts, [], declaredCount(object)), ...losses];
+  const unhealthy = hasReadyCondition(status) ? [] : readUnhealthyCounts(status);
+  return [...compareCounts(counts, [], declaredCount(object)), ...unhealthy];
 }
 
 /** The counts of a component, as in `status.instances[]`. One named `cluster` is the object itself. */
@@ -51,7 +51,7 @@ export function readPartCounts(
   part: JsonObject,
   steps: readonly Step[],
   object: JsonObject,
-): readonly Sign[] {
+): readonly Signal[] {
   const isNoneReady =
     part["updatedReplicas"] !== undefined && !countsIn(part).some(({ role }) => role === "ready");
   const declared = steps.at(-1) === "cluster" ? declaredCount(object) : undefined;
@@ -65,12 +65,12 @@ function declaredCount(object: JsonObject): number | undefined {
 }
 
 function compareCounts(
-  holder: JsonObject,
+  parent: JsonObject,
   steps: readonly Step[],
   declared: number | undefined,
-): readonly Sign[] {
-  const counts = countsIn(holder);
-  return counts.flatMap((count): Sign[] => {
+): readonly Signal[] {
+  const counts = countsIn(parent);
+  return counts.flatMap((count): Signal[] => {
     const { key, role, unit, value } = count;
     if (role !== "ready" && role !== "updated") return [];
     const path = statusPath(...steps, key);
@@ -80,7 +80,7 @@ function compareCounts(
     }
     const actual = amountOf(count);
     if (actual === undefined) return [];
-    if (unit === "replica" && typeof (holder["replicas"] ?? 0) !== "number") {
+    if (unit === "replica" && typeof (parent["replicas"] ?? 0) !== "number") {
       return [unreadable(...steps, "replicas")];
     }
     const wanted = wantedCount(unit, counts, declared);
@@ -92,23 +92,23 @@ function compareCounts(
 }
 
 /** Counts such as `unavailableReplicas`. A bare `failed` counts past attempts. */
-function readLosses(status: JsonObject): readonly Sign[] {
-  return countsIn(status).flatMap(({ key, role, unit, value }): Sign[] =>
+function readUnhealthyCounts(status: JsonObject): readonly Signal[] {
+  return countsIn(status).flatMap(({ key, role, unit, value }): Signal[] =>
     role === "bad" && isWorker(unit) && typeof value === "number" && value > 0
       ? [{ meaning: "waiting", message: `${statusPath(key)} is ${value}` }]
       : [],
   );
 }
 
-function countsIn(holder: JsonObject): readonly Count[] {
-  return Object.entries(holder).flatMap(([key, value]) => {
+function countsIn(parent: JsonObject): readonly Count[] {
+  return Object.entries(parent).flatMap(([key, value]) => {
     const words = wordsOf(key.replace(/upToDate/i, "Uptodate"));
     if (words.some((word) => /^(?:last|max|min|prev|previous)$/.test(word))) return [];
     const role = ROLES.find(([, set]) => words.some((word) => set.has(word)))?.[0] ?? "total";
     // A total such as `expectedUpdatedReplicas` is not the total of all replicas.
     const ownRoles = ROLES.filter(([each]) => role !== "total" || each === "total");
     const unit = words
-      .filter((word) => !FILLERS.has(word) && !ownRoles.some(([, set]) => set.has(word)))
+      .filter((word) => !IGNORED_WORDS.has(word) && !ownRoles.some(([, set]) => set.has(word)))
       .join(" ")
       .replace(/s$/, "");
     return [{ key, role, unit, value }];
@@ -137,13 +137,13 @@ function wantedCount(
 ): number | undefined {
   const totals = counts.filter(({ role, value }) => role === "total" && typeof value === "number");
   const own = totals.filter((each) => each.unit === unit);
-  const alike = totals.filter((each) => isReplica(unit) && isReplica(each.unit));
-  const asked = isReplica(unit) ? declared : undefined;
-  const wanted = (own.length > 0 ? own : alike).reduce(
+  const equivalent = totals.filter((each) => isReplica(unit) && isReplica(each.unit));
+  const requested = isReplica(unit) ? declared : undefined;
+  const wanted = (own.length > 0 ? own : equivalent).reduce(
     (most, { value }) => Math.max(most, Number(value)),
-    asked ?? 0,
+    requested ?? 0,
   );
-  return wanted > 0 ? wanted : asked;
+  return wanted > 0 ? wanted : requested;
 }
 
 function isReplica(unit: string): boolean {

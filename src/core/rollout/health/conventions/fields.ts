@@ -9,15 +9,15 @@ import {
   textAt,
   valueAt,
 } from "../../../object/json.ts";
-import { isSummedUp, isVouchedFor } from "./conditions.ts";
+import { hasReadyCondition, hasSummaryCondition } from "./conditions.ts";
 import {
   isBadWord,
   isBusyFlag,
-  isOnlyAStep,
-  isTask,
+  isIntermediateStep,
+  isTaskKind,
   type Meaning,
   meaningOf,
-  type Sign,
+  type Signal,
   wordsOf,
 } from "./vocabulary.ts";
 
@@ -34,7 +34,7 @@ const ERRORS = ["error", "errorMessage", "failureReason", "failureMessage"];
 /** Such as `validationErrors` or `lastSyncError`. They may be left over from an earlier attempt. */
 const OTHER_ERRORS = /(?:^errors|^problems|Errors?|ErrorMessage)$/;
 const NO_ERROR = /^(?:|0|false|none)$/i;
-const COMPLAINT = /^(?:error|failed|unable to|cannot|could not)\b/i;
+const ERROR_MESSAGE = /^(?:error|failed|unable to|cannot|could not)\b/i;
 
 /** A field that names a state in words, such as `status.phase` or `status.health.status`. */
 interface StateField {
@@ -44,8 +44,8 @@ interface StateField {
   readonly isMain: boolean;
 }
 
-export function currentKeys(holder: JsonObject): readonly string[] {
-  return Object.keys(holder).filter((key) => !NOT_CURRENT.test(key));
+export function currentKeys(parent: JsonObject): readonly string[] {
+  return Object.keys(parent).filter((key) => !NOT_CURRENT.test(key));
 }
 
 export function statusPath(...steps: readonly Step[]): string {
@@ -85,15 +85,15 @@ export function findStateFields(
     .filter(({ text }) => text !== "");
 }
 
-export function readStates(status: JsonObject, kind: string): readonly Sign[] {
+export function readStates(status: JsonObject, kind: string): readonly Signal[] {
   const paths = statePaths(status);
   const fields = findStateFields(status, paths);
-  const hasSummary = fields.some(({ isMain }) => isMain) || isVouchedFor(status);
-  const states = fields.flatMap(({ path, text, isMain }): Sign[] => {
+  const hasSummary = fields.some(({ isMain }) => isMain) || hasSummaryCondition(status);
+  const states = fields.flatMap(({ path, text, isMain }): Signal[] => {
     const meaning = meaningOfState(text, kind);
     // Such as `specStatus: Valid`.
-    if (meaning === "ready" && !isTask(kind) && isOnlyAStep(path, kind)) return [];
-    const isOutranked = isMain ? isSummedUp(status) : hasSummary;
+    if (meaning === "ready" && !isTaskKind(kind) && isIntermediateStep(path, kind)) return [];
+    const isOutranked = isMain ? hasReadyCondition(status) : hasSummary;
     return meaning === "unknown" && isOutranked
       ? []
       : [{ meaning, message: `${path} is ${quoted(text)}` }];
@@ -102,7 +102,7 @@ export function readStates(status: JsonObject, kind: string): readonly Sign[] {
   const mistyped = paths.filter((steps) => isMistypedState(valueAt(status, ...steps)));
   return [
     ...states,
-    ...others.map((key) => quoteAsDelay(status, key)),
+    ...others.map((key) => waitingSignal(status, key)),
     ...mistyped.map((steps) => unreadable(...steps)),
   ];
 }
@@ -113,25 +113,25 @@ function meaningOfState(text: string, kind: string): Meaning {
   // As in `Running (2/3)`.
   const [, actual, wanted] = /\((\d+)\/(\d+)\)$/.exec(text) ?? [];
   if (actual !== wanted) return "waiting";
-  return isOnlyAStep(text, kind) ? "unknown" : "ready";
+  return isIntermediateStep(text, kind) ? "unknown" : "ready";
 }
 
 /**
  * Reads free-text errors. They hold the gate but do not count as failures, because the operator may
  * retry.
  */
-export function readErrors(status: JsonObject): readonly Sign[] {
-  const isReady = isSummedUp(status);
-  return currentKeys(status).flatMap((key): Sign[] => {
+export function readErrors(status: JsonObject): readonly Signal[] {
+  const isReady = hasReadyCondition(status);
+  return currentKeys(status).flatMap((key): Signal[] => {
     const text = textIn(status, key);
-    if (ERRORS.includes(key)) return text === "" ? [] : [quoteAsDelay(status, key)];
+    if (ERRORS.includes(key)) return text === "" ? [] : [waitingSignal(status, key)];
     if (isReady) return [];
     const isError = OTHER_ERRORS.test(key);
     if (isError && listAt(status, key).length > 0) {
       return [{ meaning: "waiting", message: `${statusPath(key)} is not empty` }];
     }
-    const isComplaint = (key === "message" || key === "reason") && COMPLAINT.test(text);
-    return isComplaint || (isError && !NO_ERROR.test(text)) ? [quoteAsDelay(status, key)] : [];
+    const isErrorMessage = (key === "message" || key === "reason") && ERROR_MESSAGE.test(text);
+    return isErrorMessage || (isError && !NO_ERROR.test(text)) ? [waitingSignal(status, key)] : [];
   });
 }
 
@@ -139,11 +139,11 @@ function textIn(status: JsonObject, key: string): string {
   return textAt(status, key) ?? textAt(status, key, "message") ?? "";
 }
 
-function quoteAsDelay(status: JsonObject, key: string): Sign {
+function waitingSignal(status: JsonObject, key: string): Signal {
   return { meaning: "waiting", message: `${statusPath(key)} is ${quoted(textIn(status, key))}` };
 }
 
-export function unreadable(...steps: readonly Step[]): Sign {
+export function unreadable(...steps: readonly Step[]): Signal {
   return { meaning: "waiting", message: `${statusPath(...steps)} has an unexpected type` };
 }
 
@@ -152,11 +152,11 @@ const REQUIRED = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|
 /** False for an idle object too. */
 const OPTIONAL = /^(?:is)?(?:active|running)$/i;
 /** Flags that repeat a setting, or may be true of an object that has failed or not started. */
-const SILENT = /(?:^configured|enabled|finished|idle|open|updated|upgraded)$/i;
+const NEUTRAL_FLAG = /(?:^configured|enabled|finished|idle|open|updated|upgraded)$/i;
 
 /** Flags about the whole object, such as `ready` or `isValid`, and those that report unfinished work. */
-export function readFlags(status: JsonObject, kind: string): readonly Sign[] {
-  const isReady = isSummedUp(status);
+export function readFlags(status: JsonObject, kind: string): readonly Signal[] {
+  const isReady = hasReadyCondition(status);
   return currentKeys(status).flatMap((key) => {
     const flag = flagOf(status[key]);
     if (flag === undefined) return [];
@@ -166,11 +166,11 @@ export function readFlags(status: JsonObject, kind: string): readonly Sign[] {
 }
 
 /** Flags about a part, such as `serverReady`. A false one may belong to a feature that is not in use. */
-export function readPartFlags(status: JsonObject, kind: string): readonly Sign[] {
-  return currentKeys(status).flatMap((key): Sign[] => {
+export function readPartFlags(status: JsonObject, kind: string): readonly Signal[] {
+  return currentKeys(status).flatMap((key): Signal[] => {
     const flag = flagOf(status[key]);
-    if (flag === undefined || SILENT.test(key) || meaningOf(key, kind) !== "ready") return [];
-    if (flag && isOnlyAStep(key, kind)) return [];
+    if (flag === undefined || NEUTRAL_FLAG.test(key) || meaningOf(key, kind) !== "ready") return [];
+    if (flag && isIntermediateStep(key, kind)) return [];
     return [{ meaning: flag ? "ready" : "unknown", message: `${statusPath(key)} is ${flag}` }];
   });
 }
@@ -196,5 +196,5 @@ function meaningIfFalse(key: string, kind: string, isReady: boolean): Meaning {
 
 function isGoodFlag(key: string, kind: string): boolean {
   const isOneWord = wordsOf(key).filter((word) => word !== "is").length === 1;
-  return isOneWord && !SILENT.test(key) && meaningOf(key, kind) === "ready";
+  return isOneWord && !NEUTRAL_FLAG.test(key) && meaningOf(key, kind) === "ready";
 }

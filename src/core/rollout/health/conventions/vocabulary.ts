@@ -1,5 +1,5 @@
 /** What one part of a status indicates about health. */
-export interface Sign {
+export interface Signal {
   readonly meaning: Meaning;
   /** The part, quoted for the user. */
   readonly message: string;
@@ -57,10 +57,10 @@ const SETTLED_ALONE = wordSet("exists idle inuse open present up");
 const RECORDED = wordSet("added allocated approved assigned created generated granted validated");
 
 /** Ignored, so that `Cluster in healthy state` ends in `healthy`. */
-const FILLERS = wordSet("normally state status");
+const IGNORED_WORDS = wordSet("normally state status");
 
 /** As in `NotDegraded` and `CompletedWithoutErrors`. */
-const DENIED_TROUBLE =
+const NEGATED_ERROR =
   /(?:not?|without)[ _-]?(?:degraded|errors?|failed|failures?|paused|stalled)/gi;
 
 /** What an operator prepares before it starts a workload. */
@@ -70,13 +70,13 @@ const PREREQUISITES = wordSet(`
 
 /** Reads a phase or a condition type by its words. The worst one decides: `NotReady`, `ReconcileFailed`. */
 export function meaningOf(text: string, kind = ""): Meaning {
-  const words = wordsOf(text.slice(0, TEXT_MAX).replace(DENIED_TROUBLE, "")).filter(
-    (word) => !FILLERS.has(word),
+  const words = wordsOf(text.slice(0, TEXT_MAX).replace(NEGATED_ERROR, "")).filter(
+    (word) => !IGNORED_WORDS.has(word),
   );
   if (words[0] === "no") return "unknown";
   if (words.some((word) => FAILED.has(word))) return "failed";
   if (words.some(isWaitingWord)) return "waiting";
-  if (isTask(kind) && words.some((word) => UNDER_WAY.has(word))) return "waiting";
+  if (isTaskKind(kind) && words.some((word) => UNDER_WAY.has(word))) return "waiting";
   if (isGood(words, kind)) return "ready";
   return isBusy(words) ? "waiting" : "unknown";
 }
@@ -89,8 +89,8 @@ function isWaitingWord(word: string): boolean {
 function isGood(words: readonly string[], kind: string): boolean {
   if (endsIn(words, FINISHED)) return true;
   if (words.at(-1) === "successfully") return isGood(words.slice(0, -1), kind);
-  if (isTask(kind)) return false;
-  if (isRecord(kind) && endsIn(words, RECORDED)) return true;
+  if (isTaskKind(kind)) return false;
+  if (isRecordKind(kind) && endsIn(words, RECORDED)) return true;
   const isAble = words[0] === "able";
   return (
     endsIn(words, UNDER_WAY) ||
@@ -120,17 +120,17 @@ function isBusy(words: readonly string[]): boolean {
  * Whether a positive state covers only a prerequisite or part of a task. Words in the kind's name
  * are exempt: `SecretSynced` is final for an ExternalSecret.
  */
-export function isOnlyAStep(text: string, kind: string): boolean {
+export function isIntermediateStep(text: string, kind: string): boolean {
   const name = kind.toLowerCase();
   const others = wordsOf(text).filter((word) => !name.includes(word.replace(/s$/, "")));
-  if (isTask(kind)) return others.filter((word) => !TASK_WORDS.has(word)).length > 1;
-  return !isRecord(kind) && others.some((word) => PREREQUISITES.has(word));
+  if (isTaskKind(kind)) return others.filter((word) => !TASK_WORDS.has(word)).length > 1;
+  return !isRecordKind(kind) && others.some((word) => PREREQUISITES.has(word));
 }
 
 const TASK_WORDS = wordSet("all is job jobs successfully to use");
 
 /** Whether the text names work in progress, as `Progressing` does and `Degraded` does not. */
-export function isWork(text: string): boolean {
+export function isWorkInProgress(text: string): boolean {
   return meaningOf(text) === "waiting" && isBusy(wordsOf(text));
 }
 
@@ -173,11 +173,11 @@ const RECORD =
 const MACHINES = /(?:Instance|Node|Pod|Replication|Scaling|Server|Worker)Group$/;
 
 /** Whether the kind runs to completion, so that `Running` or `Accepted` means unfinished. */
-export function isTask(kind: string): boolean {
+export function isTaskKind(kind: string): boolean {
   return TASK.test(kind);
 }
 
 /** Whether the kind stands for a setting or an entry in another system. It has nothing to start, so `Created` is final. */
-export function isRecord(kind: string): boolean {
+export function isRecordKind(kind: string): boolean {
   return RECORD.test(kind) && !MACHINES.test(kind);
 }

@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import {
   chooseCredentials,
-  type KubeconfigPlaces,
+  type KubeconfigLocations,
 } from "../../../../../src/adapters/kubernetes/credentials/credentials.ts";
 import type { ClusterConfig } from "../../../../../src/core/config/agent-config.ts";
 
-const PLACES: KubeconfigPlaces = {
+const LOCATIONS: KubeconfigLocations = {
   configFolder: "/etc/lockstep",
   environment: undefined,
   home: "/home/ada",
   embedded: undefined,
 };
 
-function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigPlaces>): string {
+function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigLocations>): string {
   const chosen = chooseCredentials(
     {
       name: "demo",
@@ -22,7 +22,7 @@ function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigPlaces
       embedded: { listen: { host: "127.0.0.1", port: 0 }, podStartMs: 0 },
       ...cluster,
     },
-    { ...PLACES, ...places },
+    { ...LOCATIONS, ...places },
   );
   if (chosen.kind === "in-cluster") return chosen.kind;
   return [chosen.files.join(" "), chosen.context ?? ""].join(" @ ").replace(/ @ $/, "");
@@ -31,7 +31,7 @@ function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigPlaces
 test.each<{
   title: string;
   cluster: Partial<ClusterConfig>;
-  places?: Partial<KubeconfigPlaces>;
+  places?: Partial<KubeconfigLocations>;
   chosen: string;
 }>([
   { title: "nothing named", cluster: {}, chosen: "/home/ada/.kube/config" },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { readRefusal, translate } from "../../../../support/network/refusal-fixtures.ts";
+import { readApiError, translate } from "../../../../support/network/refusal-fixtures.ts";
 
 const MODIFIED =
   "the object has been modified; please apply your changes to the latest version and try again";
@@ -190,12 +190,12 @@ describe("translateApiError", () => {
       says: 'ConfigMap "big" is invalid: []: Too long: may not be more than 1048576 bytes',
     },
   ])("$refusal → $means", ({ refusal, means, says }) => {
-    const error = translate(readRefusal(refusal), { isSecret: false });
+    const error = translate(readApiError(refusal), { isSecret: false });
     expect(`${error.code}: ${error.message}`).toBe(`${means}: X/ns/a: ${says}`);
   });
 
   test("a PodSecurity violation is invalid, not forbidden", () => {
-    const error = translate(readRefusal("pod-security"), { isSecret: false });
+    const error = translate(readApiError("pod-security"), { isSecret: false });
     expect(error.code).toBe("invalid");
     expect(error.message).toContain(
       'violates PodSecurity "restricted:latest": allowPrivilegeEscalation',
@@ -212,7 +212,7 @@ describe("translateApiError", () => {
       })),
     ),
   )("$refusal with status $status is invalid, and keeps its message", ({ refusal, status }) => {
-    const denied = { ...readRefusal(refusal), status, retryAfter: "1" };
+    const denied = { ...readApiError(refusal), status, retryAfter: "1" };
     const error = translate(denied, { isSecret: false });
     expect(error.code).toBe("invalid");
     expect(error.message).toMatch(/denied (?:the )?request: (?:images|no downgrade)/);
@@ -228,7 +228,7 @@ describe("translateApiError", () => {
   });
 
   test("keeps the server's Retry-After", () => {
-    const error = translate(readRefusal("kind-not-ready"), { isSecret: false });
+    const error = translate(readApiError("kind-not-ready"), { isSecret: false });
     expect([error.retry, error.retryAfterMs]).toEqual(["after-wait", 1_000]);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readRefusal, translate } from "../../../../support/network/refusal-fixtures.ts";
+import { readApiError, translate } from "../../../../support/network/refusal-fixtures.ts";
 
 test.each([
   // A field that cannot change.
@@ -70,6 +70,6 @@ test.each([
     says: 'spec.podReplacementPolicy: Unsupported value: "TerminatingOrFailed": supported values: "Failed"; spec.podFailurePolicy: Invalid value: {"Rules":[]}: field is immutable',
   },
 ])("$refusal is classified as immutable", ({ refusal, says }) => {
-  const error = translate(readRefusal(refusal), { isSecret: false });
+  const error = translate(readApiError(refusal), { isSecret: false });
   expect(`${error.code}: ${error.message}`).toBe(`immutable: X/ns/a: ${says}`);
 });

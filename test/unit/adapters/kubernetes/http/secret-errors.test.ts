@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { isJsonObject } from "../../../../../src/core/object/json.ts";
 import {
-  everyRefusal,
-  readRefusal,
+  allApiErrors,
+  readApiError,
   translate,
 } from "../../../../support/network/refusal-fixtures.ts";
 
@@ -13,7 +13,7 @@ test.each([
   { refusal: "secret-tls-missing-key", means: "invalid", at: " at data[tls.crt], data[tls.key]" },
   { refusal: "immutable-secret-type", means: "immutable", at: " at type" },
 ])("keeps only the path and code for a Secret: $refusal", ({ refusal, means, at }) => {
-  const error = translate(readRefusal(refusal), { isSecret: true });
+  const error = translate(readApiError(refusal), { isSecret: true });
   expect(error.message).toBe(
     `X/ns/a: rejected by the server${at} (${means}; message redacted because it may contain Secret values)`,
   );
@@ -21,7 +21,7 @@ test.each([
 
 test("no error about a Secret repeats a value that the response quotes", () => {
   const value = "hunter2-value";
-  const messages = everyRefusal().map((fixture) => {
+  const messages = allApiErrors().map((fixture) => {
     const text = JSON.stringify(fixture.body)
       .replaceAll("12345678", value)
       .replaceAll("images come from our registry only", value)
@@ -35,7 +35,7 @@ test("no error about a Secret repeats a value that the response quotes", () => {
 
 test("redacts an admission message about a Secret, whatever its status", () => {
   const denials = [400, 401, 403, 404, 409, 410, 413, 422, 429, 500, 503].map((status) => ({
-    ...readRefusal("webhook-denies"),
+    ...readApiError("webhook-denies"),
     status,
   }));
   const messages = denials.map((each) => translate(each, { isSecret: true }).message);
@@ -43,7 +43,7 @@ test("redacts an admission message about a Secret, whatever its status", () => {
 });
 
 test("names the webhook that rejected a Secret, without its message", () => {
-  const error = translate(readRefusal("webhook-denies"), { isSecret: true });
+  const error = translate(readApiError("webhook-denies"), { isSecret: true });
   expect(error.message).toBe(
     'X/ns/a: rejected by admission webhook "deny.example.com" (invalid; message redacted because it may contain Secret values)',
   );

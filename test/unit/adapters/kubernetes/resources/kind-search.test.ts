@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { KindSearch } from "../../../../../src/adapters/kubernetes/resources/kind-search.ts";
-import type { KindsOf } from "../../../../../src/ports/cluster-port.ts";
+import type { KindSearchResult } from "../../../../../src/ports/cluster-port.ts";
 import {
-  type JsonAnswer,
+  type JsonResponse,
   sendJson,
   startScriptedApi,
 } from "../../../../support/network/scripted-api.ts";
 
-const SOME: JsonAnswer = { body: { items: [{}] } };
-const NONE: JsonAnswer = { body: { items: [] } };
+const SOME: JsonResponse = { body: { items: [{}] } };
+const NONE: JsonResponse = { body: { items: [] } };
 
 function makeKinds(length: number) {
   return Array.from({ length }, (_, index) => ({
@@ -23,7 +23,7 @@ function makeKinds(length: number) {
 }
 
 /** Searches a server that has one kind per response: `K0`, `K1`. */
-async function kindsOf(answers: readonly JsonAnswer[]): Promise<KindsOf> {
+async function kindsOf(answers: readonly JsonResponse[]): Promise<KindSearchResult> {
   const api = await startScriptedApi((request, response) => {
     const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
     sendJson(response, answers[index] ?? { status: 404, body: {} });

@@ -15,7 +15,7 @@ test("`until` resolves with the current status, or the first later one that matc
 test("a listener gets no statuses after it unsubscribes", () => {
   const feed = openStatusFeed();
   const heard: number[] = [];
-  const stop = feed.follow(({ writes }) => heard.push(writes));
+  const stop = feed.watch(({ writes }) => heard.push(writes));
   feed.take(stackStatus({ writes: 1 }));
   stop();
   feed.take(stackStatus({ writes: 2 }));

@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { openNarrator } from "../../../../../src/cli/commands/demo/narrator.ts";
 import { choosePalette, PLAIN } from "../../../../../src/cli/terminal/palette.ts";
 
-interface Told {
+interface Fixture {
   readonly narrator: ReturnType<typeof openNarrator>;
   readonly clock: { nowMs: number };
   readonly paused: number[];
   readonly text: () => string;
 }
 
-function open(columns: number, palette = PLAIN): Told {
+function open(columns: number, palette = PLAIN): Fixture {
   let text = "";
   const clock = { nowMs: 0 };
   const paused: number[] = [];

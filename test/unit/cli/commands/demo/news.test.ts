@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { tellNews } from "../../../../../src/cli/commands/demo/news.ts";
+import { findEvents } from "../../../../../src/cli/commands/demo/news.ts";
 import type {
   ObjectStatus,
   StackStatus,
@@ -16,7 +16,7 @@ const API = "Deployment.apps/shop/api";
 const NEXT = "5d6e7f8a9b0c1d2e3f4a5d6e7f8a9b0c1d2e3f4a";
 
 function brief(previous: StackStatus | undefined, next: StackStatus): readonly string[] {
-  return tellNews(previous, next).map(({ label, text }) => `${label}: ${text}`);
+  return findEvents(previous, next).map(({ label, text }) => `${label}: ${text}`);
 }
 
 function db(written: Partial<ObjectStatus> = {}): ObjectStatus {

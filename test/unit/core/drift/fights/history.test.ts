@@ -1,15 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { chooseRevertTime, type FightRules } from "../../../../../src/core/drift/fights/fight.ts";
-import { noteTaken } from "../../../../../src/core/drift/fights/history.ts";
+import { recordForeignChanges } from "../../../../../src/core/drift/fights/history.ts";
 import { listFights } from "../../../../../src/core/drift/fights/summary.ts";
 import {
   every,
   FIGHT_RULES,
+  type FightResult,
   HOUR_MS,
   MINUTE_MS,
   type Move,
-  type Played,
-  playFight,
+  simulateFight,
 } from "../../../../support/drift/play-fight.ts";
 
 /** Formats a time as `minutes:seconds`. */
@@ -18,7 +18,7 @@ function clockText(ms: number): string {
   return `${Math.floor(ms / MINUTE_MS)}:${String(Math.floor((ms % MINUTE_MS) / 1000)).padStart(2, "0")}`;
 }
 
-function briefPlay({ reverts, contested }: Played): string {
+function briefPlay({ reverts, contested }: FightResult): string {
   const spans = contested.map(([from, to]) => `${clockText(from)}-${clockText(to)}`).join(" ");
   return `${reverts.map(clockText).join(" ")} | ${spans}`;
 }
@@ -102,7 +102,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
       played: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
   ])("$opponent", ({ moves, rules, until, played }) => {
-    expect(briefPlay(playFight(moves, until ?? 20 * MINUTE_MS, rules))).toBe(played);
+    expect(briefPlay(simulateFight(moves, until ?? 20 * MINUTE_MS, rules))).toBe(played);
   });
 
   test.each([
@@ -112,7 +112,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
   ])(
     "six hours of changes $name cause five quick reverts, two slower ones, then one every 5 minutes",
     ({ stepMs }) => {
-      const { reverts, fights } = playFight(every(stepMs, 6 * HOUR_MS), 6 * HOUR_MS);
+      const { reverts, fights } = simulateFight(every(stepMs, 6 * HOUR_MS), 6 * HOUR_MS);
       expect(reverts.length).toBeGreaterThanOrEqual(7 + 70);
       expect(reverts.length).toBeLessThanOrEqual(7 + 72);
       const gaps = reverts.slice(1).map((at, index) => at - (reverts[index] ?? 0));
@@ -123,7 +123,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
 
   test("changing a new path each time uses up the object's budget of 20, and reverts continue", () => {
     const moves = every(15_000, HOUR_MS, (index) => ({ path: `/data/x${index}` }));
-    const { reverts, fights } = playFight(moves, HOUR_MS);
+    const { reverts, fights } = simulateFight(moves, HOUR_MS);
     expect(reverts.filter((at) => at <= 5 * MINUTE_MS)).toHaveLength(20);
     expect(reverts.slice(20).map(clockText)).toEqual(
       [
@@ -149,20 +149,22 @@ describe("with the default rules, five reverts are immediate and later ones wait
       path: `/spec/ports/[port=${index},protocol=TCP]`,
       managers: [`m${index}`],
     }));
-    expect(playFight(moves, HOUR_MS).reverts.length).toBeLessThanOrEqual(20 + 2 + 12);
-    expect(playFight(moves, HOUR_MS).fights.whole?.managers).toHaveLength(10);
-    expect(playFight(moves, HOUR_MS, STOP).reverts).toEqual(playFight(moves, HOUR_MS).reverts);
+    expect(simulateFight(moves, HOUR_MS).reverts.length).toBeLessThanOrEqual(20 + 2 + 12);
+    expect(simulateFight(moves, HOUR_MS).fights.whole?.managers).toHaveLength(10);
+    expect(simulateFight(moves, HOUR_MS, STOP).reverts).toEqual(
+      simulateFight(moves, HOUR_MS).reverts,
+    );
   });
 
   test("one write to many paths counts as one revert and is not a fight", () => {
     const moves = Array.from({ length: 30 }, (_, index) => ({ atMs: 0, path: `/data/x${index}` }));
-    const { reverts, contested } = playFight(moves, HOUR_MS);
+    const { reverts, contested } = simulateFight(moves, HOUR_MS);
     expect([reverts, contested]).toEqual([[0], []]);
   });
 
   test("a change to another path is reverted at once, together with the contested path", () => {
     const moves = [...every(15_000, 4 * MINUTE_MS), { atMs: 95_000, path: "/data/y" }];
-    const { reverts, places, fights } = playFight(moves, 4 * MINUTE_MS);
+    const { reverts, places, fights } = simulateFight(moves, 4 * MINUTE_MS);
     expect(reverts.map(clockText)).toEqual([
       "0:00",
       "0:15",
@@ -180,7 +182,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
 
 test("no next revert is reported when every path is stopped, even if the object's budget is spent", () => {
   const moves = every(5_000, 5 * MINUTE_MS, (index) => ({ path: `/data/x${index % 4}` }));
-  const { reverts, fights } = playFight(moves, HOUR_MS, STOP);
+  const { reverts, fights } = simulateFight(moves, HOUR_MS, STOP);
   expect(reverts).toHaveLength(20);
   const rows = listFights(fights, { rules: STOP, nowMs: HOUR_MS });
   expect(
@@ -192,18 +194,18 @@ test("no next revert is reported when every path is stopped, even if the object'
 
 test("a clock that was set back does not delay the next revert beyond its normal interval", () => {
   const nowMs = 7 * HOUR_MS;
-  const { fights } = playFight(every(15_000, 90_000).map(later(9 * HOUR_MS)), 10 * HOUR_MS);
-  const taking = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
+  const { fights } = simulateFight(every(15_000, 90_000).map(later(9 * HOUR_MS)), 10 * HOUR_MS);
+  const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
   const at = { rules: FIGHT_RULES, nowMs };
-  const { atMs } = chooseRevertTime(noteTaken(fights, [taking], at), [taking], at);
+  const { atMs } = chooseRevertTime(recordForeignChanges(fights, [change], at), [change], at);
   expect(atMs).toBeLessThanOrEqual(nowMs + 2 * MINUTE_MS);
 });
 
 test("a check that finds nothing new returns the same history object", () => {
-  const { fights } = playFight(every(15_000, 30_000), HOUR_MS);
+  const { fights } = simulateFight(every(15_000, 30_000), HOUR_MS);
   const at = { rules: FIGHT_RULES, nowMs: 2 * HOUR_MS };
-  const seen = noteTaken(fights, [], at);
-  expect(noteTaken(seen, [], at)).toBe(seen);
+  const seen = recordForeignChanges(fights, [], at);
+  expect(recordForeignChanges(seen, [], at)).toBe(seen);
 });
 
 function later(byMs: number): (move: Move) => Move {

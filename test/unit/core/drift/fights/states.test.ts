@@ -1,11 +1,19 @@
 import { expect, test } from "vitest";
 import type { FightRules } from "../../../../../src/core/drift/fights/fight.ts";
-import { noteReverts, noteTaken } from "../../../../../src/core/drift/fights/history.ts";
-import { type LeftPlaces, listFights } from "../../../../../src/core/drift/fights/summary.ts";
-import { every, FIGHT_RULES, MINUTE_MS, playFight } from "../../../../support/drift/play-fight.ts";
+import {
+  recordForeignChanges,
+  recordReverts,
+} from "../../../../../src/core/drift/fights/history.ts";
+import { listFights, type UnenforcedPaths } from "../../../../../src/core/drift/fights/summary.ts";
+import {
+  every,
+  FIGHT_RULES,
+  MINUTE_MS,
+  simulateFight,
+} from "../../../../support/drift/play-fight.ts";
 
 const STOP: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
-const taking = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
+const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
 
 test.each<{
   readonly what: string;
@@ -13,7 +21,7 @@ test.each<{
   readonly times: number;
   readonly atMinute: number;
   readonly rules?: FightRules;
-  readonly left?: LeftPlaces;
+  readonly left?: UnenforcedPaths;
   readonly rows: readonly string[];
 }>([
   { what: "one revert is not a fight", times: 1, atMinute: 1, rows: [] },
@@ -50,15 +58,15 @@ test.each<{
     rows: ["5 contested, contested now"],
   },
 ])("$what", ({ times, atMinute, rules = FIGHT_RULES, left = new Map(), rows }) => {
-  const { fights } = playFight(every(15_000, times * 15_000), 2 * MINUTE_MS, rules);
+  const { fights } = simulateFight(every(15_000, times * 15_000), 2 * MINUTE_MS, rules);
   const at = { rules, nowMs: atMinute * MINUTE_MS, left };
   expect(listFights(fights, at).map(briefRow)).toEqual(rows);
 });
 
 test("a path that changes again after a quiet window gets a new budget and keeps its history", () => {
-  const { fights } = playFight(every(15_000, 75_000), 2 * MINUTE_MS);
+  const { fights } = simulateFight(every(15_000, 75_000), 2 * MINUTE_MS);
   const at = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
-  const after = noteReverts(noteTaken(fights, [taking], at), [taking], at);
+  const after = recordReverts(recordForeignChanges(fights, [change], at), [change], at);
   expect(listFights(after, at).map(briefRow)).toEqual(["6 again"]);
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { graphOf, manifest } from "../../../../support/plan/graph-builders.ts";
 
 /** The errors for an annotation on `ConfigMap/n/a`. */
-function faults(key: string, value: string | boolean | null): readonly string[] {
+function errors(key: string, value: string | boolean | null): readonly string[] {
   const { refused } = graphOf([manifest("ConfigMap/n/a", { annotations: { [key]: value } })]);
   return [...refused.values()]
     .flat()
@@ -33,7 +33,7 @@ describe("an annotation with a fixed set of values", () => {
     ["take-over", true, "is not a string; expected the name of the stack that owns the object now"],
   ])("%s: %s", (key, value, text) => {
     const name = `lockstep.dev/${key}`;
-    expect(faults(name, value)).toEqual([
+    expect(errors(name, value)).toEqual([
       `stack.yaml:1:1: ConfigMap/n/a: metadata.annotations["${name}"] ${text}`,
     ]);
   });
@@ -47,7 +47,7 @@ describe("an annotation with a fixed set of values", () => {
     ["take-over", "shop"],
     ["take-over", "applyset-Wx_3-v1"],
   ])("%s: %s is accepted", (key, value) => {
-    expect(faults(`lockstep.dev/${key}`, value)).toEqual([]);
+    expect(errors(`lockstep.dev/${key}`, value)).toEqual([]);
   });
 });
 

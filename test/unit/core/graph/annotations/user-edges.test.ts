@@ -51,10 +51,10 @@ describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
   test.each(rows)("%s → %s", (value, want) => {
     const graph = graphOf([config("a", { [DEPENDS_ON]: value ?? "" })]);
     const edges = graph.edges.map((edge) => briefEdge(edge).replace(/^.* → | annotation:.*$/g, ""));
-    const faults = [...graph.refused.values()]
+    const errors = [...graph.refused.values()]
       .flat()
       .map(({ what }) => `! ${what.split('"] ')[1]}`);
-    expect([...edges, ...faults].join(", ")).toBe(want);
+    expect([...edges, ...errors].join(", ")).toBe(want);
   });
 
   test("it overrides a built-in edge in the opposite direction", () => {

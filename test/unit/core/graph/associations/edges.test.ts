@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { resolveCatalogue } from "../../../../../src/core/graph/associations/catalogue.ts";
+import { indexAssociations } from "../../../../../src/core/graph/associations/catalogue.ts";
 import { findAssociationEdges } from "../../../../../src/core/graph/associations/edges.ts";
 import { indexObjects } from "../../../../../src/core/graph/model/object-set.ts";
 import {
@@ -15,7 +15,7 @@ import { parseTable } from "../../../../support/runner/parse-table.ts";
 function readKibana(spec: string): { readonly edges: string[]; readonly problems: string[] } {
   const set = indexObjects([graphObject("Secret/shop/cert")]);
   const kibana = graphObject("Kibana/shop/kb", { rest: `{spec: ${spec}}` });
-  const { edges, problems } = findAssociationEdges(kibana, resolveCatalogue([]), set);
+  const { edges, problems } = findAssociationEdges(kibana, indexAssociations([]), set);
   return {
     edges: edges.map((edge) => briefEdge(edge).replace("Kibana/shop/kb → ", "")),
     problems: problems.map(({ where, what }) => `${where} ${short(what)}`),

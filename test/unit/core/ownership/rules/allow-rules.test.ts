@@ -5,8 +5,8 @@ import type { ManagerEntry } from "../../../../../src/core/ownership/fields/mana
 import {
   type AllowRule,
   isAllowed,
+  managerRoleOf,
   type OwnershipRules,
-  standingOf,
 } from "../../../../../src/core/ownership/rules/allow-rules.ts";
 import { isNeverTouched } from "../../../../../src/core/ownership/rules/never-touched.ts";
 
@@ -50,7 +50,7 @@ describe("managerRoleOf", () => {
     { who: "before-first-apply/Update", standing: "legacy" },
     { who: "ancient-changes/Update", standing: "other" },
   ])("$who is $standing", ({ who, standing }) => {
-    expect(standingOf(entry(who), rules())).toBe(standing);
+    expect(managerRoleOf(entry(who), rules())).toBe(standing);
   });
 
   test.each([
@@ -59,7 +59,7 @@ describe("managerRoleOf", () => {
     { who: "lockstep/Update", standing: "legacy" },
     { who: "lockstep/Apply", standing: "own" },
   ])("renamed from old and lockstep: $who is $standing", ({ who, standing }) => {
-    expect(standingOf(entry(who), rules([], ["old", "lockstep"]))).toBe(standing);
+    expect(managerRoleOf(entry(who), rules([], ["old", "lockstep"]))).toBe(standing);
   });
 });
 

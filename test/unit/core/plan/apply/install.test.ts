@@ -1,16 +1,16 @@
 import { describe, expect, test } from "vitest";
 import { applyObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
-  lookOf,
   memoryOf,
   NEW,
   NOW_MS,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 
@@ -36,15 +36,15 @@ const seen = ["ask dry-run Namespace/shop"];
 
 interface Row {
   readonly title: string;
-  readonly look: WrittenLook;
-  readonly answers?: Answers;
+  readonly snapshot: WrittenSnapshot;
+  readonly answers?: QueryResults;
   readonly asked: readonly string[];
   readonly lines: readonly string[];
 }
 
 describe("planPass, objects that are not there yet", () => {
   test("nothing is decided before every object was looked at, and each is asked for once", () => {
-    expect(planLines(planPass(lookOf({ git: [b, a, shop] })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ git: [b, a, shop] })))).toEqual([
       "ask object ConfigMap/shop/b",
       "ask object ConfigMap/shop/a",
       "ask object Namespace/shop",
@@ -55,7 +55,7 @@ describe("planPass, objects that are not there yet", () => {
     {
       title:
         "without preflight everything that exists-gates allow goes in one pass, namespaces first",
-      look: {
+      snapshot: {
         git: [b, a, shop],
         absent: ["ConfigMap/shop/a", "ConfigMap/shop/b", "Namespace/shop"],
       },
@@ -69,7 +69,7 @@ describe("planPass, objects that are not there yet", () => {
     {
       title:
         "with preflight what lies in a namespace follows it in the same plan, its own apply being its first check",
-      look: { git: [a, shop], rules: on, absent: ["ConfigMap/shop/a", "Namespace/shop"] },
+      snapshot: { git: [a, shop], rules: on, absent: ["ConfigMap/shop/a", "Namespace/shop"] },
       asked: ["ask preflight Namespace/shop"],
       lines: [
         "apply Namespace/shop create [Pending]",
@@ -78,13 +78,13 @@ describe("planPass, objects that are not there yet", () => {
     },
     {
       title: "once the namespace is there its objects are dry-run and then written",
-      look: { git: [a, shop], rules: on, live: [shopIsThere], absent: ["ConfigMap/shop/a"] },
+      snapshot: { git: [a, shop], rules: on, live: [shopIsThere], absent: ["ConfigMap/shop/a"] },
       asked: [...seen, "ask rollout Namespace/shop", "ask preflight ConfigMap/shop/a"],
       lines: ["keep Namespace/shop [Ready]", "apply ConfigMap/shop/a create [Pending]"],
     },
     {
       title: "a kind that is not served yet is held by that, its CRD goes",
-      look: {
+      snapshot: {
         git: [boat, boats],
         rules: on,
         absent: [BOATS],
@@ -98,7 +98,7 @@ describe("planPass, objects that are not there yet", () => {
     },
     {
       title: "an object waits for its CRD to be established even where the kind is served already",
-      look: { git: [boat, boats], rules: on, absent: [BOATS, "Boat.sea.example/shop/b"] },
+      snapshot: { git: [boat, boats], rules: on, absent: [BOATS, "Boat.sea.example/shop/b"] },
       asked: [`ask preflight ${BOATS}`],
       lines: [
         `apply ${BOATS} create [Pending]`,
@@ -107,20 +107,20 @@ describe("planPass, objects that are not there yet", () => {
     },
     {
       title: "an absence that only the cache knows is asked again before a create",
-      look: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
+      snapshot: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
       asked: ["ask object ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c create [Pending]"],
     },
     {
       title: "an object that the fresh GET finds without our label is taken over, no create",
-      look: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
+      snapshot: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
       answers: { live: [applyObject(undefined, c.body, "kubectl")] },
       asked: ["ask object ConfigMap/shop/c", "ask rollout ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c change: takes over from kubectl [ApplyingChanges]"],
     },
     {
       title: "what is held is dry-run before the first write",
-      look: { git: [late], rules: on, absent: ["ConfigMap/shop/late"], seen: OTHER },
+      snapshot: { git: [late], rules: on, absent: ["ConfigMap/shop/late"], seen: OTHER },
       asked: ["ask preflight ConfigMap/shop/late"],
       lines: [
         "hold ConfigMap/shop/late: ConfigMap/shop/other TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
@@ -128,15 +128,20 @@ describe("planPass, objects that are not there yet", () => {
     },
     {
       title: "while a webhook configuration changes, what is held is dry-run later",
-      look: { git: [late, judge], rules: on, absent: ["ConfigMap/shop/late", JUDGE], seen: OTHER },
+      snapshot: {
+        git: [late, judge],
+        rules: on,
+        absent: ["ConfigMap/shop/late", JUDGE],
+        seen: OTHER,
+      },
       asked: [`ask preflight ${JUDGE}`],
       lines: [
         "hold ConfigMap/shop/late: ConfigMap/shop/other TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
         `apply ${JUDGE} create [Pending]`,
       ],
     },
-  ])("$title", ({ look, answers, asked, lines }) => {
-    const decided = decide(lookOf(look), answers);
+  ])("$title", ({ snapshot, answers, asked, lines }) => {
+    const decided = decide(snapshotOf(snapshot), answers);
     expect({ asked: decided.asked, lines: decided.lines }).toEqual({
       asked: asked.toSorted(),
       lines,
@@ -151,7 +156,7 @@ describe("planPass, preflight", () => {
   test.each<Row>([
     {
       title: "a refusal holds the object and what depends on it, and nothing else",
-      look: { git: [a, b, c], rules: on, absent },
+      snapshot: { git: [a, b, c], rules: on, absent },
       answers: { refuse: { "ask preflight ConfigMap/shop/a": "invalid" } },
       asked: [...all, "ask preflight ConfigMap/shop/b"],
       lines: [
@@ -162,19 +167,19 @@ describe("planPass, preflight", () => {
     },
     {
       title: "a webhook that does not answer dry runs holds nothing",
-      look: { git: [a], rules: on, absent },
+      snapshot: { git: [a], rules: on, absent },
       answers: { refuse: { "ask preflight ConfigMap/shop/a": "webhook-failed" } },
       asked: ["ask preflight ConfigMap/shop/a"],
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
     {
       title: "an intent that passed once is not asked again",
-      look: {
+      snapshot: {
         git: [a],
         rules: on,
         absent,
         memory: memoryOf({
-          "ConfigMap/shop/a": { preflight: { intentHash: hashOf(a), outcome: "passed" } },
+          "ConfigMap/shop/a": { preflight: { desiredHash: hashOf(a), outcome: "passed" } },
         }),
       },
       asked: [],
@@ -182,19 +187,19 @@ describe("planPass, preflight", () => {
     },
     {
       title: "another intent is",
-      look: {
+      snapshot: {
         git: [a],
         rules: on,
         absent,
         memory: memoryOf({
-          "ConfigMap/shop/a": { preflight: { intentHash: hashOf(c), outcome: "passed" } },
+          "ConfigMap/shop/a": { preflight: { desiredHash: hashOf(c), outcome: "passed" } },
         }),
       },
       asked: ["ask preflight ConfigMap/shop/a"],
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
-  ])("$title", ({ look, answers, asked, lines }) => {
-    const decided = decide(lookOf(look), answers);
+  ])("$title", ({ snapshot, answers, asked, lines }) => {
+    const decided = decide(snapshotOf(snapshot), answers);
     expect({ asked: decided.asked, lines: decided.lines }).toEqual({
       asked: asked.toSorted(),
       lines,
@@ -204,7 +209,7 @@ describe("planPass, preflight", () => {
 
 describe("planPass, back-off after a refused write", () => {
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
-  const refused = { intentHash: hashOf(a), refusal, attempts: 3, retryAtMs: NOW_MS + 1 };
+  const refused = { desiredHash: hashOf(a), refusal, attempts: 3, retryAtMs: NOW_MS + 1 };
 
   test.each([
     {
@@ -224,13 +229,13 @@ describe("planPass, back-off after a refused write", () => {
     },
     {
       title: "another intent is tried at once",
-      refused: { ...refused, intentHash: hashOf(c) },
+      refused: { ...refused, desiredHash: hashOf(c) },
       line: "apply ConfigMap/shop/a create [Pending]",
     },
   ])("$title", ({ refused: known, line }) => {
     const memory = memoryOf({ "ConfigMap/shop/a": { refused: known } });
-    const look = lookOf({ git: [a], absent: ["ConfigMap/shop/a"], memory });
-    const decided = decide(look);
+    const snapshot = snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], memory });
+    const decided = decide(snapshot);
     expect({ asked: decided.asked, lines: decided.lines }).toEqual({ asked: [], lines: [line] });
   });
 });

@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import type { StepResult } from "../../../../../src/core/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { type Answers, type Decided, decide } from "../../../../support/plan/decide.ts";
+import { type Decided, decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, memoryOf, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, memoryOf, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
 
 const ID = "Service/shop/x";
@@ -14,12 +14,12 @@ const PREFLIGHT = `ask preflight ${ID}`;
 const DRY_RUN = `ask dry-run ${ID}`;
 
 /** Git changes the tag, which the server does not let be changed; somebody labelled the live object, or wrote it anew. */
-function change(annotations: Readonly<Record<string, string>>, answers: Answers): Decided {
+function change(annotations: Readonly<Record<string, string>>, answers: QueryResults): Decided {
   const before = manifest(ID, { annotations, spec: "{tag: '1'}" });
   const after = manifest(ID, { annotations, spec: "{tag: '2'}" });
   const live = editObject(appliedAt(before, OLD), "evil", yaml("metadata: {labels: {evil: x}}"));
   const rules = { isPreflighted: true };
-  return decide(lookOf({ git: [after], before: [before], live: [live], rules }), answers);
+  return decide(snapshotOf({ git: [after], before: [before], live: [live], rules }), answers);
 }
 
 function briefly({ plan }: Decided): readonly (string | undefined)[] {
@@ -64,7 +64,7 @@ describe("an object that has the name, and that this stack never applied", () =>
   ])("B18: is never deleted, whatever Git allows: $what", ({ live }) => {
     const rules = { isPreflighted: true };
     const before = [manifest(ID, { annotations: ALLOWED, spec: "{tag: '1'}" })];
-    const { plan, asked } = decide(lookOf({ git, before, live: [live], rules }), { refuse });
+    const { plan, asked } = decide(snapshotOf({ git, before, live: [live], rules }), { refuse });
     const [object] = plan.objects;
     expect(object?.step?.why).not.toBe("recreate");
     expect(object?.refusal?.message).toContain(
@@ -87,20 +87,20 @@ describe("an object that we deleted to make it anew", () => {
   }
 
   test("B18: was deleted by nobody else: once it is gone it is not missing", () => {
-    const { plan } = decide(lookOf({ ...git, live: [going()] }));
+    const { plan } = decide(snapshotOf({ ...git, live: [going()] }));
     const [object] = plan.objects;
-    expect([object?.appliedRevision, object?.learned.uid]).toEqual(["", ""]);
-    const memory = memoryOf({ [ID]: object?.learned ?? {} });
-    const gone = decide(lookOf({ ...git, absent: [ID], memory }));
+    expect([object?.appliedRevision, object?.nextHistory.uid]).toEqual(["", ""]);
+    const memory = memoryOf({ [ID]: object?.nextHistory ?? {} });
+    const gone = decide(snapshotOf({ ...git, absent: [ID], memory }));
     expect(gone.plan.objects[0]?.drifts).toEqual([]);
     expect(gone.plan.objects[0]?.step?.why).toBe("create");
   });
 
   test("what somebody else deleted is missing once it is gone", () => {
     const remembered = memoryOf({ [ID]: { appliedRevision: OLD, uid: "u" } });
-    const { plan } = decide(lookOf({ ...git, live: [going()], memory: remembered }));
-    const memory = memoryOf({ [ID]: plan.objects[0]?.learned ?? {} });
-    const gone = decide(lookOf({ ...git, absent: [ID], memory }));
+    const { plan } = decide(snapshotOf({ ...git, live: [going()], memory: remembered }));
+    const memory = memoryOf({ [ID]: plan.objects[0]?.nextHistory ?? {} });
+    const gone = decide(snapshotOf({ ...git, absent: [ID], memory }));
     expect(gone.plan.objects[0]?.drifts.map(({ drift }) => drift.class)).toEqual(["missing"]);
   });
 

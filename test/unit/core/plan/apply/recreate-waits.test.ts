@@ -1,6 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { ObjectKey } from "../../../../../src/core/object/object-id.ts";
-import type { Look, ObjectMemory, ProbeAnswer } from "../../../../../src/core/plan/model/look.ts";
+import type {
+  ObjectHistory,
+  ProbeResult,
+  Snapshot,
+} from "../../../../../src/core/plan/model/look.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { type Decided, decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
@@ -8,11 +12,11 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   NEW,
   NOW_MS,
   OLD,
   runningAt,
+  snapshotOf,
 } from "../../../../support/plan/look-builder.ts";
 
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
@@ -32,7 +36,7 @@ describe("what waits for an object that is made anew", () => {
   const live = before.map((each) => appliedAt(each, OLD));
 
   test("B3: a plan lists no write of a dependent: this pass only deletes its target", () => {
-    const { lines } = decide(lookOf({ git: after, before, live }), { refuse: REFUSES });
+    const { lines } = decide(snapshotOf({ git: after, before, live }), { refuse: REFUSES });
     expect(lines).toEqual([
       `apply ${SERVICE} recreate [ApplyingChanges]`,
       `hold ConfigMap/shop/user: ${SERVICE} TargetTerminating it is about to be recreated<exists [DelayingChanges]`,
@@ -40,7 +44,7 @@ describe("what waits for an object that is made anew", () => {
   });
 
   test("O1: where the target is changed, its dependent goes after it in the same pass", () => {
-    const { lines } = decide(lookOf({ git: after, before, live }));
+    const { lines } = decide(snapshotOf({ git: after, before, live }));
     expect(lines.at(-1)).toBe(
       `apply ConfigMap/shop/user change after ${SERVICE} [ApplyingChanges]`,
     );
@@ -48,8 +52,8 @@ describe("what waits for an object that is made anew", () => {
 });
 
 /** The changed Service alone. */
-function look(memory?: ReadonlyMap<ObjectKey, ObjectMemory>, nowMs = NOW_MS): Look {
-  return lookOf({
+function snapshot(memory?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_MS): Snapshot {
+  return snapshotOf({
     git: [service("2")],
     before: [service("1")],
     live: [appliedAt(service("1"), OLD)],
@@ -59,9 +63,9 @@ function look(memory?: ReadonlyMap<ObjectKey, ObjectMemory>, nowMs = NOW_MS): Lo
 }
 
 /** A pass at the time at which it is asked about again. */
-function next(memory?: ReadonlyMap<ObjectKey, ObjectMemory>, probe?: ProbeAnswer): Decided {
+function next(memory?: ReadonlyMap<ObjectKey, ObjectHistory>, probe?: ProbeResult): Decided {
   const nowMs = memory?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
-  return decide(look(memory, nowMs), { refuse: REFUSES, ...(probe && { probe }) });
+  return decide(snapshot(memory, nowMs), { refuse: REFUSES, ...(probe && { probe }) });
 }
 
 describe("an object that cannot be made anew now", () => {
@@ -69,8 +73,8 @@ describe("an object that cannot be made anew now", () => {
 
   test("B18: asks the server nothing before its time, and says the same", () => {
     const first = next(undefined, REFUSED);
-    const memory = learnOutcomes(first.plan, new Map(), first.look);
-    const again = decide(look(memory, NOW_MS + 1), { refuse: REFUSES });
+    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
+    const again = decide(snapshot(memory, NOW_MS + 1), { refuse: REFUSES });
     expect(again.asked.filter((line) => /preflight|probe/.test(line))).toEqual([]);
     expect(again.plan.objects[0]?.refusal).toEqual(first.plan.objects[0]?.refusal);
     expect(again.plan.objects[0]?.phase).toBe("Stalled");
@@ -78,7 +82,7 @@ describe("an object that cannot be made anew now", () => {
 
   test("B18: is asked about again after its time, and goes once the new one is let in", () => {
     const first = next(undefined, REFUSED);
-    const memory = learnOutcomes(first.plan, new Map(), first.look);
+    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
     expect(next(memory).plan.objects[0]?.step?.why).toBe("recreate");
   });
 
@@ -102,9 +106,9 @@ describe("an object that cannot be made anew now", () => {
       live: [hanging, runningAt(old, OLD, "9.0.0")],
     };
     const answers = { refuse: { "ask preflight Kibana/shop/kb": "immutable" } };
-    const first = decide(lookOf(git), answers);
-    const memory = learnOutcomes(first.plan, new Map(), first.look);
-    const again = decide(lookOf({ ...git, memory }), answers);
+    const first = decide(snapshotOf(git), answers);
+    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
+    const again = decide(snapshotOf({ ...git, memory }), answers);
     const asked = [first, again].map((each) =>
       each.asked.filter((line) => line.includes("preflight")),
     );

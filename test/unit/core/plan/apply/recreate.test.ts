@@ -1,12 +1,18 @@
 import { describe, expect, test } from "vitest";
 import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import type { ProbeAnswer } from "../../../../../src/core/plan/model/look.ts";
+import type { ProbeResult } from "../../../../../src/core/plan/model/look.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { type Decided, decide } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, memoryOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  memoryOf,
+  NEW,
+  OLD,
+  snapshotOf,
+} from "../../../../support/plan/look-builder.ts";
 
 const ID = "Job.batch/shop/migrate";
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
@@ -15,15 +21,15 @@ const after = manifest(ID, { annotations: RECREATE, spec: "{tag: '2'}" });
 const PREFLIGHT = `ask preflight ${ID}`;
 
 /** The changed Job, whose update is refused as immutable. */
-function change(probe?: ProbeAnswer): Decided {
-  const look = lookOf({
+function change(probe?: ProbeResult): Decided {
+  const snapshot = snapshotOf({
     git: [after],
     before: [before],
     live: [appliedAt(before, OLD)],
     rules: { isPreflighted: true },
   });
   const answers = { refuse: { [PREFLIGHT]: "immutable" } };
-  return decide(look, probe === undefined ? answers : { ...answers, probe });
+  return decide(snapshot, probe === undefined ? answers : { ...answers, probe });
 }
 
 describe("a Job that may be made anew", () => {
@@ -43,14 +49,14 @@ describe("a Job that may be made anew", () => {
   });
 
   test("B18: nothing is deleted on an answer about something else: each of its probes is its own question", () => {
-    const { look } = change();
-    const [key = ""] = look.probes.keys();
+    const { snapshot } = change();
+    const [key = ""] = snapshot.probes.keys();
     expect(key).toMatch(/^recreation\n/);
     const plan = planPass({
-      ...look,
+      ...snapshot,
       probes: new Map([[key.replace("recreation\n", ""), { kind: "clean", object: {} }]]),
     });
-    expect([plan.questions.map(({ ask }) => ask), plan.objects[0]?.step]).toEqual([
+    expect([plan.queries.map(({ ask }) => ask), plan.objects[0]?.step]).toEqual([
       ["probe"],
       undefined,
     ]);
@@ -58,12 +64,12 @@ describe("a Job that may be made anew", () => {
 
   test("B18: a revert deletes nothing, whatever the server says of it", () => {
     const live = editObject(appliedAt(before, NEW), "kubectl-edit", yaml("spec: {tag: '9'}"));
-    const first = decide(lookOf({ git: [before], live: [live] }));
-    const intentHash = first.plan.objects[0]?.step?.intentHash ?? "";
+    const first = decide(snapshotOf({ git: [before], live: [live] }));
+    const desiredHash = first.plan.objects[0]?.step?.desiredHash ?? "";
     const refusal = { code: "immutable", message: "is immutable", retry: "never" } as const;
-    const refused = { intentHash, refusal, attempts: 1, retryAtMs: Number.MAX_SAFE_INTEGER };
+    const refused = { desiredHash, refusal, attempts: 1, retryAtMs: Number.MAX_SAFE_INTEGER };
     const memory = memoryOf({ [ID]: { refused } });
-    const { plan, asked } = decide(lookOf({ git: [before], live: [live], memory }));
+    const { plan, asked } = decide(snapshotOf({ git: [before], live: [live], memory }));
     expect([first.plan.objects[0]?.step?.why, plan.objects[0]?.step]).toEqual([
       "revert",
       undefined,
@@ -101,8 +107,8 @@ function refusedChange(row: Row): { readonly brief: string; readonly says: strin
   const next = manifest(id, { annotations, spec: `{tag: '2'${more}}` });
   const live = editObject(appliedAt(old, OLD), "kubectl-edit", edit);
   const rules = { isPreflighted: true, neverRecreate: row.neverRecreate };
-  const look = lookOf({ git: [next], before: [old], live: [live], rules });
-  const [object] = decide(look, { refuse: { [`ask preflight ${id}`]: code } }).plan.objects;
+  const snapshot = snapshotOf({ git: [next], before: [old], live: [live], rules });
+  const [object] = decide(snapshot, { refuse: { [`ask preflight ${id}`]: code } }).plan.objects;
   const parts = [object?.action, object?.phase, object?.refusal?.code];
   const brief = parts.filter((part) => part !== undefined).join(" ");
   return { brief, says: object?.cause?.message ?? "" };
@@ -194,31 +200,31 @@ describe("a change that the server refuses", () => {
 
   test("B18: of what is not there yet is a fault of the manifest", () => {
     const next = manifest("Service/shop/x", { annotations: RECREATE, spec: "{tag: '2'}" });
-    const look = lookOf({
+    const snapshot = snapshotOf({
       git: [next],
       absent: ["Service/shop/x"],
       rules: { isPreflighted: true },
     });
-    const { plan } = decide(look, { refuse: { "ask preflight Service/shop/x": "immutable" } });
+    const { plan } = decide(snapshot, { refuse: { "ask preflight Service/shop/x": "immutable" } });
     expect(plan.objects[0]?.refusal?.code).toBe("invalid");
   });
 
   test("B18: the server is asked before each delete, also where nothing else is dry-run", () => {
-    const look = lookOf({ git: [after], before: [before], live: [appliedAt(before, OLD)] });
-    const { asked } = decide(look, { refuse: { [PREFLIGHT]: "immutable" } });
+    const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before, OLD)] });
+    const { asked } = decide(snapshot, { refuse: { [PREFLIGHT]: "immutable" } });
     expect(asked).toContain(PREFLIGHT);
-    const { plan } = decide(look);
+    const { plan } = decide(snapshot);
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
   test("B18: what was refused before is no reason to delete what the server takes by now", () => {
     const refusal = { code: "immutable", message: "is immutable", retry: "after-change" } as const;
     const { plan: first } = change();
-    const intentHash = first.objects[0]?.step?.intentHash ?? "";
-    const refused = { intentHash, refusal, attempts: 1, retryAtMs: Number.MAX_SAFE_INTEGER };
-    const memory = memoryOf({ [ID]: { refused, preflight: { intentHash, outcome: refusal } } });
+    const desiredHash = first.objects[0]?.step?.desiredHash ?? "";
+    const refused = { desiredHash, refusal, attempts: 1, retryAtMs: Number.MAX_SAFE_INTEGER };
+    const memory = memoryOf({ [ID]: { refused, preflight: { desiredHash, outcome: refusal } } });
     const live = [appliedAt(before, OLD)];
-    const { plan } = decide(lookOf({ git: [after], before: [before], live, memory }));
+    const { plan } = decide(snapshotOf({ git: [after], before: [before], live, memory }));
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
@@ -228,8 +234,8 @@ describe("a change that the server refuses", () => {
     const held = manifest(ID, { annotations, spec: "{tag: '2'}" });
     const live = [appliedAt(before, OLD), appliedAt(target, NEW)];
     const rules = { isPreflighted: true };
-    const look = lookOf({ git: [held, target], before: [before], live, rules });
-    const { plan, asked } = decide(look, { refuse: { [PREFLIGHT]: "immutable" } });
+    const snapshot = snapshotOf({ git: [held, target], before: [before], live, rules });
+    const { plan, asked } = decide(snapshot, { refuse: { [PREFLIGHT]: "immutable" } });
     const object = plan.objects.find(({ ref }) => ref.id.kind === "Job");
     expect([object?.phase, object?.refusal, object?.step]).toEqual([
       "DelayingChanges",
@@ -237,8 +243,8 @@ describe("a change that the server refuses", () => {
       undefined,
     ]);
     expect(asked).toContain(PREFLIGHT);
-    const memory = memoryOf({ [ID]: object?.learned ?? {} });
-    expect(decide({ ...look, memory }).asked).not.toContain(PREFLIGHT);
+    const memory = memoryOf({ [ID]: object?.nextHistory ?? {} });
+    expect(decide({ ...snapshot, memory }).asked).not.toContain(PREFLIGHT);
   });
 });
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
 const gone = manifest("ConfigMap/shop/gone");
@@ -15,7 +15,7 @@ test.each([
 ])("%s that somebody else wrote on an orphan holds no delete", (key, value) => {
   const annotations = { annotations: { [key]: value } };
   const live = [appliedAt(kept), editObject(appliedAt(gone), "kubectl", { metadata: annotations })];
-  const { plan } = decide(lookOf({ git: [kept], before: [kept, gone], live }));
+  const { plan } = decide(snapshotOf({ git: [kept], before: [kept, gone], live }));
   expect(plan.orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
     "prune: removed from Git",
   ]);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { carriesManifest } from "../../../../../src/core/plan/desired/live-match.ts";
+import { matchesManifest } from "../../../../../src/core/plan/desired/live-match.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const LIVE = `
@@ -21,5 +21,5 @@ test.each([
   ["spec: { template: { spec: { containers: [{ name: web, image: web:2 }] } } }", false],
   ["spec: { template: { spec: { containers: [] } } }", false],
 ])("%s: %s", (manifest, isCarried) => {
-  expect(carriesManifest(yaml(LIVE), yaml(manifest))).toBe(isCarried);
+  expect(matchesManifest(yaml(LIVE), yaml(manifest))).toBe(isCarried);
 });

@@ -8,7 +8,7 @@ import {
 import { applyObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
@@ -26,11 +26,11 @@ function withEntries(
 
 /** What the object holds after the planned transfer and apply. */
 function dataAfter(object: JsonObject, answers: Parameters<typeof decide>[1] = {}): unknown {
-  const look = lookOf({ git: [after], before: [before], live: [object] });
-  const [plan] = decide(look, answers).plan.objects;
+  const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
+  const [plan] = decide(snapshot, answers).plan.objects;
   const transfer = plan?.step?.transfer ?? [];
   const moved = transfer.length === 0 ? object : patchOwners(object, transfer);
-  return applyObject(moved, plan?.step?.intent ?? {})["data"];
+  return applyObject(moved, plan?.step?.desired ?? {})["data"];
 }
 
 const bystander = { fieldsV1: { "f:data": { "f:z": {} } } };
@@ -66,24 +66,24 @@ describe("what Git drops goes", () => {
 
   test("from an entry at another API version, once it is known to mean the same there", () => {
     const object = withEntries((own) => [own, { ...own, manager: "peer", apiVersion: "v0" }]);
-    const look = lookOf({ git: [after], before: [before], live: [object] });
+    const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const atVersion = { kind: "present", object: { ...object, apiVersion: "v0" } } as const;
-    expect(decide(look, { atVersion }).asked).toContain("ask at-version ConfigMap/shop/a");
+    expect(decide(snapshot, { atVersion }).asked).toContain("ask at-version ConfigMap/shop/a");
     expect(dataAfter(object, { atVersion })).toEqual({ x: "1" });
     expect(dataAfter(object, { atVersion: { kind: "not-served" } })).toEqual({ x: "1", y: "2" });
   });
 
   test("a preflight that is refused says nothing while co-owners keep what is dropped", () => {
     const object = withEntries((own) => [own, { ...own, manager: "peer" }]);
-    const look = lookOf({ git: [after], before: [before], live: [object] });
+    const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const refuse = { "ask dry-run ConfigMap/shop/a": "invalid" } as const;
-    const [plan] = decide(look, { refuse }).plan.objects;
+    const [plan] = decide(snapshot, { refuse }).plan.objects;
     expect([plan?.step?.why, plan?.step?.transfer.length]).toEqual(["change", 2]);
   });
 
   test("in a converged pass nobody asks how an object reads at other versions", () => {
     const object = withEntries((own) => [own, { ...own, manager: "peer", apiVersion: "v0" }]);
-    const look = lookOf({ git: [before], before: [before], live: [object] });
-    expect(decide(look).asked.filter((asked) => asked.includes("at-version"))).toEqual([]);
+    const snapshot = snapshotOf({ git: [before], before: [before], live: [object] });
+    expect(decide(snapshot).asked.filter((asked) => asked.includes("at-version"))).toEqual([]);
   });
 });

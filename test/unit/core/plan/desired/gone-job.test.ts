@@ -3,7 +3,13 @@ import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { uidOf } from "../../../../../src/core/object/live-object.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, memoryOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  memoryOf,
+  NEW,
+  OLD,
+  snapshotOf,
+} from "../../../../support/plan/look-builder.ts";
 
 const ID = "Job.batch/shop/migrate";
 
@@ -28,15 +34,15 @@ describe("a Job that went before any look saw its end", () => {
       is: undefined,
     },
   ])("B18: $title", ({ gone, step, is }) => {
-    const { plan } = decide(lookOf({ git: [job], absent: [ID], gone, memory }));
+    const { plan } = decide(snapshotOf({ git: [job], absent: [ID], gone, memory }));
     const [object] = plan.objects;
-    expect([object?.step?.why, object?.learned.ended?.outcome]).toEqual([step, is]);
+    expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([step, is]);
   });
 
   test("B18: of another text in Git it says nothing", () => {
     const changed = manifest(ID, { spec: "{tag: '2'}" });
     const { plan } = decide(
-      lookOf({
+      snapshotOf({
         git: [changed],
         before: [job],
         absent: [ID],

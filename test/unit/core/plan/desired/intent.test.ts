@@ -1,19 +1,19 @@
 import { describe, expect, test } from "vitest";
 import { Memos } from "../../../../../src/core/base/memoize.ts";
-import { buildIntent } from "../../../../../src/core/plan/desired/intent.ts";
+import { buildDesiredObject } from "../../../../../src/core/plan/desired/intent.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { digest, rulesOf } from "../../../../support/plan/look-builder.ts";
 
 const stamp = { rules: rulesOf(), revision: "c0ffee", digest, memos: new Memos() };
 
 function hashAt(written: Parameters<typeof manifest>[1], more: Partial<typeof stamp> = {}): string {
-  return buildIntent(manifest("ConfigMap/shop/a", written), { ...stamp, ...more }).hash;
+  return buildDesiredObject(manifest("ConfigMap/shop/a", written), { ...stamp, ...more }).hash;
 }
 
 describe("buildIntent", () => {
   test("the body is the manifest with our labels and the commit", () => {
     const written = { labels: { app: "a" }, annotations: { note: "n" }, rest: "data: {x: '1'}" };
-    expect(buildIntent(manifest("ConfigMap/shop/a", written), stamp)).toMatchObject({
+    expect(buildDesiredObject(manifest("ConfigMap/shop/a", written), stamp)).toMatchObject({
       revision: "c0ffee",
       body: {
         apiVersion: "v1",
@@ -36,8 +36,11 @@ describe("buildIntent", () => {
   test("a manifest without labels and annotations gets them", () => {
     const { body, ...bare } = manifest("Namespace/shop");
     const { metadata: _, ...rest } = body;
-    const intent = buildIntent({ ...bare, body: { ...rest, metadata: { name: "shop" } } }, stamp);
-    expect(Object.keys(intent.body["metadata"] ?? {})).toEqual(["name", "labels", "annotations"]);
+    const desired = buildDesiredObject(
+      { ...bare, body: { ...rest, metadata: { name: "shop" } } },
+      stamp,
+    );
+    expect(Object.keys(desired.body["metadata"] ?? {})).toEqual(["name", "labels", "annotations"]);
   });
 
   test.each([
@@ -63,7 +66,7 @@ describe("buildIntent", () => {
   test("one manifest under other rules is another intent", () => {
     const one = manifest("ConfigMap/shop/a");
     const hashes = ["shop", "other"].map(
-      (name) => buildIntent(one, { ...stamp, rules: rulesOf({ name }) }).hash,
+      (name) => buildDesiredObject(one, { ...stamp, rules: rulesOf({ name }) }).hash,
     );
     expect(new Set(hashes).size).toBe(2);
   });

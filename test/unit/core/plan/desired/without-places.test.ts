@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { FieldPath, PathElement } from "../../../../../src/core/ownership/fields/path.ts";
-import { withoutPlaces } from "../../../../../src/core/plan/desired/request-body.ts";
+import { withoutPaths } from "../../../../../src/core/plan/desired/request-body.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const BODY = yaml(`
@@ -48,10 +48,10 @@ spec:
         - { name: proxy, image: proxy:1 }
       args: [a, b, a]
 `.replace(before, after);
-  expect(withoutPlaces(BODY, [placeOf(place)])).toEqual(yaml(text));
+  expect(withoutPaths(BODY, [placeOf(place)])).toEqual(yaml(text));
 });
 
 test("a map that becomes empty is not set to an empty one", () => {
   const places = ["spec/replicas", "spec/revisionHistoryLimit", "spec/template"].map(placeOf);
-  expect(withoutPlaces(BODY, places)).toEqual({ kind: "Deployment" });
+  expect(withoutPaths(BODY, places)).toEqual({ kind: "Deployment" });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, OLD, runningAt } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, OLD, runningAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 function settings(x: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}', y: '1'}` });
@@ -27,14 +27,14 @@ describe("planPass, a commit that says what others made of an object", () => {
   const live = [editObject(appliedAt(settings("1"), OLD), "kubectl-edit", { data: { x: "2" } })];
 
   test("is applied, and nothing counts as taken back", () => {
-    const { lines, plan } = decide(lookOf({ git: [settings("2")], before, live }));
+    const { lines, plan } = decide(snapshotOf({ git: [settings("2")], before, live }));
     expect(lines).toEqual(["apply ConfigMap/shop/a change [ApplyingChanges]"]);
     expect(plan.objects[0]?.drifts).toEqual([]);
   });
 
   test("takes back what it does not say", () => {
     const more = live.map((each) => editObject(each, "kubectl-edit", { data: { y: "3" } }));
-    const { plan } = decide(lookOf({ git: [settings("2")], before, live: more }));
+    const { plan } = decide(snapshotOf({ git: [settings("2")], before, live: more }));
     expect(plan.objects[0]?.drifts.map(({ drift, action }) => `${drift.path} ${action}`)).toEqual([
       "/data/y reverted",
     ]);
@@ -44,8 +44,8 @@ describe("planPass, a commit that says what others made of an object", () => {
     const earlier = pair("8.19.2");
     const [es, kb] = earlier.map((each) => runningAt(each, OLD, "8.19.2"));
     const raised = editObject(kb ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
-    const look = lookOf({ git: pair("9.1.0"), before: earlier, live: [es ?? {}, raised] });
-    const kibana = decide(look).plan.objects.find(({ ref }) => ref.id.kind === "Kibana");
+    const snapshot = snapshotOf({ git: pair("9.1.0"), before: earlier, live: [es ?? {}, raised] });
+    const kibana = decide(snapshot).plan.objects.find(({ ref }) => ref.id.kind === "Kibana");
     expect(kibana?.drifts.map(({ drift, action }) => `${drift.path} ${action}`)).toEqual([
       "/spec/version reverted",
     ]);
@@ -55,7 +55,7 @@ describe("planPass, a commit that says what others made of an object", () => {
     const [edited] = live;
     const again = editObject(edited ?? {}, "kubectl-edit", { data: { x: "3" } });
     const { plan } = decide(
-      lookOf({ git: [observed("2")], before: [observed("1")], live: [again] }),
+      snapshotOf({ git: [observed("2")], before: [observed("1")], live: [again] }),
     );
     expect(plan.objects[0]?.drifts.map(({ drift }) => drift)).toMatchObject([
       { path: "/data/x", class: "changed", desired: "2", live: "3", manager: "kubectl-edit" },
@@ -64,7 +64,9 @@ describe("planPass, a commit that says what others made of an object", () => {
       annotations: { "lockstep.dev/mode": "observe" },
       rest: "data: {y: '1'}",
     });
-    const added = decide(lookOf({ git: [dropped], before: [observed("1")], live: [again] })).plan;
+    const added = decide(
+      snapshotOf({ git: [dropped], before: [observed("1")], live: [again] }),
+    ).plan;
     expect(added.objects[0]?.drifts.map(({ drift }) => drift)).toMatchObject([
       { path: "/data/x", class: "added", live: "3" },
     ]);

@@ -5,7 +5,12 @@ import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { allowing } from "../../../../support/drift/drift-finding.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, OLD, type WrittenLook } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  OLD,
+  snapshotOf,
+  type WrittenSnapshot,
+} from "../../../../support/plan/look-builder.ts";
 
 const RULES = { allow: [allowing("tuner", ["/data/depth"])] };
 
@@ -17,9 +22,19 @@ const before = sea("depth: '9', sky: blue");
 const tuned = editObject(appliedAt(before, OLD), "tuner", yaml("data: {depth: '11'}"));
 
 /** The data that is sent; `undefined`: nothing is. */
-function sent(git: Manifest, live: JsonObject, more: Partial<WrittenLook> = {}): Json | undefined {
-  const look = lookOf({ git: [git], before: [before], live: [live], rules: RULES, ...more });
-  return decide(look).plan.objects[0]?.step?.intent["data"];
+function sent(
+  git: Manifest,
+  live: JsonObject,
+  more: Partial<WrittenSnapshot> = {},
+): Json | undefined {
+  const snapshot = snapshotOf({
+    git: [git],
+    before: [before],
+    live: [live],
+    rules: RULES,
+    ...more,
+  });
+  return decide(snapshot).plan.objects[0]?.step?.desired["data"];
 }
 
 test("what a rule lets somebody hold is no reason to write", () => {
@@ -29,8 +44,8 @@ test("what a rule lets somebody hold is no reason to write", () => {
 test("a revert of something else does not take it back", () => {
   const edited = editObject(tuned, "anna", yaml("data: {sky: red}"));
   expect(sent(before, edited)).toEqual({ sky: "blue" });
-  const look = lookOf({ git: [before], before: [before], live: [edited], rules: RULES });
-  const expected = decide(look).plan.objects[0]?.step?.expected;
+  const snapshot = snapshotOf({ git: [before], before: [before], live: [edited], rules: RULES });
+  const expected = decide(snapshot).plan.objects[0]?.step?.expected;
   expect(expected?.["data"]).toEqual({ depth: "11", sky: "blue" });
 });
 
@@ -41,8 +56,8 @@ test("nor does a change of something else in Git", () => {
 test("what the server is asked beforehand is what will be sent", () => {
   const git = [sea("depth: '9', sky: grey")];
   const rules = { ...RULES, isPreflighted: true };
-  const { look } = decide(lookOf({ git, before: [before], live: [tuned], rules }));
-  const answers = [...look.dryRuns].flatMap(([key, answer]) =>
+  const { snapshot } = decide(snapshotOf({ git, before: [before], live: [tuned], rules }));
+  const answers = [...snapshot.dryRuns].flatMap(([key, answer]) =>
     key.startsWith("preflight") && answer.kind === "accepted" ? [answer.object["data"]] : [],
   );
   expect(answers).toEqual([{ depth: "11", sky: "grey" }]);

@@ -6,11 +6,11 @@ import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   memoryOf,
   NEW,
   OLD,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
 
@@ -41,17 +41,17 @@ function appliedOnce(appliedRevision: string): ReturnType<typeof memoryOf> {
   });
 }
 
-const allGone: WrittenLook = { git, absent: [DB, API, WEB], memory: appliedOnce(NEW) };
+const allGone: WrittenSnapshot = { git, absent: [DB, API, WEB], memory: appliedOnce(NEW) };
 
 describe("planPass, somebody deleted objects that depend on each other", () => {
   test.each<{
     readonly title: string;
-    readonly look: WrittenLook;
+    readonly snapshot: WrittenSnapshot;
     readonly lines: readonly string[];
   }>([
     {
       title: "the first one comes back; the others are not held, they only have to see it first",
-      look: allGone,
+      snapshot: allGone,
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,
         `would revert ${API}: missing reverted [Pending]`,
@@ -60,7 +60,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
     },
     {
       title: "once it was seen the next one comes back at once, whatever its target's pods do",
-      look: { ...allGone, live: [appliedAt(db, NEW)], absent: [API, WEB] },
+      snapshot: { ...allGone, live: [appliedAt(db, NEW)], absent: [API, WEB] },
       lines: [
         `keep ${DB} [ApplyingChanges]`,
         `apply ${API} create: missing reverted [Pending]`,
@@ -69,7 +69,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
     },
     {
       title: "a target that is there with too low a version holds it",
-      look: {
+      snapshot: {
         ...allGone,
         before: chain("1.4.0"),
         live: [appliedAt(deployment(DB, "1.3.0"), NEW), appliedAt(api, NEW)],
@@ -84,7 +84,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
     },
     {
       title: "under observe nothing comes back, so the others are held",
-      look: { ...allGone, rules: { mode: "observe" } },
+      snapshot: { ...allGone, rules: { mode: "observe" } },
       lines: [
         `would apply ${DB}: missing observed [Pending]`,
         `hold ${API}: ${DB} TargetNotApplied it is in Git and not in the cluster yet<1.4.0 + missing observed [DelayingChanges]`,
@@ -93,7 +93,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
     },
     {
       title: "a change of Git is held as ever, whatever becomes of the revert",
-      look: {
+      snapshot: {
         ...allGone,
         git: chain("1.5.0"),
         before: chain("1.4.0"),
@@ -105,12 +105,12 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
         `would revert ${WEB}: ${API} TargetNotApplied it is in Git and not in the cluster yet<1.5.0 + missing reverted [DelayingChanges]`,
       ],
     },
-  ])("$title", ({ look, lines }) => {
-    expect(decide(lookOf(look)).lines).toEqual(lines);
+  ])("$title", ({ snapshot, lines }) => {
+    expect(decide(snapshotOf(snapshot)).lines).toEqual(lines);
   });
 
   test("the pass tells what it made; of what waits to see it the next one tells", () => {
-    const { plan } = decide(lookOf(allGone));
+    const { plan } = decide(snapshotOf(allGone));
     const results = resultsOf<StepResult>({ [DB]: { kind: "written" } });
     const { status, drift } = summarizePass(passRecord(plan, { results }));
     expect(status.drift.map(({ id, action }) => `${id} ${action}`)).toEqual([

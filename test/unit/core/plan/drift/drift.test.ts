@@ -4,17 +4,17 @@ import {
   editObject,
   patchOwners,
 } from "../../../../support/agent/server-side-apply.ts";
-import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   memoryOf,
   NEW,
   OLD,
   runningAt,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 
@@ -29,8 +29,8 @@ function byKubectl(object = live, patch = "data: {x: '9'}"): typeof live {
 
 interface Row {
   readonly title: string;
-  readonly look: WrittenLook;
-  readonly answers?: Answers;
+  readonly snapshot: WrittenSnapshot;
+  readonly answers?: QueryResults;
   readonly asked: readonly string[];
   readonly lines: readonly string[];
 }
@@ -42,19 +42,19 @@ describe("planPass, drift of one object", () => {
   test.each<Row>([
     {
       title: "what carries the intent is kept, after one dry run",
-      look: { git: [a], live: [live] },
+      snapshot: { git: [a], live: [live] },
       asked: dryRun,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a changed value is reverted by the plain apply",
-      look: { git: [a], live: [byKubectl()] },
+      snapshot: { git: [a], live: [byKubectl()] },
       asked: dryRun,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
     {
       title: "an added value is transferred first",
-      look: { git: [a], live: [byKubectl(live, "data: {y: '2'}")] },
+      snapshot: { git: [a], live: [byKubectl(live, "data: {y: '2'}")] },
       asked: dryRunAndProbe,
       lines: [
         "revert ConfigMap/shop/a with transfer: added /data/y by kubectl-edit reverted [Ready]",
@@ -62,14 +62,14 @@ describe("planPass, drift of one object", () => {
     },
     {
       title: "an added value that a clean object has, too, is a default",
-      look: { git: [a], live: [byKubectl(live, "data: {y: '2'}")] },
+      snapshot: { git: [a], live: [byKubectl(live, "data: {y: '2'}")] },
       answers: { probe: { kind: "clean", object: yaml("data: {x: '1', y: '2'}") } },
       asked: dryRunAndProbe,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a removed value comes back, and nobody is blamed",
-      look: { git: [a], live: [byKubectl(live, "{data: {x: null, y: '2'}}")] },
+      snapshot: { git: [a], live: [byKubectl(live, "{data: {x: null, y: '2'}}")] },
       asked: dryRunAndProbe,
       lines: [
         "revert ConfigMap/shop/a with transfer: removed /data/x reverted + added /data/y by kubectl-edit reverted [Ready]",
@@ -77,7 +77,7 @@ describe("planPass, drift of one object", () => {
     },
     {
       title: "a removed revision annotation comes back; what was applied is known from memory",
-      look: {
+      snapshot: {
         git: [a],
         live: [byKubectl(live, "metadata: {annotations: {lockstep.dev/revision: null}}")],
         memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
@@ -88,21 +88,21 @@ describe("planPass, drift of one object", () => {
     {
       title:
         "somebody wrote while the dry run was asked, and again after a fresh look: nothing is known",
-      look: { git: [a], live: [byKubectl()] },
+      snapshot: { git: [a], live: [byKubectl()] },
       answers: { live: [byKubectl()], refuse: { "ask dry-run ConfigMap/shop/a": "conflict" } },
       asked: [...dryRun, "ask object ConfigMap/shop/a", ...dryRun],
       lines: ["keep ConfigMap/shop/a, unsettled [Ready]"],
     },
     {
       title: "where the dry run is refused, what another entry holds of ours is a change",
-      look: { git: [a], live: [byKubectl()] },
+      snapshot: { git: [a], live: [byKubectl()] },
       answers: { refuse: { "ask dry-run ConfigMap/shop/a": "invalid" } },
       asked: dryRun,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
     {
       title: "when Git moves on, one apply makes the change and reverts the drift",
-      look: { git: [a2], before: [a], live: [byKubectl(old, "data: {x: '9', y: '2'}")] },
+      snapshot: { git: [a2], before: [a], live: [byKubectl(old, "data: {x: '9', y: '2'}")] },
       asked: dryRunAndProbe,
       lines: [
         "apply ConfigMap/shop/a change with transfer: changed /data/x by kubectl-edit reverted + added /data/y by kubectl-edit reverted [ApplyingChanges]",
@@ -110,21 +110,21 @@ describe("planPass, drift of one object", () => {
     },
     {
       title: "a commit that leaves the intent alone writes nothing",
-      look: { git: [a], before: [a], live: [old] },
+      snapshot: { git: [a], before: [a], live: [old] },
       asked: dryRun,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title:
         "the server no longer takes what was applied: that is the object's refusal, not silence",
-      look: { git: [a], live: [live] },
+      snapshot: { git: [a], live: [live] },
       answers: { refuse: { "ask dry-run ConfigMap/shop/a": "invalid" } },
       asked: dryRun,
       lines: ["hold ConfigMap/shop/a: refused invalid [Stalled]"],
     },
     {
       title: "while the repository that knows the commit is silent nothing is written over it",
-      look: { git: [a], before: "unreachable", live: [byKubectl(old)] },
+      snapshot: { git: [a], before: "unreachable", live: [byKubectl(old)] },
       asked: [],
       lines: [
         "hold ConfigMap/shop/a: ConfigMap/shop/a Unreadable it was last applied from commit 1111111111, which cannot be read because the repository is unreachable<a known commit [DelayingChanges]",
@@ -132,7 +132,7 @@ describe("planPass, drift of one object", () => {
     },
     {
       title: "a commit that cannot be had makes the object pending; what foreigners hold is told",
-      look: { git: [a], before: "lost", live: [byKubectl(old)] },
+      snapshot: { git: [a], before: "lost", live: [byKubectl(old)] },
       asked: [],
       lines: [
         "apply ConfigMap/shop/a change: changed /data/x by kubectl-edit reverted [ApplyingChanges]",
@@ -140,7 +140,7 @@ describe("planPass, drift of one object", () => {
     },
     {
       title: "what could not be read is not gone",
-      look: {
+      snapshot: {
         git: [a],
         seen: { "ConfigMap/shop/a": { kind: "unreadable", reason: "no list" } },
         memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
@@ -152,13 +152,13 @@ describe("planPass, drift of one object", () => {
     },
     {
       title: "an addition that cannot be moved to us is told, and no write is planned for it",
-      look: { git: [a], live: [editObject(live, "ancient-changes", yaml("data: {y: '2'}"))] },
+      snapshot: { git: [a], live: [editObject(live, "ancient-changes", yaml("data: {y: '2'}"))] },
       asked: dryRunAndProbe,
       lines: ["keep ConfigMap/shop/a: added /data/y by ancient-changes observed [Ready]"],
     },
     {
       title: "an object that is gone is created again from what was last applied",
-      look: {
+      snapshot: {
         git: [a],
         absent: ["ConfigMap/shop/a"],
         memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
@@ -166,8 +166,8 @@ describe("planPass, drift of one object", () => {
       asked: [],
       lines: ["apply ConfigMap/shop/a create: missing reverted [Pending]"],
     },
-  ])("$title", ({ look, answers, asked, lines }) => {
-    const decided = decide(lookOf(look), answers);
+  ])("$title", ({ snapshot, answers, asked, lines }) => {
+    const decided = decide(snapshotOf(snapshot), answers);
     expect({ asked: decided.asked, lines: decided.lines }).toEqual({
       asked: asked.toSorted(),
       lines,
@@ -175,7 +175,7 @@ describe("planPass, drift of one object", () => {
   });
 
   test("an earlier commit that was not asked for yet is asked for, once for each object", () => {
-    expect(planLines(planPass(lookOf({ git: [a2], live: [old] })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ git: [a2], live: [old] })))).toEqual([
       "ask manifest-at ConfigMap/shop/a 1111111",
     ]);
   });
@@ -183,12 +183,12 @@ describe("planPass, drift of one object", () => {
 
 test("a transfer without its apply (a crash, a lost race): the next pass takes the field away", () => {
   const edited = byKubectl(live, "data: {y: '2'}");
-  const [first] = decide(lookOf({ git: [a], live: [edited] })).plan.objects;
+  const [first] = decide(snapshotOf({ git: [a], live: [edited] })).plan.objects;
   const moved = patchOwners(edited, first?.step?.transfer ?? []);
-  const { lines, plan } = decide(lookOf({ git: [a], live: [moved] }));
+  const { lines, plan } = decide(snapshotOf({ git: [a], live: [moved] }));
   expect(lines).toEqual(["revert ConfigMap/shop/a: added /data/y reverted [Ready]"]);
-  const intent = plan.objects[0]?.step?.intent ?? {};
-  expect(applyObject(moved, intent)["data"]).toEqual({ x: "1" });
+  const desired = plan.objects[0]?.step?.desired ?? {};
+  expect(applyObject(moved, desired)["data"]).toEqual({ x: "1" });
 });
 
 describe("planPass, a converged stack", () => {
@@ -196,15 +196,15 @@ describe("planPass, a converged stack", () => {
   const kb = manifest("Kibana/shop/kb", {
     spec: "{version: 9.1.0, elasticsearchRef: {name: es}}",
   });
-  const written: WrittenLook = {
+  const written: WrittenSnapshot = {
     git: [a, es, kb],
     live: [live, runningAt(es, NEW, "9.1.0"), runningAt(kb, NEW, "9.1.0")],
   };
 
   test("the second look asks nothing and keeps everything", () => {
-    const first = decide(lookOf(written));
-    const memory = learnOutcomes(first.plan, new Map(), first.look);
-    expect(planLines(planPass(lookOf({ ...written, memory })))).toEqual([
+    const first = decide(snapshotOf(written));
+    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
+    expect(planLines(planPass(snapshotOf({ ...written, memory })))).toEqual([
       "keep ConfigMap/shop/a [Ready]",
       "keep Elasticsearch/shop/es [Ready]",
       "keep Kibana/shop/kb [Ready]",
@@ -212,10 +212,10 @@ describe("planPass, a converged stack", () => {
   });
 
   test("a foreign edit of a value that we own makes it ask about that object alone", () => {
-    const first = decide(lookOf(written));
-    const memory = learnOutcomes(first.plan, new Map(), first.look);
+    const first = decide(snapshotOf(written));
+    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
     const [, ...others] = written.live ?? [];
-    const edited = lookOf({ ...written, live: [byKubectl(), ...others], memory });
+    const edited = snapshotOf({ ...written, live: [byKubectl(), ...others], memory });
     expect(planLines(planPass(edited))).toEqual(dryRun);
   });
 });

@@ -2,18 +2,23 @@ import { describe, expect, test } from "vitest";
 import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fights/fight.ts";
 import type { StepResult } from "../../../../../src/core/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { every, FIGHT_RULES, MINUTE_MS, playFight } from "../../../../support/drift/play-fight.ts";
+import {
+  every,
+  FIGHT_RULES,
+  MINUTE_MS,
+  simulateFight,
+} from "../../../../support/drift/play-fight.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   memoryOf,
   NEW,
   OLD,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
@@ -24,11 +29,14 @@ const taken = editObject(live, "rival", yaml("data: {x: '9'}"));
 const takenToo = editObject(taken, "person", yaml("metadata: {labels: {team: red}}"));
 
 /** Five reverts of `/data/x`, the last one at minute 1. */
-const { fights } = playFight(every(15_000, 75_000), 2 * MINUTE_MS);
+const { fights } = simulateFight(every(15_000, 75_000), 2 * MINUTE_MS);
 const LAST_MS = 60_000;
 
-function lookAt(nowMs: number, written: Partial<WrittenLook> = {}): ReturnType<typeof lookOf> {
-  return lookOf({
+function lookAt(
+  nowMs: number,
+  written: Partial<WrittenSnapshot> = {},
+): ReturnType<typeof snapshotOf> {
+  return snapshotOf({
     git: [a],
     live: [taken],
     memory: memoryOf({ [ID]: { fights, appliedRevision: NEW } }),
@@ -47,35 +55,35 @@ describe("planPass, somebody fights", () => {
   test.each<{
     readonly title: string;
     readonly nowMs: number;
-    readonly written?: Partial<WrittenLook>;
+    readonly written?: Partial<WrittenSnapshot>;
     readonly lines: readonly string[];
-    readonly lookAgainAtMs: number | undefined;
+    readonly requeueAtMs: number | undefined;
   }>([
     {
       title: "before its time nothing is written, and time alone wakes the next look",
       nowMs: LAST_MS + 59_000,
       lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
-      lookAgainAtMs: LAST_MS + MINUTE_MS,
+      requeueAtMs: LAST_MS + MINUTE_MS,
     },
     {
       title: "when its time has come it is reverted, and still contested",
       nowMs: LAST_MS + MINUTE_MS,
       lines: [`revert ${ID}: Contested + ${CONTESTED} [Ready]`],
-      lookAgainAtMs: undefined,
+      requeueAtMs: undefined,
     },
     {
       title: "the warning stays while the place is as Git says, until it was quiet",
       nowMs: LAST_MS + 9 * MINUTE_MS,
       written: { live: [live] },
       lines: [`keep ${ID}: Contested [Ready]`],
-      lookAgainAtMs: LAST_MS + 10 * MINUTE_MS,
+      requeueAtMs: LAST_MS + 10 * MINUTE_MS,
     },
     {
       title: "after a quiet window it is over",
       nowMs: LAST_MS + 10 * MINUTE_MS,
       written: { live: [live] },
       lines: [`keep ${ID} [Ready]`],
-      lookAgainAtMs: undefined,
+      requeueAtMs: undefined,
     },
     {
       title: "another difference of the object is reverted at once, and all of it with that",
@@ -84,7 +92,7 @@ describe("planPass, somebody fights", () => {
       lines: [
         `revert ${ID} with transfer: Contested + ${CONTESTED} + added /metadata/labels/team by person reverted [Ready]`,
       ],
-      lookAgainAtMs: undefined,
+      requeueAtMs: undefined,
     },
     {
       title: "a change of Git does not wait for a fight",
@@ -96,7 +104,7 @@ describe("planPass, somebody fights", () => {
         memory: memoryOf({ [ID]: { fights, appliedRevision: OLD } }),
       },
       lines: [`apply ${ID} change: Contested + ${CONTESTED} [ApplyingChanges]`],
-      lookAgainAtMs: undefined,
+      requeueAtMs: undefined,
     },
     {
       title: "with onBudget: stop it is left, and no time ends that",
@@ -106,23 +114,23 @@ describe("planPass, somebody fights", () => {
         memory: memoryOf({ [ID]: { fights: held(fights), appliedRevision: NEW } }),
       },
       lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
-      lookAgainAtMs: undefined,
+      requeueAtMs: undefined,
     },
     {
       title: "where nothing is taken back nobody fights",
       nowMs: LAST_MS + 11 * MINUTE_MS,
       written: { rules: { mode: "observe" } },
       lines: [`would revert ${ID}: changed /data/x by rival observed [Ready]`],
-      lookAgainAtMs: undefined,
+      requeueAtMs: undefined,
     },
-  ])("$title", ({ nowMs, written, lines, lookAgainAtMs }) => {
+  ])("$title", ({ nowMs, written, lines, requeueAtMs }) => {
     const decided = decide(lookAt(nowMs, written));
     expect(decided.lines).toEqual(lines);
-    expect(decided.plan.lookAgainAtMs).toBe(lookAgainAtMs);
+    expect(decided.plan.requeueAtMs).toBe(requeueAtMs);
   });
 
   test("one Contested condition tells of a fight and of lost races", () => {
-    const memory = memoryOf({ [ID]: { fights, appliedRevision: NEW, lostRaces: 3 } });
+    const memory = memoryOf({ [ID]: { fights, appliedRevision: NEW, conflictCount: 3 } });
     const { plan } = decide(lookAt(LAST_MS + 1_000, { memory }));
     const contested = plan.objects[0]?.conditions.filter(({ type }) => type === "Contested");
     expect(contested?.map(({ message }) => message)).toEqual([
@@ -152,8 +160,8 @@ describe("learnOutcomes, what counts as a revert", () => {
       count: 5,
     },
   ])("$what", ({ result, count }) => {
-    const { plan, look } = decide(lookAt(LAST_MS + MINUTE_MS));
-    const learned = learnOutcomes(plan, new Map([[keyFrom(ID), { ...result, object }]]), look);
+    const { plan, snapshot } = decide(lookAt(LAST_MS + MINUTE_MS));
+    const learned = learnOutcomes(plan, new Map([[keyFrom(ID), { ...result, object }]]), snapshot);
     expect(learned.get(keyFrom(ID))?.fights.paths.get("/data/x")?.count).toBe(count);
   });
 });

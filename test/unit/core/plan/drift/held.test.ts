@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, hashOf, lookOf, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, hashOf, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const old = appliedAt(a, OLD);
@@ -23,7 +23,7 @@ describe("planPass, an object whose change is held stays protected", () => {
   test("what was applied in another API version is not compared with what is read in this one", () => {
     const beta = { ...a, apiVersion: "v1beta1", body: { ...a.body, apiVersion: "v1beta1" } };
     const { asked, lines } = decide(
-      lookOf({ git: [held], before: [beta], live: [byKubectl(old)], seen: none }),
+      snapshotOf({ git: [held], before: [beta], live: [byKubectl(old)], seen: none }),
     );
     const told = "Unprotected + changed /data/x by kubectl-edit open";
     expect({ asked, lines }).toEqual({
@@ -35,7 +35,7 @@ describe("planPass, an object whose change is held stays protected", () => {
   test("unless its applied commit is lost: then it says so while it is held", () => {
     const [whileHeld, whenFree] = [held, a].map(
       (each) =>
-        decide(lookOf({ git: [each], before: "lost", live: [old], seen: none })).plan.objects[0]
+        decide(snapshotOf({ git: [each], before: "lost", live: [old], seen: none })).plan.objects[0]
           ?.conditions,
     );
     expect(whileHeld).toEqual([
@@ -65,12 +65,12 @@ describe("planPass, an object whose change is held stays protected", () => {
     },
   ])("$title", ({ object, line }) => {
     const { lines, plan } = decide(
-      lookOf({ git: [held], before: [a], live: [object], seen: none }),
+      snapshotOf({ git: [held], before: [a], live: [object], seen: none }),
     );
     expect(lines).toEqual([line]);
     const steps = plan.objects.flatMap(({ step }) => step ?? []);
-    const written = steps.map(({ intentHash, revision }) => ({ intentHash, revision }));
-    const reverts = line.startsWith("revert") ? [{ intentHash: hashOf(a), revision: OLD }] : [];
+    const written = steps.map(({ desiredHash, revision }) => ({ desiredHash, revision }));
+    const reverts = line.startsWith("revert") ? [{ desiredHash: hashOf(a), revision: OLD }] : [];
     expect(written).toEqual(reverts);
   });
 });

@@ -7,12 +7,12 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   memoryOf,
   NEW,
   NOW_MS,
   OLD,
   runningAt,
+  snapshotOf,
 } from "../../../../support/plan/look-builder.ts";
 
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
@@ -46,8 +46,8 @@ function pair(
   ];
 }
 /** What holds the Kibana, in one line each with the note. */
-function heldBy(look: Parameters<typeof lookOf>[0]): readonly string[] {
-  const { plan } = decide(lookOf(look));
+function heldBy(snapshot: Parameters<typeof snapshotOf>[0]): readonly string[] {
+  const { plan } = decide(snapshotOf(snapshot));
   const [kibana] = plan.objects.filter(({ ref }) => ref.id.kind === "Kibana");
   return (kibana?.blockers ?? []).map(({ reason, have, note }) => `${reason} ${have}; ${note}`);
 }
@@ -85,7 +85,7 @@ describe("planPass, who depends on what is left", () => {
     ];
     const earlier = pair("9.1.0");
     const live = earlier.map((each) => runningAt(each, OLD, "9.1.0"));
-    const { plan } = decide(lookOf({ git, before: earlier, live }));
+    const { plan } = decide(snapshotOf({ git, before: earlier, live }));
     const [es] = plan.objects;
     expect(es?.blockers).toMatchObject([
       {
@@ -101,7 +101,7 @@ describe("planPass, who depends on what is left", () => {
     "nothing waits for a change that mode %s never makes, when what runs is enough",
     (mode) => {
       const git = pair("8.19.2", { mode, note: "n" });
-      const { lines } = decide(lookOf({ git, before, live: running }));
+      const { lines } = decide(snapshotOf({ git, before, live: running }));
       expect(lines.at(-1)).toBe("apply Kibana/shop/kb change [ApplyingChanges]");
     },
   );
@@ -113,7 +113,7 @@ describe("planPass, who depends on what is left", () => {
     const status = { ...objectAt(raised, "status"), observedGeneration: 2, version: "9.1.0" };
     const live = [withStatus(raised, status), kb ?? {}];
     expect(heldBy({ git, before, live })).toEqual([]);
-    expect(decide(lookOf({ git, before, live })).lines).toEqual([
+    expect(decide(snapshotOf({ git, before, live })).lines).toEqual([
       "would apply Elasticsearch/shop/es [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
     ]);
@@ -140,17 +140,17 @@ describe("planPass, orphans that are left", () => {
 
   test.each<{
     readonly title: string;
-    readonly look: Partial<Parameters<typeof lookOf>[0]>;
+    readonly snapshot: Partial<Parameters<typeof snapshotOf>[0]>;
     readonly line: string;
   }>([
     {
       title: "its annotation is in the commit at which it was last applied",
-      look: { before: [settings("1", "create-only")] },
+      snapshot: { before: [settings("1", "create-only")] },
       line: "keep orphan ConfigMap/shop/a: mode create-only (set by annotation) disables pruning",
     },
     {
       title: "its annotation came later and is remembered",
-      look: {
+      snapshot: {
         before: [settings("1")],
         memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "observe" } }),
       },
@@ -158,7 +158,7 @@ describe("planPass, orphans that are left", () => {
     },
     {
       title: "its annotation went before it did",
-      look: {
+      snapshot: {
         before: [settings("1", "create-only")],
         memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "none" } }),
       },
@@ -166,17 +166,17 @@ describe("planPass, orphans that are left", () => {
     },
     {
       title: "nobody knows, and its kind is enforced",
-      look: { before: "lost" },
+      snapshot: { before: "lost" },
       line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
     {
       title: "the repository does not answer",
-      look: { before: "unreachable", git: [other] },
+      snapshot: { before: "unreachable", git: [other] },
       line: "keep orphan ConfigMap/shop/a: its mode at commit 1111111111 cannot be read from the repository",
     },
     {
       title: "its kind is only observed",
-      look: {
+      snapshot: {
         before: [settings("1")],
         rules: { modes: new Map<string, Mode>([["ConfigMap", "observe"]]) },
       },
@@ -184,15 +184,15 @@ describe("planPass, orphans that are left", () => {
     },
     {
       title: "its kind is off",
-      look: { rules: { modes: new Map<string, Mode>([["ConfigMap", "off"]]) } },
+      snapshot: { rules: { modes: new Map<string, Mode>([["ConfigMap", "off"]]) } },
       line: "keep orphan ConfigMap/shop/a: mode off (set for its kind) disables pruning",
     },
-  ])("$title", ({ look, line }) => {
+  ])("$title", ({ snapshot, line }) => {
     const unreachable = new Map([
       [`${keyFrom("ConfigMap/shop/a")}\n${OLD}`, "unreachable" as const],
     ]);
-    const made = lookOf({ git: [other], live: [orphan, kept], ...look });
-    const seen = look.before === "unreachable" ? { ...made, earlier: unreachable } : made;
+    const made = snapshotOf({ git: [other], live: [orphan, kept], ...snapshot });
+    const seen = snapshot.before === "unreachable" ? { ...made, earlier: unreachable } : made;
     expect(decide(seen).lines.at(-1)).toBe(line);
   });
 
@@ -201,7 +201,7 @@ describe("planPass, orphans that are left", () => {
     const used = manifest("Kibana/shop/u", { rest: "spec: {version: 9.1.0, secureSettings: []}" });
     const raised = manifest("Kibana/shop/u", { spec: "version: 9.2.0", annotations });
     const free = decide(
-      lookOf({
+      snapshotOf({
         git: [raised],
         before: [used, settings("1")],
         live: [runningAt(used, OLD, "9.1.0"), appliedAt(settings("1"), OLD)],
@@ -212,7 +212,7 @@ describe("planPass, orphans that are left", () => {
     const freed = manifest("Deployment.apps/shop/user", { rest: using("other"), annotations });
     const status = { observedGeneration: 1, replicas: 0, updatedReplicas: 0 };
     const held = decide(
-      lookOf({
+      snapshotOf({
         git: [freed],
         before: [user, settings("1")],
         live: [withStatus(appliedAt(user, OLD), status), appliedAt(settings("1"), OLD)],
@@ -223,13 +223,13 @@ describe("planPass, orphans that are left", () => {
 
   test("a skipped one goes when the skip ends, which is looked at again then", () => {
     const live = [labelled(orphan, SKIP, "1970-01-01T01:00:00Z"), kept];
-    const look = { git: [other], before: [settings("1")], live };
-    const { plan } = decide(lookOf(look));
-    expect(plan.orphans).toMatchObject([{ action: "keep", lookAgainAtMs: 3_600_000 }]);
-    expect(plan.lookAgainAtMs).toBe(3_600_000);
-    const later = decide(lookOf({ ...look, nowMs: NOW_MS + 3_600_000 }));
+    const snapshot = { git: [other], before: [settings("1")], live };
+    const { plan } = decide(snapshotOf(snapshot));
+    expect(plan.orphans).toMatchObject([{ action: "keep", requeueAtMs: 3_600_000 }]);
+    expect(plan.requeueAtMs).toBe(3_600_000);
+    const later = decide(snapshotOf({ ...snapshot, nowMs: NOW_MS + 3_600_000 }));
     expect(later.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
-    const denied = decide(lookOf({ ...look, rules: { allowSkip: false } }));
+    const denied = decide(snapshotOf({ ...snapshot, rules: { allowSkip: false } }));
     expect(denied.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
   });
 });

@@ -8,10 +8,10 @@ import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   NEW,
   OLD,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { resultsOf } from "../../../../support/plan/plan-builder.ts";
 
@@ -40,7 +40,7 @@ function brief(plan: ObjectPlan | undefined): string {
   if (plan === undefined) return "no object";
   const { step, answer, drifts, conditions } = plan;
   const data =
-    step === undefined ? "no step" : `${step.why} ${JSON.stringify(step.intent["data"])}`;
+    step === undefined ? "no step" : `${step.why} ${JSON.stringify(step.desired["data"])}`;
   const asked = conditions.find(({ type }) => type === "RevertRequested");
   const misread = conditions.find(({ type }) => type === "NotUnderstood");
   const reason = asked?.message ?? misread?.message ?? "no request";
@@ -48,30 +48,30 @@ function brief(plan: ObjectPlan | undefined): string {
   return [data, answer === undefined ? "stays" : "answered", reason, ...actions].join(" | ");
 }
 
-function briefLook(look: WrittenLook): string {
-  return brief(decide(lookOf(look)).plan.objects[0]);
+function briefSnapshot(snapshot: WrittenSnapshot): string {
+  return brief(decide(snapshotOf(snapshot)).plan.objects[0]);
 }
 
 describe("planPass, a revert on demand", () => {
-  test.each<{ readonly title: string; readonly look: WrittenLook; readonly is: string }>([
+  test.each<{ readonly title: string; readonly snapshot: WrittenSnapshot; readonly is: string }>([
     {
       title: "observe, all",
-      look: { git: [written], live: [asking(edited, "all")], rules: { mode: "observe" } },
+      snapshot: { git: [written], live: [asking(edited, "all")], rules: { mode: "observe" } },
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
       title: "observe, one manager: what others did stays, also what nobody is recorded for",
-      look: { git: [written], live: [asking(edited, "anna")], rules: { mode: "observe" } },
+      snapshot: { git: [written], live: [asking(edited, "anna")], rules: { mode: "observe" } },
       is: 'revert {"x":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b observed | /data/x reverted | /data/y observed | /data/z observed',
     },
     {
       title: "observe, somebody who did nothing",
-      look: { git: [written], live: [asking(edited, "zoe")], rules: { mode: "observe" } },
+      snapshot: { git: [written], live: [asking(edited, "zoe")], rules: { mode: "observe" } },
       is: 'no step | stays | annotation lockstep.dev/revert is "zoe", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
       title: "observe, somebody who wrote it and changed nothing of Git",
-      look: {
+      snapshot: {
         git: [written],
         live: [asking(appliedAt(written, NEW), "kubectl-annotate")],
         rules: { mode: "observe" },
@@ -80,12 +80,12 @@ describe("planPass, a revert on demand", () => {
     },
     {
       title: "enforce, somebody who did nothing: what differs is taken back anyway",
-      look: { git: [written], live: [asking(appliedAt(written, NEW), "zoe")] },
+      snapshot: { git: [written], live: [asking(appliedAt(written, NEW), "zoe")] },
       is: "no step | answered | kubectl-annotate requested a revert of the changes by zoe: there is no drift to revert",
     },
     {
       title: "observe, with a change of Git that stays where it is",
-      look: {
+      snapshot: {
         git: [changed],
         before: [written],
         live: [asking(edit(appliedAt(written, OLD), "anna", "{y: '8'}"), "all")],
@@ -95,7 +95,7 @@ describe("planPass, a revert on demand", () => {
     },
     {
       title: "create-only goes back to how it was made",
-      look: {
+      snapshot: {
         git: [changed],
         before: [written],
         live: [asking(edit(appliedAt(written, OLD), "anna", "{x: '8'}"), "all")],
@@ -105,22 +105,22 @@ describe("planPass, a revert on demand", () => {
     },
     {
       title: "enforce reverts all anyway, whoever is named",
-      look: { git: [written], live: [asking(edited, "anna")] },
+      snapshot: { git: [written], live: [asking(edited, "anna")] },
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
       title: "enforce with nothing to revert",
-      look: { git: [written], live: [asking(appliedAt(written, NEW), "all")] },
+      snapshot: { git: [written], live: [asking(appliedAt(written, NEW), "all")] },
       is: "no step | answered | kubectl-annotate requested a revert of everything: there is no drift to revert",
     },
     {
       title: "off is not looked at",
-      look: { git: [written], live: [asking(edited, "all")], rules: { mode: "off" } },
+      snapshot: { git: [written], live: [asking(edited, "all")], rules: { mode: "off" } },
       is: "no step | stays | no request",
     },
     {
       title: "skipped is not written",
-      look: {
+      snapshot: {
         git: [written],
         live: [
           editObject(asking(appliedAt(written, NEW), "all"), "x", {
@@ -133,12 +133,12 @@ describe("planPass, a revert on demand", () => {
     },
     {
       title: "without words",
-      look: { git: [written], live: [asking(edited, "")], rules: { mode: "observe" } },
+      snapshot: { git: [written], live: [asking(edited, "")], rules: { mode: "observe" } },
       is: 'no step | stays | annotation lockstep.dev/revert is empty; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
       title: "observe, when nobody knows what was applied",
-      look: {
+      snapshot: {
         git: [written],
         before: "lost",
         live: [asking(appliedAt(written, OLD), "all")],
@@ -146,30 +146,30 @@ describe("planPass, a revert on demand", () => {
       },
       is: "no step | stays | kubectl-annotate requested a revert of everything: the last applied state is unknown, so there is nothing to revert to",
     },
-  ])("$title", ({ look, is }) => {
-    expect(briefLook(look)).toBe(is);
+  ])("$title", ({ snapshot, is }) => {
+    expect(briefSnapshot(snapshot)).toBe(is);
   });
 
   test("a request that was heard is answered although its manager owns nothing any more: the answer lost a race after the revert", () => {
     const rules = { mode: "observe" } as const;
-    const first = decide(lookOf({ git: [written], live: [asking(edited, "anna")], rules }));
-    const memory = learnOutcomes(first.plan, new Map(), first.look);
+    const first = decide(snapshotOf({ git: [written], live: [asking(edited, "anna")], rules }));
+    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
     const taken = asking(edit(appliedAt(written, NEW), "ben", "{y: '9'}"), "anna");
-    const next = { ...lookOf({ git: [written], live: [taken], rules }), memory };
+    const next = { ...snapshotOf({ git: [written], live: [taken], rules }), memory };
     expect(brief(decide(next).plan.objects[0])).toBe(
       "no step | answered | kubectl-annotate requested a revert of the changes by anna: there is no drift to revert | /data/y observed",
     );
   });
 
   test("after the revert of one manager's changes the others' are still looked for", () => {
-    const look = {
+    const snapshot = {
       git: [written],
       live: [asking(edited, "anna")],
       rules: { mode: "observe" },
     } as const;
-    const decided = decide(lookOf(look));
+    const decided = decide(snapshotOf(snapshot));
     const results = resultsOf({ [ID]: { kind: "written" as const, object: edited } });
-    const learned = learnOutcomes(decided.plan, results, decided.look).get(keyFrom(ID));
+    const learned = learnOutcomes(decided.plan, results, decided.snapshot).get(keyFrom(ID));
     expect(learned?.verified).toBeUndefined();
   });
 });

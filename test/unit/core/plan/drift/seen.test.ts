@@ -1,26 +1,32 @@
 import { expect, test } from "vitest";
-import type { SeenHistory } from "../../../../../src/core/drift/seen-edits.ts";
+import type { WatchedHistory } from "../../../../../src/core/drift/seen-edits.ts";
 import { resourceVersionOf } from "../../../../../src/core/object/live-object.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, lookOf, memoryOf, NEW } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  keyOf,
+  memoryOf,
+  NEW,
+  snapshotOf,
+} from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '1'}" });
 const live = editObject(appliedAt(a, NEW), "anna", yaml("data: {x: null}"));
 
 function decideAfter(resourceVersion: string): ReturnType<typeof decide> {
   const writer = { manager: "ben", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
-  const seen: SeenHistory = {
+  const seen: WatchedHistory = {
     resourceVersion,
     edits: [{ path: "/data/x", before: "1", after: undefined, writer }],
   };
-  const look = lookOf({
+  const snapshot = snapshotOf({
     git: [a],
     live: [live],
     memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
   });
-  return decide({ ...look, edits: new Map([[keyOf(live), seen]]) });
+  return decide({ ...snapshot, edits: new Map([[keyOf(live), seen]]) });
 }
 
 function namedAfter(resourceVersion: string): readonly string[] {
@@ -29,9 +35,9 @@ function namedAfter(resourceVersion: string): readonly string[] {
 
 test("W1: who was seen to remove it is counted by name when it is taken back", () => {
   const { plan } = decideAfter(resourceVersionOf(live));
-  expect(plan.objects.map(({ takesBack }) => takesBack.map(({ managers }) => managers))).toEqual([
-    [["ben"]],
-  ]);
+  expect(
+    plan.objects.map(({ revertedChanges: takesBack }) => takesBack.map(({ managers }) => managers)),
+  ).toEqual([[["ben"]]]);
 });
 
 test("the very version that was watched: who removed it is named", () => {

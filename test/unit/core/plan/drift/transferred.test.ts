@@ -5,7 +5,7 @@ import { editObject, patchOwners } from "../../../../support/agent/server-side-a
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyFrom, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });
@@ -22,11 +22,11 @@ function linesAfter(
   result: StepResult,
   meanwhile: (live: JsonObject) => JsonObject = (live) => live,
 ): readonly string[] {
-  const { plan, look } = decide(lookOf({ git: [a], live: [edited] }));
+  const { plan, snapshot } = decide(snapshotOf({ git: [a], live: [edited] }));
   const transfer = plan.objects[0]?.step?.transfer ?? [];
-  const memory = learnOutcomes(plan, new Map([[keyFrom(ID), result]]), look);
+  const memory = learnOutcomes(plan, new Map([[keyFrom(ID), result]]), snapshot);
   const live = meanwhile(patchOwners(edited, transfer));
-  const next = lookOf({ git: [a], live: [live], memory, nowMs: look.nowMs + 120_000 });
+  const next = snapshotOf({ git: [a], live: [live], memory, nowMs: snapshot.nowMs + 120_000 });
   return decide(next).lines;
 }
 

@@ -17,7 +17,7 @@ import {
   appliedAt,
   OLD,
   runningAt,
-  type WrittenLook,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
@@ -26,18 +26,18 @@ const CIRCLE = [NEW_ONE, ES, KB];
 describe("planPass, a deadlock is told to each of its objects", () => {
   test.each<{
     readonly title: string;
-    readonly look: WrittenLook;
+    readonly snapshot: WrittenSnapshot;
     readonly ids?: readonly string[];
     readonly message: string;
   }>([
     {
       title: "with every gate and origin, and the edge to loosen",
-      look: circle(),
+      snapshot: circle(),
       message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
     },
     {
       title: "an edge of one that waits for nothing else is loosened",
-      look: circle(
+      snapshot: circle(
         {
           isNew: { after: `${RANGE}, ConfigMap/shop/none@exists` },
         },
@@ -47,7 +47,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
     },
     {
       title: "of a longer way, through a change of what is there",
-      look: circle(
+      snapshot: circle(
         { kb: { after: "ConfigMap/shop/old" }, more: [settings("old", { after: NEW_ONE })] },
         { live: [...RUNNING, appliedAt(settings("old"))] },
       ),
@@ -56,7 +56,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
     },
     {
       title: "and not to who waits behind them",
-      look: circle(
+      snapshot: circle(
         { more: [settings("behind", { after: NEW_ONE })] },
         { absent: [NEW_ONE, "ConfigMap/shop/behind"] },
       ),
@@ -64,7 +64,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
     },
     {
       title: "through an orphan that a live object still uses",
-      look: circle(
+      snapshot: circle(
         {},
         {
           git: [es("9.1.0"), settings("user", { after: RANGE })],
@@ -78,19 +78,19 @@ describe("planPass, a deadlock is told to each of its objects", () => {
     },
     {
       title: "through a target of others that do not move",
-      look: beside("9.0.0"),
+      snapshot: beside("9.0.0"),
       ids: ["Elasticsearch/shop/es2", ES, KB],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Elasticsearch/shop/es2 (rolled-out, annotation:lockstep.dev/after) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Elasticsearch/shop/es2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "through one that rises, behind its own target",
-      look: rising(),
+      snapshot: rising(),
       ids: ["Elasticsearch/shop/es2", ES, KB, "Kibana/shop/kb2"],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, annotation:lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, association:spec.elasticsearchRef) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "without an edge that Git could drop: of a target and an orphan",
-      look: circle(
+      snapshot: circle(
         {},
         {
           git: [es("9.1.0")],
@@ -102,8 +102,8 @@ describe("planPass, a deadlock is told to each of its objects", () => {
       ids: [ES, KB],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → ${ES} (its deletion); in Git, keep ${ES} at its running version, and downgrade it in a later commit`,
     },
-  ])("$title", ({ look, ids = CIRCLE, message }) => {
+  ])("$title", ({ snapshot, ids = CIRCLE, message }) => {
     const text = `these objects block each other: ${message}`;
-    expect(told(look)).toEqual(new Map(ids.toSorted().map((id) => [id, text])));
+    expect(told(snapshot)).toEqual(new Map(ids.toSorted().map((id) => [id, text])));
   });
 });

@@ -1,21 +1,21 @@
 import { describe, expect, test } from "vitest";
-import type { Sighting } from "../../../../../src/core/object/sighting.ts";
+import type { Observation } from "../../../../../src/core/object/sighting.ts";
 import {
-  EXTERNAL_FAULTS,
-  type ExternalAnswer,
+  EXTERNAL_ERRORS,
+  type ExternalResult,
   externalKey,
 } from "../../../../../src/core/rollout/versions/external.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { idFrom, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   NEW,
   OLD,
   runningAt,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 
@@ -27,7 +27,7 @@ const SECRET = yaml(
 const UNPOLLED = { kind: "unpolled" } as const;
 const ASK = "ask external Secret/shop/cloud";
 const APPLIED = "apply Kibana/shop/kb change [ApplyingChanges]";
-const UNREACHABLE = EXTERNAL_FAULTS.unauthorized;
+const UNREACHABLE = EXTERNAL_ERRORS.unauthorized;
 
 function kibana(version: string): ReturnType<typeof manifest> {
   const spec = `{version: ${version}, elasticsearchRef: {secretName: cloud}}`;
@@ -35,7 +35,7 @@ function kibana(version: string): ReturnType<typeof manifest> {
 }
 
 /** Kibana is to go up; `cached` is what the Secret's target answered before, with the Secret at version 7. */
-function upgrade(cached?: ExternalAnswer, more: Partial<WrittenLook> = {}): WrittenLook {
+function upgrade(cached?: ExternalResult, more: Partial<WrittenSnapshot> = {}): WrittenSnapshot {
   const reading = { answer: cached ?? UNPOLLED, secretVersion: "7", source: "cache" } as const;
   return {
     git: [kibana("9.1.0")],
@@ -46,9 +46,9 @@ function upgrade(cached?: ExternalAnswer, more: Partial<WrittenLook> = {}): Writ
   };
 }
 
-function decided(written: WrittenLook, answer: ExternalAnswer): ReturnType<typeof decide> {
-  const answers: Answers = { external: { answer, secretVersion: "7" } };
-  return decide(lookOf(written), answers);
+function decided(written: WrittenSnapshot, answer: ExternalResult): ReturnType<typeof decide> {
+  const answers: QueryResults = { external: { answer, secretVersion: "7" } };
+  return decide(snapshotOf(written), answers);
 }
 
 function held(reason: string, have: string): string {
@@ -60,7 +60,7 @@ const AT_OLD = { kind: "version", version: "8.19.2" } as const;
 const REFUSED = { kind: "unreachable", fault: "unauthorized" } as const;
 
 describe("O12: a target outside the cluster", () => {
-  test.each<readonly [string, ExternalAnswer | undefined, ExternalAnswer, boolean, string]>([
+  test.each<readonly [string, ExternalResult | undefined, ExternalResult, boolean, string]>([
     ["nothing known, new", undefined, AT_NEW, true, APPLIED],
     ["nothing known, old", undefined, AT_OLD, true, held("VersionBehind", "8.19.2")],
     [
@@ -93,20 +93,20 @@ describe("O12: a target outside the cluster", () => {
     expect(decided(upgrade(REFUSED, { live }), AT_NEW).lines).toEqual([APPLIED]);
   });
 
-  test.each<readonly [Sighting, ExternalAnswer, string]>([
+  test.each<readonly [Observation, ExternalResult, string]>([
     [{ kind: "absent" }, AT_NEW, held("TargetNotFound", "it is neither in the cluster nor in Git")],
     [{ kind: "unreadable", reason: "forbidden" }, AT_NEW, APPLIED],
     [{ kind: "unreadable", reason: "forbidden" }, { kind: "unpolled" }, "Unreadable"],
-  ])("its Secret is %j in what is followed, and the answer %j", (sighting, answer, line) => {
+  ])("its Secret is %j in what is followed, and the answer %j", (observation, answer, line) => {
     const live = [runningAt(kibana("8.19.2"), OLD, "8.19.2")];
-    const seen = { "Secret/shop/cloud": sighting };
+    const seen = { "Secret/shop/cloud": observation };
     expect(decided(upgrade(undefined, { live, seen }), answer).lines[0]).toContain(line);
   });
 
   test("a Secret that this commit changes is applied first, and asked with afterwards", () => {
     const before = manifest("Secret/shop/cloud", { rest: "{data: {url: b2xk}}" });
     const after = manifest("Secret/shop/cloud", { rest: "{data: {url: bmV3}}" });
-    const both: WrittenLook = {
+    const both: WrittenSnapshot = {
       git: [after, kibana("9.1.0")],
       before: [before, kibana("8.19.2")],
       live: [appliedAt(before, OLD), runningAt(kibana("8.19.2"), OLD, "8.19.2")],
@@ -149,7 +149,7 @@ describe("O12: a target outside the cluster", () => {
 
   test("an answer of just now opens without another question", () => {
     const fresh = { answer: AT_NEW, secretVersion: "6", source: "fresh" } as const;
-    const look = lookOf(upgrade(undefined, { external: new Map([[KEY, fresh]]) }));
-    expect(planLines(planPass(look))).not.toContain(ASK);
+    const snapshot = snapshotOf(upgrade(undefined, { external: new Map([[KEY, fresh]]) }));
+    expect(planLines(planPass(snapshot))).not.toContain(ASK);
   });
 });

@@ -1,21 +1,21 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { Look } from "../../../../../src/core/plan/model/look.ts";
+import type { Snapshot } from "../../../../../src/core/plan/model/look.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   OLD,
   runningAt,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
 describe("planPass, only a fresh reading opens a gate", () => {
-  const written: WrittenLook = {
+  const written: WrittenSnapshot = {
     git: [es("9.1.0"), kb("9.1.0")],
     before: [es("9.1.0"), kb("8.19.2")],
     live: running("9.1.0", "8.19.2"),
@@ -23,7 +23,7 @@ describe("planPass, only a fresh reading opens a gate", () => {
   const memory = remembered(written);
 
   test("open by the cache: both ends are asked for, once each, and nothing is written", () => {
-    expect(planLines(planPass(lookOf({ ...written, memory })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...written, memory })))).toEqual([
       "ask rollout Elasticsearch/shop/es",
       "ask rollout Kibana/shop/kb",
     ]);
@@ -31,32 +31,32 @@ describe("planPass, only a fresh reading opens a gate", () => {
 
   test("open by fresh readings: it is written without another question", () => {
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
-    expect(planLines(planPass(lookOf({ ...written, memory, fresh })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...written, memory, fresh })))).toEqual([
       "keep Elasticsearch/shop/es [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
     ]);
   });
 
   test("shut by the cache: nothing is asked", () => {
-    const shut: WrittenLook = {
+    const shut: WrittenSnapshot = {
       ...written,
       live: [runningAt(es("9.1.0"), OLD, "8.19.2"), runningAt(kb("8.19.2"), OLD, "8.19.2")],
     };
-    expect(planLines(planPass(lookOf({ ...shut, memory: remembered(shut) })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...shut, memory: remembered(shut) })))).toEqual([
       "keep Elasticsearch/shop/es [ApplyingChanges]",
       "hold Kibana/shop/kb: Elasticsearch/shop/es VersionBehind 8.19.2<9.1.0 [DelayingChanges]",
     ]);
   });
 
   test("a dependent that was absent long ago is looked for again before its target goes down", () => {
-    const down: WrittenLook = {
+    const down: WrittenSnapshot = {
       git: [es("8.19.2"), kb("8.19.2")],
       before: [es("9.1.0"), kb("8.19.2")],
       live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
       seen: { "Kibana/shop/kb": { kind: "absent" } },
     };
     const found = [runningAt(kb("9.1.0"), OLD, "9.1.0")];
-    const { asked, lines } = decide(lookOf(down), { live: found });
+    const { asked, lines } = decide(snapshotOf(down), { live: found });
     expect(asked).toContain("ask object Kibana/shop/kb");
     expect(lines[0]).toBe(
       "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -64,7 +64,7 @@ describe("planPass, only a fresh reading opens a gate", () => {
   });
 
   test("a target that this pass writes, too, is read for what its pods run", () => {
-    const both = lookOf({
+    const both = snapshotOf({
       git: [target(2), web(2)],
       before: [target(1), web(1)],
       live: [runningAt(target(1), OLD, "9.1.0"), appliedAt(web(1))],
@@ -78,7 +78,7 @@ describe("planPass, only a fresh reading opens a gate", () => {
   });
 
   test("a cached reading that is too good: the fresh one shuts the gate", () => {
-    const stale = lookOf({ ...written, memory });
+    const stale = snapshotOf({ ...written, memory });
     const { lines } = decide(stale, {
       fresh: [runningAt(es("9.1.0"), OLD, "8.19.2")],
     });
@@ -99,7 +99,7 @@ function web(count: number): Manifest {
 }
 
 /** What an agent remembers that looked at the same before: no question about drift is left. */
-function remembered(written: WrittenLook): Look["memory"] {
-  const { plan, look } = decide(lookOf(written));
-  return learnOutcomes(plan, new Map(), look);
+function remembered(written: WrittenSnapshot): Snapshot["memory"] {
+  const { plan, snapshot } = decide(snapshotOf(written));
+  return learnOutcomes(plan, new Map(), snapshot);
 }

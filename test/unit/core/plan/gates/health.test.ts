@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import type { WrittenHealth } from "../../../../../src/core/config/agent-config.ts";
+import type { HealthConfig } from "../../../../../src/core/config/agent-config.ts";
 import type { Checked } from "../../../../../src/core/config/values/checked.ts";
 import { checkExpression, checkFieldPath } from "../../../../../src/core/config/values/rules.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { compileHealth } from "../../../../../src/core/rollout/health/compile-health.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const thing = manifest("Thing.example.com/shop/t", { spec: "{image: {tag: 1.5.0}}" });
 const after = manifest("ConfigMap/shop/c", { after: "Thing.example.com/t" });
@@ -17,11 +17,11 @@ function valueOf<Value>(checked: Checked<Value>): Value {
 }
 
 /** What is planned for both when the cluster has the thing with this status. */
-function linesWith(status: JsonObject, written: Partial<WrittenHealth>): readonly string[] {
+function linesWith(status: JsonObject, written: Partial<HealthConfig>): readonly string[] {
   const entry = { kind: "Thing.example.com", ready: undefined, failed: undefined };
   const rules = compileHealth([{ ...entry, version: undefined, ...written }]);
   const live = { ...appliedAt(thing, NEW), status };
-  return decide(lookOf({ git: [thing, after], live: [live], rules }), { fresh: [live] }).lines;
+  return decide(snapshotOf({ git: [thing, after], live: [live], rules }), { fresh: [live] }).lines;
 }
 
 describe("planPass, kinds of which the config says something", () => {

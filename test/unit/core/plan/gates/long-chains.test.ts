@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const ABSENT = { kind: "absent" } as const;
 
@@ -15,8 +15,8 @@ describe("a chain of objects that wait for each other's presence is decided in o
     (rules) => {
       const git = chain("x");
       const seen = Object.fromEntries(git.map(({ id }) => [`ConfigMap/shop/${id.name}`, ABSENT]));
-      const { plan, asked } = decide(lookOf({ git, seen, rules }));
-      expect(plan.questions).toEqual([]);
+      const { plan, asked } = decide(snapshotOf({ git, seen, rules }));
+      expect(plan.queries).toEqual([]);
       expect(plan.objects.filter(({ step }) => step?.why === "create")).toHaveLength(LENGTH);
       expect(asked.filter((each) => each.startsWith("ask object"))).toHaveLength(LENGTH);
     },
@@ -28,8 +28,8 @@ describe("a chain of objects that wait for each other's presence is decided in o
       const before = chain("x");
       const git = chain("y");
       const live = before.map((each) => appliedAt(each));
-      const { plan } = decide(lookOf({ git, before, live, rules }));
-      expect(plan.questions).toEqual([]);
+      const { plan } = decide(snapshotOf({ git, before, live, rules }));
+      expect(plan.queries).toEqual([]);
       expect(plan.objects.filter(({ step }) => step?.why === "change")).toHaveLength(LENGTH);
     },
   );

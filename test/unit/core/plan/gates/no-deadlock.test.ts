@@ -15,7 +15,7 @@ import {
   settings,
   told,
 } from "../../../../support/plan/deadlock-looks.ts";
-import type { Answers } from "../../../../support/plan/decide.ts";
+import type { QueryResults } from "../../../../support/plan/decide.ts";
 import { long, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -24,7 +24,7 @@ import {
   NOW_MS,
   OLD,
   runningAt,
-  type WrittenLook,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
@@ -35,12 +35,12 @@ const ABOVE = "{version: 9.5.0, elasticsearchRef: {name: es}}";
 describe("planPass, no deadlock is told", () => {
   test.each<{
     readonly title: string;
-    readonly look: WrittenLook;
-    readonly answers?: Answers;
+    readonly snapshot: WrittenSnapshot;
+    readonly answers?: QueryResults;
   }>([
     {
       title: "while one of the circle rolls out what it was given before",
-      look: circle(
+      snapshot: circle(
         {},
         {
           live: [
@@ -52,25 +52,25 @@ describe("planPass, no deadlock is told", () => {
     },
     {
       title: "while the status of one is older than its spec",
-      look: circle(
+      snapshot: circle(
         {},
         { live: [RUNNING_ES, withStatus(RUNNING_KB, yaml("{observedGeneration: 0}"))] },
       ),
     },
     {
       title: "where the write of one is free",
-      look: circle({ isNew: { after: `${long(ES)}@>=9.1` } }),
+      snapshot: circle({ isNew: { after: `${long(ES)}@>=9.1` } }),
     },
     {
       title: "where the change of one goes down only once somebody outside does",
-      look: circle(
+      snapshot: circle(
         { isNew: { after: "Deployment.apps/shop/outside@9.1 - 9.3" } },
         { live: [...RUNNING, outside("2.0.0")] },
       ),
     },
     {
       title: "where the chain ends with one that hangs",
-      look: circle(
+      snapshot: circle(
         { isNew: { after: "Deployment.apps/shop/hangs" }, more: [hanging()] },
         {
           before: [es("9.4.0"), kb("9.4.0"), hanging()],
@@ -80,27 +80,27 @@ describe("planPass, no deadlock is told", () => {
     },
     {
       title: "where the chain ends with one that Git itself makes wait for another commit",
-      look: circle(
+      snapshot: circle(
         { isNew: { after: long(BEAT) }, more: [manifest(BEAT, { spec: ABOVE })] },
         { absent: [NEW_ONE, BEAT] },
       ),
     },
     {
       title: "where the server refused the change of one",
-      look: circle({}, { memory: refusedNow() }),
+      snapshot: circle({}, { memory: refusedNow() }),
     },
     {
       title: "where the server would refuse the change of one",
-      look: circle({}, { rules: { isPreflighted: true } }),
+      snapshot: circle({}, { rules: { isPreflighted: true } }),
       answers: { refuse: { [`ask preflight ${KB}`]: "invalid" } },
     },
     {
       title: "where one that is gone comes back as soon as another one moves",
-      look: gone(),
+      snapshot: gone(),
     },
     {
       title: "where only another commit lets an orphan go",
-      look: circle(
+      snapshot: circle(
         {},
         {
           git: [es("9.1.0"), settings("user", { after: `${RANGE}, ${long(KB)}` })],
@@ -112,18 +112,18 @@ describe("planPass, no deadlock is told", () => {
     },
     {
       title: "where somebody changed one, and that is taken back",
-      look: circle(
+      snapshot: circle(
         {},
         { live: [RUNNING_ES, editObject(RUNNING_KB, "kubectl", yaml("spec: {version: 9.3.0}"))] },
       ),
     },
     {
       title: "where one is left as it is, by its mode",
-      look: circle({ kb: { after: NEW_ONE, annotations: { "lockstep.dev/mode": "observe" } } }),
+      snapshot: circle({ kb: { after: NEW_ONE, annotations: { "lockstep.dev/mode": "observe" } } }),
     },
     {
       title: "where a person lets one be skipped",
-      look: circle(
+      snapshot: circle(
         {},
         {
           live: [
@@ -140,20 +140,20 @@ describe("planPass, no deadlock is told", () => {
     {
       // While that one rolls out, the target waits for it by (L), and Kibana need not wait for the target.
       title: "while a dependent of one goes down, behind which others may pass",
-      look: beside("8.19.0"),
+      snapshot: beside("8.19.0"),
     },
-    { title: "while the stack is suspended", look: circle({}, { isSuspended: true }) },
+    { title: "while the stack is suspended", snapshot: circle({}, { isSuspended: true }) },
     {
       title: "where a target that waits for its dependents lets the others by",
-      look: circle({ isNew: { after: long(ES) } }),
+      snapshot: circle({ isNew: { after: long(ES) } }),
     },
-  ])("$title", ({ look, answers }) => {
-    expect(told(look, answers)).toEqual(new Map());
+  ])("$title", ({ snapshot, answers }) => {
+    expect(told(snapshot, answers)).toEqual(new Map());
   });
 });
 
 /** In the place of the new object, a Kibana that was deleted: its own Elasticsearch runs less than it had. */
-function gone(): WrittenLook {
+function gone(): WrittenSnapshot {
   const [deleted, other] = ["Kibana/shop/kb2", "Elasticsearch/shop/es2"];
   const es2 = manifest(other, { spec: "{version: 9.0.0}" });
   const refers = "elasticsearchRef: {name: es2}";
@@ -182,10 +182,10 @@ function hanging(): Manifest {
   return manifest("Deployment.apps/shop/hangs", { spec: "{replicas: 1}" });
 }
 
-function refusedNow(): NonNullable<WrittenLook["memory"]> {
+function refusedNow(): NonNullable<WrittenSnapshot["memory"]> {
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
-  const intentHash = hashOf(kb("9.1.0", { after: NEW_ONE }));
+  const desiredHash = hashOf(kb("9.1.0", { after: NEW_ONE }));
   return memoryOf({
-    [long(KB)]: { refused: { intentHash, refusal, attempts: 1, retryAtMs: NOW_MS + 1 } },
+    [long(KB)]: { refused: { desiredHash, refusal, attempts: 1, retryAtMs: NOW_MS + 1 } },
   });
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 test.each([
   { count: 0, status: { phase: "Ready", observedGeneration: 1 }, says: ": NothingRuns" },
@@ -12,6 +12,6 @@ test.each([
 ])("O15: count $count and a status of $status", ({ count, status, says }) => {
   const es = manifest("Elasticsearch/shop/es", { spec: `{version: 9.1.0, count: ${count}}` });
   const live = [withStatus(appliedAt(es, NEW), status)];
-  const { lines } = decide(lookOf({ git: [es], live }));
+  const { lines } = decide(snapshotOf({ git: [es], live }));
   expect(lines[0]).toMatch(new RegExp(`^keep Elasticsearch/shop/es${says} \\[`));
 });

@@ -1,29 +1,32 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import { findAwaited } from "../../../../../src/core/status/waits.ts";
-import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { findAwaitedStacks } from "../../../../../src/core/status/waits.ts";
+import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   keyOf,
-  lookOf,
   OLD,
   readingOf,
   runningAt,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-const DOWN: WrittenLook = {
+const DOWN: WrittenSnapshot = {
   git: [es("8.19.2")],
   before: [es("9.1.0")],
   live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
 };
 
 /** The target goes down here; the stack `billing` has seen this. */
-function lowered(seen: readonly JsonObject[], answers: Answers = {}): readonly string[] {
+function lowered(seen: readonly JsonObject[], answers: QueryResults = {}): readonly string[] {
   const readings = new Map(seen.map((each) => [keyOf(each), readingOf(each, "cache")]));
-  const { asked, lines } = decide(lookOf({ ...DOWN, siblings: [billing({ readings })] }), answers);
+  const { asked, lines } = decide(
+    snapshotOf({ ...DOWN, siblings: [billing({ readings })] }),
+    answers,
+  );
   return [...asked.filter((line) => line.includes("kb") || line.includes("user")), ...lines];
 }
 
@@ -73,7 +76,7 @@ describe("rule (L): a target waits for live dependents of other stacks, too", ()
     const readings = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
     const lines = [[keyOf(ahead)], []].flatMap((keys) => {
       const siblings = [billing({ readings, referring: new Set(keys) })];
-      return decide(lookOf({ ...DOWN, siblings })).lines;
+      return decide(snapshotOf({ ...DOWN, siblings })).lines;
     });
     expect(lines).toEqual([HELD, GOES]);
   });
@@ -81,6 +84,6 @@ describe("rule (L): a target waits for live dependents of other stacks, too", ()
 
 test("the stack of such a dependent is awaited: what it does is news here", () => {
   const readings = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
-  const { plan, look } = decide(lookOf({ ...DOWN, siblings: [billing({ readings })] }));
-  expect([...findAwaited(plan, look)]).toEqual(["billing"]);
+  const { plan, snapshot } = decide(snapshotOf({ ...DOWN, siblings: [billing({ readings })] }));
+  expect([...findAwaitedStacks(plan, snapshot)]).toEqual(["billing"]);
 });

@@ -1,19 +1,19 @@
 import { describe, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import type { FoundDependents } from "../../../../../src/core/plan/model/look.ts";
-import { findHolders } from "../../../../../src/core/status/waits.ts";
+import { findUnmanagedBlockers } from "../../../../../src/core/status/waits.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
-  lookOf,
   NOW_MS,
   OLD,
   runningAt,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-const DOWN: WrittenLook = {
+const DOWN: WrittenSnapshot = {
   git: [es("8.19.2")],
   before: [es("9.1.0")],
   live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
@@ -52,7 +52,7 @@ const KIBANAS = { group: "kibana.k8s.elastic.co", kind: "Kibana", reason: "no" }
 
 function lowered(dependents: Partial<FoundDependents>): readonly string[] {
   const found = { objects: [], unseen: [], ...dependents };
-  const { asked, lines } = decide(lookOf(DOWN), { dependents: found, fresh: found.objects });
+  const { asked, lines } = decide(snapshotOf(DOWN), { dependents: found, fresh: found.objects });
   return [...asked.filter((line) => line === ASK || line.includes("kb")), ...lines];
 }
 
@@ -102,33 +102,33 @@ test.each([
   { title: "another change of the same version", from: "9.1.0", to: "9.1.0" },
 ])("nobody is asked for $title", ({ from, to }) => {
   const before = es(from, { annotations: { note: "old" } });
-  const look = { git: [es(to)], before: [before], live: [runningAt(before, OLD, from)] };
-  const { asked, lines } = decide(lookOf(look));
+  const snapshot = { git: [es(to)], before: [before], live: [runningAt(before, OLD, from)] };
+  const { asked, lines } = decide(snapshotOf(snapshot));
   expect(asked).not.toContain(ASK);
   expect(lines).toEqual([GOES]);
 });
 
 test("nobody is asked while a dependent that is known holds it anyway, nor for what is made", () => {
   const both = [runningAt(es("9.1.0"), OLD, "9.1.0"), runningAt(kb("9.1.0"), OLD, "9.1.0")];
-  const held = lookOf({
+  const held = snapshotOf({
     git: [es("8.19.2"), kb("9.1.0")],
     before: [es("9.1.0"), kb("9.1.0")],
     live: both,
   });
   expect(decide(held).asked).not.toContain(ASK);
-  expect(decide(lookOf({ git: [es("8.19.2")] })).asked).not.toContain(ASK);
+  expect(decide(snapshotOf({ git: [es("8.19.2")] })).asked).not.toContain(ASK);
 });
 
 test("a kind that cannot be listed is asked for again by and by, and an outsider that holds is followed", () => {
   const unseen = [{ ...KIBANAS, isForbidden: false }];
-  const blind = decide(lookOf(DOWN), { dependents: { objects: [], unseen } });
-  expect(blind.plan.lookAgainAtMs).toBe(NOW_MS + 30_000);
+  const blind = decide(snapshotOf(DOWN), { dependents: { objects: [], unseen } });
+  expect(blind.plan.requeueAtMs).toBe(NOW_MS + 30_000);
   const objects = [byOther(high)];
-  const { plan, look } = decide(lookOf(DOWN), {
+  const { plan, snapshot } = decide(snapshotOf(DOWN), {
     dependents: { objects, unseen: [] },
     fresh: objects,
   });
-  expect(findHolders(plan, look).map(({ id, apiVersion }) => [id.name, apiVersion])).toEqual([
-    ["kb", "kibana.k8s.elastic.co/v1"],
-  ]);
+  expect(
+    findUnmanagedBlockers(plan, snapshot).map(({ id, apiVersion }) => [id.name, apiVersion]),
+  ).toEqual([["kb", "kibana.k8s.elastic.co/v1"]]);
 });

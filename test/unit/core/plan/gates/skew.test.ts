@@ -1,21 +1,21 @@
 import { describe, expect, test } from "vitest";
 import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   memoryOf,
   OLD,
   runningAt,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { beat, es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
 interface Row {
   readonly title: string;
-  readonly look: WrittenLook;
-  readonly answers?: Answers;
+  readonly snapshot: WrittenSnapshot;
+  readonly answers?: QueryResults;
   readonly lines: readonly string[];
 }
 
@@ -23,7 +23,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
   test.each<Row>([
     {
       title: "up: the target goes, the dependent waits for what it runs",
-      look: {
+      snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("8.19.2"), kb("8.19.2")],
         live: running("8.19.2", "8.19.2"),
@@ -35,7 +35,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
     },
     {
       title: "down: the dependent goes, the target waits for what it runs",
-      look: {
+      snapshot: {
         git: [es("8.19.2"), kb("8.19.2")],
         before: [es("9.1.0"), kb("9.1.0")],
         live: running("9.1.0", "9.1.0"),
@@ -47,7 +47,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
     },
     {
       title: "a first install waits as well: nobody runs what was only just applied",
-      look: {
+      snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         absent: ["Elasticsearch/shop/es", "Kibana/shop/kb"],
       },
@@ -58,7 +58,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
     },
     {
       title: "a dependent above its target in Git can never go",
-      look: {
+      snapshot: {
         git: [es("8.19.2"), kb("9.1.0")],
         before: [es("8.19.2"), kb("8.19.2")],
         live: running("8.19.2", "8.19.2"),
@@ -71,7 +71,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
     {
       title:
         "the version of a write planned in this pass counts against a revert that raises the other side",
-      look: {
+      snapshot: {
         git: [es("8.18.0"), kb("8.18.0", { rest: "nonsense: true" })],
         before: [es("8.19.2"), kb("8.19.2")],
         live: [
@@ -89,8 +89,8 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
         "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut applied just now; not observed yet<8.18.0 + refused invalid + changed /spec/version by kubectl-edit open [Stalled]",
       ],
     },
-  ])("$title", ({ look, answers, lines }) => {
-    expect(decide(lookOf(look), answers).lines).toEqual(lines);
+  ])("$title", ({ snapshot, answers, lines }) => {
+    expect(decide(snapshotOf(snapshot), answers).lines).toEqual(lines);
   });
 });
 
@@ -98,7 +98,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
   test.each<Row>([
     {
       title: "a dependent that is gone is not created again above its target",
-      look: {
+      snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
         live: [runningAt(es("9.1.0"), OLD, "8.19.2")],
@@ -112,7 +112,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "it is created again as soon as its target runs that version",
-      look: {
+      snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
         live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
@@ -126,7 +126,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "a hand-made downgrade of a dependent is reverted only as high as its target runs",
-      look: {
+      snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
         live: [
@@ -144,7 +144,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "a hand-made upgrade of a target is not taken back below its live dependent",
-      look: {
+      snapshot: {
         git: [es("8.19.2"), kb("8.19.2")],
         before: [es("8.19.2"), kb("8.19.2")],
         live: [runningAt(es("8.19.2"), OLD, "9.1.0"), runningAt(kb("8.19.2"), OLD, "9.1.0")].map(
@@ -158,7 +158,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "a revert planned in this pass counts against what would be created above it",
-      look: {
+      snapshot: {
         git: [es("9.1.0", { after: "ConfigMap/shop/none@exists" }), kb("9.1.0")],
         before: [es("8.19.2"), kb("9.0.0")],
         live: [
@@ -178,7 +178,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "an orphan dependent still limits its target",
-      look: {
+      snapshot: {
         git: [es("8.19.2")],
         before: [es("9.1.0")],
         live: running("9.1.0", "9.1.0"),
@@ -190,7 +190,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "a change that keeps its version does not wait for a target that waits for others",
-      look: {
+      snapshot: {
         git: [es("8.19.2"), beat("new")],
         before: [es("9.1.0"), beat("old")],
         live: [...running("9.1.0", "9.1.0"), runningAt(beat("old"), OLD, "8.19.2")],
@@ -203,7 +203,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "one commit cannot remove the reference and lower the target at once",
-      look: {
+      snapshot: {
         git: [es("8.19.2"), manifest("Kibana/shop/kb", { spec: "{version: 9.1.0}" })],
         before: [es("9.1.0"), kb("9.1.0")],
         live: running("9.1.0", "9.1.0"),
@@ -215,7 +215,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
     },
     {
       title: "a rollback of the dependent does not wait for the target's hanging upgrade",
-      look: {
+      snapshot: {
         git: [es("9.1.0"), kb("8.18.0")],
         before: [es("9.1.0"), kb("8.19.2")],
         live: [runningAt(es("9.1.0"), OLD, "8.19.2"), runningAt(kb("8.19.2"), OLD, "8.19.2")],
@@ -225,7 +225,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
         "apply Kibana/shop/kb change [ApplyingChanges]",
       ],
     },
-  ])("$title", ({ look, answers, lines }) => {
-    expect(decide(lookOf(look), answers).lines).toEqual(lines);
+  ])("$title", ({ snapshot, answers, lines }) => {
+    expect(decide(snapshotOf(snapshot), answers).lines).toEqual(lines);
   });
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, runningAt } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, runningAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const es = manifest("Elasticsearch/shop/es", { spec: "{version: 9.1.0}" });
 const kb = manifest("Kibana/shop/kb", {
@@ -22,7 +22,7 @@ test.each([
   },
 ] as const)("applied while unknownVersion is $rule and its target says $says: $line", (row) => {
   const { lines } = decide(
-    lookOf({
+    snapshotOf({
       git: [es, kb],
       live: [row.target, runningAt(kb, NEW, "9.1.0")],
       rules: { unknownVersion: row.rule },

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { contentKeys } from "../../../../../src/adapters/digest/digests.ts";
 import { readHooks } from "../../../../../src/core/manifest/hook-annotations.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import type { Look } from "../../../../../src/core/plan/model/look.ts";
+import type { Snapshot } from "../../../../../src/core/plan/model/look.ts";
 import {
   applyObject,
   editObject,
@@ -14,16 +14,16 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   desiredOf,
-  lookOf,
   NEW,
   OLD,
   runningAt,
+  snapshotOf,
 } from "../../../../support/plan/look-builder.ts";
 
 /** The snapshot after a pass that wrote nothing. */
-function learn(look: Look): Look {
-  const decided = decide(look);
-  return { ...decided.look, memory: learnOutcomes(decided.plan, new Map(), decided.look) };
+function learn(snapshot: Snapshot): Snapshot {
+  const decided = decide(snapshot);
+  return { ...decided.snapshot, memory: learnOutcomes(decided.plan, new Map(), decided.snapshot) };
 }
 
 test("a held downgrade notices a new live dependent that it has never read", () => {
@@ -35,10 +35,10 @@ test("a held downgrade notices a new live dependent that it has never read", () 
   const git = [manifest(es, { spec: "version: 9.0.0", after: "ConfigMap/shop/none" })];
   const live = [before, kibana].map((each) => runningAt(each, OLD, "9.1.0"));
   const replan = checkedPlanner();
-  const look = learn(lookOf({ git, before: [before], live: live.slice(0, 1) }));
-  replan(look);
-  const { sightings, readings } = lookOf({ git, live });
-  const plan = replan({ ...look, sightings, readings });
+  const snapshot = learn(snapshotOf({ git, before: [before], live: live.slice(0, 1) }));
+  replan(snapshot);
+  const { observations, readings } = snapshotOf({ git, live });
+  const plan = replan({ ...snapshot, observations, readings });
   expect(plan.objects[0]?.blockers.map(({ to }) => to.name)).toEqual(["none", "kb"]);
 });
 
@@ -47,21 +47,23 @@ test("a restart is stamped with the active revision, though commits left its wor
     spec: "{ replicas: 0, template: { spec: { containers: [{ name: web, envFrom: [{ secretRef: { name: db } }] }] } } }",
   });
   const keys = contentKeys.open({ data: { k1: "a".repeat(44) } });
-  function withSecret(look: Look, pin: string, revision: string): Look {
+  function withSecret(snapshot: Snapshot, pin: string, revision: string): Snapshot {
     const { id, body } = manifest("Secret/shop/db", {
       labels: { "lockstep.dev/watched-by": "lockstep" },
       rest: `data: { pin: ${pin} }`,
     });
     const followed = new Map([[objectKey(id), body]]);
     const sources = { keys, reason: "", followed, lists: new Map(), read: new Map(), leftOut: 0 };
-    return { ...look, isOnlyLook: true, sources, desired: desiredOf([web], revision) };
+    return { ...snapshot, isSinglePass: true, sources, desired: desiredOf([web], revision) };
   }
-  const created = decide(withSecret(lookOf({ git: [web] }), "aaaa", OLD)).plan.objects[0]?.step;
-  const live = withStatus(applyObject(undefined, created?.intent ?? {}), {
+  const created = decide(withSecret(snapshotOf({ git: [web] }), "aaaa", OLD)).plan.objects[0]?.step;
+  const live = withStatus(applyObject(undefined, created?.desired ?? {}), {
     observedGeneration: 1,
     conditions: [{ type: "Available", status: "True" }],
   });
-  const look = learn(withSecret(lookOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD));
+  const look = learn(
+    withSecret(snapshotOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD),
+  );
   const replan = checkedPlanner();
   expect(replan(look).active).toEqual([]);
   for (const revision of [NEW, "3".repeat(40)]) {
@@ -76,13 +78,16 @@ test("a fight whose next revert is not due stays current as time passes", () => 
   const settings = manifest("ConfigMap/shop/settings", { rest: "data: { x: '1' }" });
   const live = editObject(appliedAt(settings, NEW), "tuner", { data: { x: "9" } });
   const fights = { budget: 1, windowMs: 600_000, onBudget: "slow" } as const;
-  const first = decide(lookOf({ git: [settings], live: [live], rules: { fights } }));
+  const first = decide(snapshotOf({ git: [settings], live: [live], rules: { fights } }));
   const written = new Map([[objectKey(settings.id), { kind: "written" } as const]]);
-  const look = learn({ ...first.look, memory: learnOutcomes(first.plan, written, first.look) });
+  const snapshot = learn({
+    ...first.snapshot,
+    memory: learnOutcomes(first.plan, written, first.snapshot),
+  });
   const replan = checkedPlanner();
-  replan(look);
-  const nowMs = look.nowMs + 1_000;
-  expect(replan({ ...look, nowMs }).objects[0]?.learned.fights.whole?.seenMs).toBe(nowMs);
+  replan(snapshot);
+  const nowMs = snapshot.nowMs + 1_000;
+  expect(replan({ ...snapshot, nowMs }).objects[0]?.nextHistory.fights.whole?.seenMs).toBe(nowMs);
 });
 
 test("an object that becomes a hook no longer counts as a change that makes hooks due", () => {
@@ -91,8 +96,8 @@ test("an object that becomes a hook no longer counts as a change that makes hook
     annotations: { "argocd.argoproj.io/hook": "PostSync" },
   });
   const hooks = readHooks(annotated.body).map((hook) => ({ hook, ...annotated }));
-  const look = learn(lookOf({ git: [job], rules: { mode: "observe" } }));
+  const snapshot = learn(snapshotOf({ git: [job], rules: { mode: "observe" } }));
   const replan = checkedPlanner();
-  replan(look);
-  expect(replan({ ...look, desired: desiredOf(hooks, OLD) }).objects[0]?.action).toBe("keep");
+  replan(snapshot);
+  expect(replan({ ...snapshot, desired: desiredOf(hooks, OLD) }).objects[0]?.action).toBe("keep");
 });

@@ -41,7 +41,7 @@ const orphan = {
   action: "prune",
   reason: "",
   behind: [],
-  lookAgainAtMs: undefined,
+  requeueAtMs: undefined,
 } as const;
 const plan = {
   ...planOf(objectPlan(ID, { action: "apply", step: change }), objectPlan("ConfigMap/shop/kept")),

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { StackRules } from "../../../../../src/core/plan/model/look.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, rulesOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs";
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
@@ -32,6 +32,6 @@ test.each<[string, string, Partial<StackRules>, boolean]>([
   const [stays, removed] = [manifest("ConfigMap/shop/stays"), manifest(id, { spec })];
   const before = [stays, removed];
   const live = before.map((each) => appliedAt(each));
-  const { orphans } = decide(lookOf({ git: [stays], before, live, rules })).plan;
+  const { orphans } = decide(snapshotOf({ git: [stays], before, live, rules })).plan;
   expect(orphans.map(({ dataLoss }) => dataLoss !== undefined)).toEqual([isLoss]);
 });

@@ -5,11 +5,11 @@ import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
-  lookOf,
   memoryOf,
   NEW,
   OLD,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
@@ -27,14 +27,14 @@ function byEve(metadata: string): typeof live {
 describe("planPass, what somebody forged to escape it", () => {
   test.each<{
     readonly title: string;
-    readonly look: WrittenLook;
+    readonly snapshot: WrittenSnapshot;
     readonly asked: readonly string[];
     readonly lines: readonly string[];
   }>([
     {
       title:
         "a revision annotation that leads to another commit is restored, no way to apply that one",
-      look: {
+      snapshot: {
         git: [a],
         before: [elsewhere],
         live: [atOther],
@@ -45,7 +45,7 @@ describe("planPass, what somebody forged to escape it", () => {
     },
     {
       title: "nor while Git's change is held: what was applied before stays",
-      look: {
+      snapshot: {
         git: [
           manifest("ConfigMap/shop/a", {
             after: "ConfigMap/shop/none@exists",
@@ -70,7 +70,7 @@ describe("planPass, what somebody forged to escape it", () => {
     },
     {
       title: "a stack label with another name is drift, and does not end the protection",
-      look: { git: [a], live: [byEve("labels: {lockstep.dev/stack: other}")] },
+      snapshot: { git: [a], live: [byEve("labels: {lockstep.dev/stack: other}")] },
       asked: dryRun,
       lines: [
         "revert ConfigMap/shop/a: changed /metadata/labels/lockstep.dev~1stack by eve reverted [Ready]",
@@ -78,24 +78,24 @@ describe("planPass, what somebody forged to escape it", () => {
     },
     {
       title: "a list of managers that was reset is written again: fields may hide behind it",
-      look: { git: [a], live: [reset] },
+      snapshot: { git: [a], live: [reset] },
       asked: dryRun,
       lines: ["revert ConfigMap/shop/a: legacy reverted [Ready]"],
     },
     {
       title: "a list of managers that is empty after our write, too, is left: it would never end",
-      look: {
+      snapshot: {
         git: [a],
         live: [reset],
         memory: memoryOf({
-          "ConfigMap/shop/a": { ...applied, verified: { intentHash: hashOf(a), ownedDigest: "" } },
+          "ConfigMap/shop/a": { ...applied, verified: { desiredHash: hashOf(a), ownedDigest: "" } },
         }),
       },
       asked: [],
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
-  ])("$title", ({ look, asked, lines }) => {
-    const decided = decide(lookOf(look));
+  ])("$title", ({ snapshot, asked, lines }) => {
+    const decided = decide(snapshotOf(snapshot));
     expect({ asked: decided.asked, lines: decided.lines }).toEqual({ asked, lines });
   });
 });

@@ -5,10 +5,10 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   NEW,
   OLD,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
@@ -19,32 +19,32 @@ function marked(fields: JsonObject, live: JsonObject = appliedAt(written, NEW)):
   return editObject(live, "kubectl-annotate", { metadata: fields });
 }
 
-function annotated(key: string, value: string): WrittenLook {
+function annotated(key: string, value: string): WrittenSnapshot {
   return { git: [written], live: [marked({ annotations: { [`lockstep.dev/${key}`]: value } })] };
 }
 
-function misread(look: WrittenLook): string {
-  const { objects } = decide(lookOf(look)).plan;
+function misread(snapshot: WrittenSnapshot): string {
+  const { objects } = decide(snapshotOf(snapshot)).plan;
   const found = objects.flatMap(({ conditions }) => conditions);
   return found.find(({ type }) => type === "NotUnderstood")?.message ?? "nothing";
 }
 
 describe("planPass, words on a live object that are not understood", () => {
-  test.each<{ readonly title: string; readonly look: WrittenLook; readonly is: string }>([
-    { title: "prune: disabled", look: annotated("prune", "disabled"), is: "nothing" },
+  test.each<{ readonly title: string; readonly snapshot: WrittenSnapshot; readonly is: string }>([
+    { title: "prune: disabled", snapshot: annotated("prune", "disabled"), is: "nothing" },
     {
       title: "prune: Disabled",
-      look: annotated("prune", "Disabled"),
+      snapshot: annotated("prune", "Disabled"),
       is: 'annotation lockstep.dev/prune is "Disabled", expected "disabled" or none; the object is not deleted while the annotation is set',
     },
     {
       title: "a mode",
-      look: annotated("mode", "off"),
+      snapshot: annotated("mode", "off"),
       is: 'annotation lockstep.dev/mode is "off" on the live object, where it has no effect; set it in Git',
     },
     {
       title: "an edge, and a permission",
-      look: {
+      snapshot: {
         git: [written],
         live: [
           marked({
@@ -56,7 +56,7 @@ describe("planPass, words on a live object that are not understood", () => {
     },
     {
       title: "a label that has to be an annotation, and the other way round",
-      look: {
+      snapshot: {
         git: [written],
         live: [
           marked({
@@ -69,22 +69,22 @@ describe("planPass, words on a live object that are not understood", () => {
     },
     {
       title: "a long value with a password",
-      look: annotated("prune", `https://me:secret@git.example/${"x".repeat(60)}`),
+      snapshot: annotated("prune", `https://me:secret@git.example/${"x".repeat(60)}`),
       is: 'annotation lockstep.dev/prune is "https://(credentials)@git.example/xxxxx…", expected "disabled" or none; the object is not deleted while the annotation is set',
     },
     {
       title: "where the mode is off",
-      look: { ...annotated("mode", "on"), rules: { mode: "off" } },
+      snapshot: { ...annotated("mode", "on"), rules: { mode: "off" } },
       is: "nothing",
     },
     {
       title: "what Git says itself",
-      look: inGit(),
+      snapshot: inGit(),
       is: "nothing",
     },
     {
       title: "what Git said, of an object that is held",
-      look: {
+      snapshot: {
         ...inGit(),
         git: [written],
         before: inGit().git,
@@ -92,13 +92,13 @@ describe("planPass, words on a live object that are not understood", () => {
       },
       is: "nothing",
     },
-  ])("$title", ({ look, is }) => {
-    expect(misread(look)).toBe(is);
+  ])("$title", ({ snapshot, is }) => {
+    expect(misread(snapshot)).toBe(is);
   });
 
   test("an orphan whose prune: is not understood stays, and says what is expected", () => {
     const live = marked({ annotations: { "lockstep.dev/prune": "false" } });
-    const { orphans } = decide(lookOf({ git: [], live: [live] })).plan;
+    const { orphans } = decide(snapshotOf({ git: [], live: [live] })).plan;
     expect(orphans.map(({ action, reason }) => [action, reason])).toEqual([
       [
         "keep",
@@ -112,6 +112,6 @@ function recreated(): ReturnType<typeof manifest> {
   return manifest(ID, { annotations: { "lockstep.dev/recreate": "allowed" }, rest: REST });
 }
 
-function inGit(): WrittenLook & { readonly git: readonly ReturnType<typeof manifest>[] } {
+function inGit(): WrittenSnapshot & { readonly git: readonly ReturnType<typeof manifest>[] } {
   return { git: [recreated()], live: [appliedAt(recreated(), NEW)] };
 }

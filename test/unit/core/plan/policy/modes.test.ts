@@ -3,7 +3,7 @@ import type { StackRules } from "../../../../../src/core/plan/model/look.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const changed = manifest("ConfigMap/shop/a", { rest: "data: {x: '2'}" });
 const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
@@ -56,11 +56,11 @@ describe("planPass, modes", () => {
       ],
     },
   ])("$mode", ({ mode, lines }) => {
-    expect(decide(lookOf({ ...written, rules: { mode } })).lines).toEqual(lines);
+    expect(decide(snapshotOf({ ...written, rules: { mode } })).lines).toEqual(lines);
   });
 
   test("create-only says of an object that Git has moved on", () => {
-    const { plan } = decide(lookOf({ ...written, rules: { mode: "create-only" } }));
+    const { plan } = decide(snapshotOf({ ...written, rules: { mode: "create-only" } }));
     const [a] = plan.objects;
     expect(a?.conditions).toEqual([
       { type: "Drifted", message: "it differs from Git; mode create-only never updates it" },
@@ -68,6 +68,6 @@ describe("planPass, modes", () => {
   });
 
   test("off asks the server nothing", () => {
-    expect(decide(lookOf({ ...written, rules: { mode: "off" } })).asked).toEqual([]);
+    expect(decide(snapshotOf({ ...written, rules: { mode: "off" } })).asked).toEqual([]);
   });
 });

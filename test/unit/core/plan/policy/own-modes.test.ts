@@ -6,7 +6,7 @@ import { annotationOf, labelOf } from "../../../../../src/core/object/live-objec
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   const annotations = mode === undefined ? {} : { "lockstep.dev/mode": mode };
@@ -42,12 +42,12 @@ describe("planPass, the mode of an object", () => {
     { mode: "obsrve", lines: ["hold ConfigMap/shop/a: refused refused-component [Stalled]"] },
   ])("its annotation says $mode", ({ mode, lines }) => {
     const live = edited(appliedAt(settings("1"), NEW));
-    expect(decide(lookOf({ git: [settings("1", mode)], live: [live] })).lines).toEqual(lines);
+    expect(decide(snapshotOf({ git: [settings("1", mode)], live: [live] })).lines).toEqual(lines);
   });
 
   test("an annotation that is no mode is told in words", () => {
     const live = [appliedAt(settings("1"), NEW)];
-    const { plan } = decide(lookOf({ git: [settings("1", "obsrve")], live }));
+    const { plan } = decide(snapshotOf({ git: [settings("1", "obsrve")], live }));
     expect(plan.objects[0]?.refusal?.message).toBe(
       'stack.yaml:1:1: ConfigMap/shop/a: metadata.annotations["lockstep.dev/mode"] is "obsrve"; did you mean observe?; ' +
         'expected one of enforce, observe, create-only, off; quote "off", because YAML reads it as false otherwise',
@@ -55,33 +55,33 @@ describe("planPass, the mode of an object", () => {
   });
 
   test("another mode alone is nothing to apply", () => {
-    const look = lookOf({
+    const snapshot = snapshotOf({
       git: [settings("1", "observe")],
       before: [settings("1")],
       live: [appliedAt(settings("1"), OLD)],
     });
-    expect(decide(look).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
+    expect(decide(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
   });
 
   test("nor is it where it is the only annotation", () => {
-    const look = lookOf({
+    const snapshot = snapshotOf({
       git: [bare({ "lockstep.dev/mode": "observe" })],
       before: [bare()],
       live: [appliedAt(bare(), OLD)],
     });
-    expect(decide(look).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
+    expect(decide(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
   });
 
   test("the mode of a kind counts for that kind alone", () => {
     const service = manifest("Service/shop/b", { spec: "{ports: [{port: 80}]}" });
-    const look = lookOf({
+    const snapshot = snapshotOf({
       git: [settings("2"), service],
       before: [settings("1")],
       live: [appliedAt(settings("1"), OLD)],
       absent: ["Service/shop/b"],
       rules: { modes: new Map<string, Mode>([["ConfigMap", "observe"]]) },
     });
-    expect(decide(look).lines).toEqual([
+    expect(decide(snapshot).lines).toEqual([
       "would apply ConfigMap/shop/a [Pending]",
       "apply Service/shop/b create [Pending]",
     ]);
@@ -93,9 +93,9 @@ describe("planPass, the mode of an object", () => {
       labels: { "example.org/hands-off": "true" },
     });
     const rules = { skipLabels: ["example.org/hands-off"] };
-    const { plan } = decide(lookOf({ git: [written], absent: ["ConfigMap/shop/a"], rules }));
+    const { plan } = decide(snapshotOf({ git: [written], absent: ["ConfigMap/shop/a"], rules }));
     const { step, conditions = [] } = plan.objects[0] ?? {};
-    const body = step?.intent ?? {};
+    const body = step?.desired ?? {};
     expect([
       step?.why,
       annotationOf(body, "lockstep.dev/mode"),

@@ -5,11 +5,11 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   memoryOf,
   NEW,
   OLD,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
@@ -46,12 +46,12 @@ function terminating(object: JsonObject, finalizers: readonly string[]): JsonObj
 describe("planPass, whose object it is", () => {
   test.each<{
     readonly title: string;
-    readonly look: WrittenLook;
+    readonly snapshot: WrittenSnapshot;
     readonly lines: readonly string[];
   }>([
     {
       title: "one of another stack is never written, whatever it looks like",
-      look: {
+      snapshot: {
         git: [a, b],
         live: [editObject(ofOther, "kubectl", yaml("data: {x: '9'}"))],
         absent: ["ConfigMap/shop/b"],
@@ -63,12 +63,12 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "Git takes it over by naming its owner",
-      look: { git: [takingOver], live: [ofOther] },
+      snapshot: { git: [takingOver], live: [ofOther] },
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
     {
       title: "what it took over once, and lost again, it does not take a second time",
-      look: {
+      snapshot: {
         git: [takingOver],
         before: [takingOver],
         live: [ofOther],
@@ -78,7 +78,7 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "what it had before Git said so is taken over",
-      look: {
+      snapshot: {
         git: [takingOver],
         before: [a],
         live: [ofOther],
@@ -88,12 +88,12 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "an agent with a stack of the same name, which applied this very commit, keeps it",
-      look: { git: [takingFromTwin], live: [ofTwin] },
+      snapshot: { git: [takingFromTwin], live: [ofTwin] },
       lines: [heldAgain("shop")],
     },
     {
       title: "naming somebody else does not help",
-      look: {
+      snapshot: {
         git: [manifest("ConfigMap/shop/a", { annotations: { "lockstep.dev/take-over": "third" } })],
         live: [ofOther],
       },
@@ -103,21 +103,21 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "one of nobody's is taken over, and who had it is named",
-      look: { git: [a], live: [ofKubectl] },
+      snapshot: { git: [a], live: [ofKubectl] },
       lines: [
         "apply ConfigMap/shop/a change with transfer: changed /data/x by kubectl-create reverted + added /data/y by kubectl-create reverted + takes over from kubectl-create [ApplyingChanges]",
       ],
     },
     {
       title: "one that is being deleted is waited for",
-      look: { git: [a], live: [terminating(live, ["example.com/slow"])] },
+      snapshot: { git: [a], live: [terminating(live, ["example.com/slow"])] },
       lines: [
         "hold ConfigMap/shop/a: ConfigMap/shop/a TargetTerminating it waits for finalizers: example.com/slow<gone [DelayingChanges]",
       ],
     },
     {
       title: "an unreadable one is held, and what depends on it, never created",
-      look: {
+      snapshot: {
         git: [a, b],
         seen: { "ConfigMap/shop/a": { kind: "unreadable", reason: "forbidden" } },
         absent: ["ConfigMap/shop/b"],
@@ -129,7 +129,7 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "a kind that is not served is held by that",
-      look: {
+      snapshot: {
         git: [a, b],
         seen: { "ConfigMap/shop/a": { kind: "not-served" } },
         absent: ["ConfigMap/shop/b"],
@@ -141,7 +141,7 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "what Git no longer has is named and left alone",
-      look: { git: [b], live: [live], absent: ["ConfigMap/shop/b"] },
+      snapshot: { git: [b], live: [live], absent: ["ConfigMap/shop/b"] },
       lines: [
         "apply ConfigMap/shop/b create [Pending]",
         "hold orphan ConfigMap/shop/a: waits for ConfigMap/shop/b, which depends on it in Git (annotation:lockstep.dev/after)",
@@ -149,7 +149,7 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "a copy with our label, which our entry does not own, is no orphan",
-      look: {
+      snapshot: {
         git: [],
         live: [
           applyObject(
@@ -165,7 +165,7 @@ describe("planPass, whose object it is", () => {
     },
     {
       title: "a member of a cycle is refused, the rest goes on",
-      look: {
+      snapshot: {
         git: [
           manifest("ConfigMap/shop/p", { after: "ConfigMap/shop/q@exists" }),
           manifest("ConfigMap/shop/q", { after: "ConfigMap/shop/p@exists" }),
@@ -179,7 +179,7 @@ describe("planPass, whose object it is", () => {
         "apply ConfigMap/shop/r create [Pending]",
       ],
     },
-  ])("$title", ({ look, lines }) => {
-    expect(decide(lookOf(look)).lines).toEqual(lines);
+  ])("$title", ({ snapshot, lines }) => {
+    expect(decide(snapshotOf(snapshot)).lines).toEqual(lines);
   });
 });

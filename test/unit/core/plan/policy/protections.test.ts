@@ -9,11 +9,11 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   NEW,
   OLD,
   rulesOf,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
@@ -32,13 +32,13 @@ function markedByHand(metadata: Metadata, revision = NEW): JsonObject {
   return editObject(appliedAt(settings("1"), revision), "kubectl-edit", { metadata });
 }
 
-function planOf(look: WrittenLook) {
-  return decide(lookOf(look)).plan;
+function planOf(snapshot: WrittenSnapshot) {
+  return decide(snapshotOf(snapshot)).plan;
 }
 
-function pruneOf(live: readonly JsonObject[], more: WrittenLook = {}): readonly string[] {
-  const look = { git: [other], live: [appliedAt(other, NEW), ...live], ...more };
-  return planOf(look).orphans.map(({ action }) => action);
+function pruneOf(live: readonly JsonObject[], more: WrittenSnapshot = {}): readonly string[] {
+  const snapshot = { git: [other], live: [appliedAt(other, NEW), ...live], ...more };
+  return planOf(snapshot).orphans.map(({ action }) => action);
 }
 
 describe.each(
@@ -75,14 +75,14 @@ describe.each(
   });
 
   test.each([true, false])("on the live object it is no drift (allowSkip: %s)", (allowSkip) => {
-    const look = { git: [settings("1")], live: [markedByHand(metadata)], rules: { allowSkip } };
-    expect(planOf(look).objects).toMatchObject([{ drifts: [], step: undefined }]);
+    const snapshot = { git: [settings("1")], live: [markedByHand(metadata)], rules: { allowSkip } };
+    expect(planOf(snapshot).objects).toMatchObject([{ drifts: [], step: undefined }]);
   });
 
   test(`a commit then leads to: ${onLive}, and to an update without allowSkip`, () => {
     const actions = [true, false].map((allowSkip) => {
-      const look = { ...change, live: [markedByHand(metadata, OLD)], rules: { allowSkip } };
-      return planOf(look).objects[0]?.step === undefined ? "skip" : "update";
+      const snapshot = { ...change, live: [markedByHand(metadata, OLD)], rules: { allowSkip } };
+      return planOf(snapshot).objects[0]?.step === undefined ? "skip" : "update";
     });
     expect(actions).toEqual([onLive, "update"]);
   });
@@ -93,8 +93,8 @@ describe.each(
 
   test("a commit that drops the mark from Git removes it", () => {
     const before = settings("1", metadata);
-    const look = { git: [settings("1")], before: [before], live: [appliedAt(before, OLD)] };
-    expect(planOf(look).objects[0]?.step).toMatchObject({ why: "change", releases: [] });
+    const snapshot = { git: [settings("1")], before: [before], live: [appliedAt(before, OLD)] };
+    expect(planOf(snapshot).objects[0]?.step).toMatchObject({ why: "change", releases: [] });
   });
 });
 
@@ -168,8 +168,10 @@ test("a live mark that stops updates is named with its author", () => {
 
 test("a mark that Git has too sets the mode, whoever owns it on the live object", () => {
   const metadata = { annotations: { [`${FLUX}/ssa`]: "IfNotPresent" } };
-  const look = { git: [settings("1", metadata)], live: [markedByHand(metadata)] };
-  expect(planOf(look).objects).toMatchObject([{ mode: { mode: "create-only" }, skip: undefined }]);
+  const snapshot = { git: [settings("1", metadata)], live: [markedByHand(metadata)] };
+  expect(planOf(snapshot).objects).toMatchObject([
+    { mode: { mode: "create-only" }, skip: undefined },
+  ]);
 });
 
 test("ownership.revert removes a live mark", () => {
@@ -195,13 +197,14 @@ test.each([
 ])("the live mark %j forbids a recreate", (metadata, says) => {
   const recreatable = { annotations: { "lockstep.dev/recreate": "allowed" } };
   const before = settings("1", recreatable);
-  const look = lookOf({
+  const snapshot = snapshotOf({
     git: [settings("2", recreatable)],
     before: [before],
     live: [editObject(appliedAt(before, OLD), "kubectl-edit", { metadata })],
     rules: { isPreflighted: true },
   });
-  const [object] = decide(look, { refuse: { [`ask preflight ${ID}`]: "immutable" } }).plan.objects;
+  const [object] = decide(snapshot, { refuse: { [`ask preflight ${ID}`]: "immutable" } }).plan
+    .objects;
   expect(object).toMatchObject({
     step: undefined,
     refusal: { message: expect.stringContaining(says) },

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 function settings(x: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}'}` });
@@ -64,14 +64,14 @@ describe("planPass, skipped", () => {
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
   ])("$title", ({ live, rules = { allowSkip: true }, line, again }) => {
-    const { lines, plan } = decide(lookOf({ git, live: [live], rules }));
+    const { lines, plan } = decide(snapshotOf({ git, live: [live], rules }));
     expect(lines).toEqual([line]);
-    expect(plan.lookAgainAtMs).toBe(again);
+    expect(plan.requeueAtMs).toBe(again);
   });
 
   test("what Git wants meanwhile waits, and is told", () => {
     const live = [labelled(appliedAt(settings("1"), OLD), SKIP)];
-    const { lines, plan } = decide(lookOf({ git: [settings("2")], before: git, live }));
+    const { lines, plan } = decide(snapshotOf({ git: [settings("2")], before: git, live }));
     expect(lines).toEqual(["skip ConfigMap/shop/a: Skipped [Skipped]"]);
     expect(plan.objects[0]?.conditions[0]).toEqual({
       type: "Drifted",

@@ -2,7 +2,12 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, type WrittenLook } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  NEW,
+  snapshotOf,
+  type WrittenSnapshot,
+} from "../../../../support/plan/look-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
 const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
@@ -11,8 +16,8 @@ function live(...manifests: readonly (typeof settings)[]): readonly JsonObject[]
   return manifests.map((each) => appliedAt(each, NEW));
 }
 
-function orphansOf(look: WrittenLook): readonly string[] {
-  return decide(lookOf(look)).lines.filter((line) => line.includes("orphan "));
+function orphansOf(snapshot: WrittenSnapshot): readonly string[] {
+  return decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "));
 }
 
 describe("the brake", () => {
@@ -39,10 +44,10 @@ describe("the brake", () => {
   });
 
   test("a person's word for this very revision lets them go", () => {
-    const look = { git: [], live: live(settings) };
-    const held = orphansOf({ ...look, confirmedPrune: "1".repeat(40) });
+    const snapshot = { git: [], live: live(settings) };
+    const held = orphansOf({ ...snapshot, confirmedPrune: "1".repeat(40) });
     expect(held).toEqual([expect.stringContaining("hold orphan")]);
-    expect(orphansOf({ ...look, confirmedPrune: NEW })).toEqual([
+    expect(orphansOf({ ...snapshot, confirmedPrune: NEW })).toEqual([
       "delete orphan ConfigMap/shop/settings: removed from Git",
     ]);
   });

@@ -6,13 +6,13 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   memoryOf,
   NEW,
   NOW_MS,
   OLD,
   runningAt,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 
@@ -31,7 +31,7 @@ function labelled(object: JsonObject, labels: JsonObject): JsonObject {
 }
 
 const REFUSED = {
-  intentHash: "delete",
+  desiredHash: "delete",
   refusal: { code: "forbidden", message: "may not delete", retry: "after-change" },
   attempts: 1,
   retryAtMs: NOW_MS + 1,
@@ -42,12 +42,12 @@ const kept = appliedAt(other, NEW);
 
 test.each<{
   readonly title: string;
-  readonly look: WrittenLook;
+  readonly snapshot: WrittenSnapshot;
   readonly lines: readonly string[];
 }>([
   {
     title: "what nobody may write nobody deletes",
-    look: {
+    snapshot: {
       git: [other],
       live: [kept, labelled(live, { "lockstep.dev/skip-reconciliation": "true" })],
     },
@@ -57,7 +57,7 @@ test.each<{
   },
   {
     title: "the object of another group that is the same object is none",
-    look: {
+    snapshot: {
       git: [other],
       live: [
         withMetadata(kept, { uid: "same" }),
@@ -68,7 +68,7 @@ test.each<{
   },
   {
     title: "a reference of another stack in Git keeps it",
-    look: {
+    snapshot: {
       git: [other],
       live: [kept, live],
       siblings: [billing({ keys: new Set([objectKey(user.id)]), manifests: [user] })],
@@ -79,14 +79,16 @@ test.each<{
   },
   {
     title: "an order that cannot be read holds all",
-    look: { git: [other], live: [kept, live, appliedAt(unreadable, NEW)] },
+    snapshot: { git: [other], live: [kept, live, appliedAt(unreadable, NEW)] },
     lines: [
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/settings: .*no id at all/),
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/unreadable: .*no id at all/),
     ],
   },
-])("$title", ({ look, lines }) => {
-  expect(decide(lookOf(look)).lines.filter((line) => line.includes("orphan "))).toEqual(lines);
+])("$title", ({ snapshot, lines }) => {
+  expect(decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "))).toEqual(
+    lines,
+  );
 });
 
 test("all that has to be read freshly is asked for in one round, and nothing where nothing is to go", () => {
@@ -95,7 +97,7 @@ test("all that has to be read freshly is asked for in one round, and nothing whe
   );
   const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
   function roundsOf(orphan: JsonObject): readonly string[] {
-    const { asked, lines } = decide(lookOf({ git: workloads, live: [...running, orphan] }));
+    const { asked, lines } = decide(snapshotOf({ git: workloads, live: [...running, orphan] }));
     const reads = asked.filter((line) => line.startsWith("ask rollout"));
     return [...reads, ...lines.filter((line) => line.includes("orphan "))];
   }
@@ -116,7 +118,7 @@ test("a chain that goes down does not wait for its top to go, which waits for th
   const before = chain("9.1.0");
   const running = [...before, top].map((each) => runningAt(each, OLD, "9.1.0"));
   const { lines } = decide(
-    lookOf({ git: chain("8.19.2"), before: [...before, top], live: running }),
+    snapshotOf({ git: chain("8.19.2"), before: [...before, top], live: running }),
   );
   expect(lines.at(-1)).toBe("delete orphan ApmServer/shop/d: removed from Git");
 });
@@ -135,7 +137,7 @@ describe("orphans that depend on each other", () => {
   const web = pair("web", "a");
 
   test("go together, one after the other, and the cycle is named", () => {
-    const { plan, lines } = decide(lookOf({ git: [other], live: [kept, ...circle] }));
+    const { plan, lines } = decide(snapshotOf({ git: [other], live: [kept, ...circle] }));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
       `delete orphan ConfigMap/shop/a: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
       `delete orphan ConfigMap/shop/b: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
@@ -145,12 +147,12 @@ describe("orphans that depend on each other", () => {
 
   test.each<{
     readonly title: string;
-    readonly look: WrittenLook;
+    readonly snapshot: WrittenSnapshot;
     readonly lines: readonly string[];
   }>([
     {
       title: "all wait for a dependent of one of them",
-      look: { git: [other], live: [kept, ...circle, web] },
+      snapshot: { git: [other], live: [kept, ...circle, web] },
       lines: [
         `hold orphan ConfigMap/shop/a: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
         `hold orphan ConfigMap/shop/b: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
@@ -159,7 +161,7 @@ describe("orphans that depend on each other", () => {
     },
     {
       title: "dependents outside of the cycle go first",
-      look: {
+      snapshot: {
         git: [other],
         live: [kept, pair("a", "b"), pair("b", "c"), pair("c", "d"), pair("d", "c")],
       },
@@ -176,7 +178,7 @@ describe("orphans that depend on each other", () => {
     },
     {
       title: "one that stays keeps what it depends on",
-      look: {
+      snapshot: {
         git: [other],
         live: [
           kept,
@@ -191,7 +193,7 @@ describe("orphans that depend on each other", () => {
     },
     {
       title: "a refused delete holds the others, too",
-      look: {
+      snapshot: {
         git: [other],
         live: [kept, ...circle],
         memory: memoryOf({ "ConfigMap/shop/b": { refused: REFUSED } }),
@@ -203,7 +205,7 @@ describe("orphans that depend on each other", () => {
     },
     {
       title: "one that goes already is not waited for",
-      look: {
+      snapshot: {
         git: [other],
         live: [
           kept,
@@ -216,8 +218,10 @@ describe("orphans that depend on each other", () => {
         expect.stringMatching(/^delete orphan ConfigMap\/shop\/b: /),
       ],
     },
-  ])("$title", ({ look, lines }) => {
-    expect(decide(lookOf(look)).lines.filter((line) => line.includes("orphan "))).toEqual(lines);
+  ])("$title", ({ snapshot, lines }) => {
+    expect(decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "))).toEqual(
+      lines,
+    );
   });
 });
 
@@ -228,8 +232,12 @@ describe("a kind that nobody lets us list", () => {
       manifest("ConfigMap/shop/a", { after: "Secret/shop/b@exists" }),
       manifest("Secret/shop/b", { after: "ConfigMap/shop/a@exists" }),
     ].map((each) => appliedAt(each, NEW));
-    const look = { git: [other], live: [kept, ...circle], unlistable: { Secret: "forbidden" } };
-    const { lines } = decide(lookOf(look));
+    const snapshot = {
+      git: [other],
+      live: [kept, ...circle],
+      listForbidden: { Secret: "forbidden" },
+    };
+    const { lines } = decide(snapshotOf(snapshot));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
       "hold orphan ConfigMap/shop/a: no permission to list Secret (forbidden)",
       "hold orphan Secret/shop/b: no permission to list Secret (forbidden)",
@@ -242,12 +250,12 @@ describe("a kind that nobody lets us list", () => {
       NEW,
     );
     const db = appliedAt(manifest("ConfigMap/shop/db"), NEW);
-    const look = {
+    const snapshot = {
       git: [other],
       live: [kept, live, db, secret],
-      unlistable: { Secret: "forbidden" },
+      listForbidden: { Secret: "forbidden" },
     };
-    expect(decide(lookOf(look)).lines.filter((line) => line.includes("orphan "))).toEqual([
+    expect(decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "))).toEqual([
       "hold orphan ConfigMap/shop/db: waits for Secret/shop/key, which must be pruned first",
       `delete orphan ${objectKey(id)}: removed from Git`,
       "hold orphan Secret/shop/key: no permission to list Secret (forbidden)",

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, keyOf, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 function workload(name: string, labels: object, pod: object = {}, kind = "Deployment") {
   const template = { metadata: { labels }, spec: pod };
@@ -22,18 +22,18 @@ function ingress(name: string, host: string) {
 const SERVING = { observedGeneration: 1, readyReplicas: 1 };
 
 /** Git is applied, and none of its workloads has a ready pod. */
-function lookAfter(git, dropped, { status = SERVING, before = dropped } = {}) {
+function snapshotAfter(git, dropped, { status = SERVING, before = dropped } = {}) {
   const live = [
     ...git.map((each) => withStatus(appliedAt(each, NEW), { observedGeneration: 1 })),
     ...dropped.map((each) =>
       withStatus(appliedAt(each, OLD), each.id.group === "apps" ? status : {}),
     ),
   ];
-  return lookOf({ git, before, live });
+  return snapshotOf({ git, before, live });
 }
 
-function actionsOf(look): readonly string[] {
-  return decide(look).plan.orphans.map(({ action }) => action);
+function actionsOf(snapshot): readonly string[] {
+  return decide(snapshot).plan.orphans.map(({ action }) => action);
 }
 
 const web = service("web", { app: "web" });
@@ -45,20 +45,20 @@ test.each([
   ["with the same labels", "hold", [workload("new", { app: "web", track: "old" })]],
   ["that is unrelated", "prune", [web, workload("new", { app: "cart" })]],
 ])("beside an unready workload %s, the action for a dropped one is %s", (_, action, git) => {
-  expect(actionsOf(lookAfter(git, [old]))).toEqual([action]);
+  expect(actionsOf(snapshotAfter(git, [old]))).toEqual([action]);
 });
 
 test("a dropped workload without a ready pod waits for no successor", () => {
   const git = [web, workload("new", { app: "web" })];
-  expect(actionsOf(lookAfter(git, [old], { status: { observedGeneration: 1 } }))).toEqual([
+  expect(actionsOf(snapshotAfter(git, [old], { status: { observedGeneration: 1 } }))).toEqual([
     "prune",
   ]);
 });
 
 test("a Service whose selector moved still makes its new workload the successor", () => {
   const git = [service("web", { app: "shop" }), workload("new", { app: "shop" })];
-  expect(actionsOf(lookAfter(git, [old], { before: [web, old] }))).toEqual(["hold"]);
-  expect(actionsOf(lookAfter(git, [old], { before: [git[0], old] }))).toEqual(["prune"]);
+  expect(actionsOf(snapshotAfter(git, [old], { before: [web, old] }))).toEqual(["hold"]);
+  expect(actionsOf(snapshotAfter(git, [old], { before: [git[0], old] }))).toEqual(["prune"]);
 });
 
 test.each([
@@ -72,7 +72,9 @@ test.each([
       service("shop", { app: "shop" }),
       workload("new", { app: "shop" }),
     ];
-    expect(actionsOf(lookAfter(git, [old, ingress("web", "shop.example"), web]))).toEqual(actions);
+    expect(actionsOf(snapshotAfter(git, [old, ingress("web", "shop.example"), web]))).toEqual(
+      actions,
+    );
   },
 );
 
@@ -88,8 +90,12 @@ test.each([
     const serving = withStatus(appliedAt(before, OLD), {
       loadBalancer: { ingress: [{ ip: "192.0.2.1" }] },
     });
-    const look = lookOf({ git: [after], before: [before], live: [serving, appliedAt(after, NEW)] });
-    expect(actionsOf(look)).toEqual([action]);
+    const snapshot = snapshotOf({
+      git: [after],
+      before: [before],
+      live: [serving, appliedAt(after, NEW)],
+    });
+    expect(actionsOf(snapshot)).toEqual([action]);
   },
 );
 
@@ -103,8 +109,8 @@ test.each([
     const mount = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
     const claim = manifest("PersistentVolumeClaim/shop/data", { spec: `accessModes: [${mode}]` });
     const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
-    const look = lookAfter([claim, successor], [workload("old", { app: "web" }, mount)]);
-    const readings = new Map(look.readings);
+    const snapshot = snapshotAfter([claim, successor], [workload("old", { app: "web" }, mount)]);
+    const readings = new Map(snapshot.readings);
     const reading = readings.get(keyOf(successor.body));
     const ownerReferences = [{ controller: true, uid: reading.object.metadata.uid }];
     const pod = {
@@ -114,6 +120,6 @@ test.each([
       status: { phase: "Pending", conditions: [{ type: "PodScheduled", status }] },
     };
     readings.set(keyOf(successor.body), { ...reading, pods: [pod], source: "fresh" });
-    expect(actionsOf({ ...look, readings })).toEqual([action]);
+    expect(actionsOf({ ...snapshot, readings })).toEqual([action]);
   },
 );

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 test.each([
   { objectsMax: 10, percentMax: 20, removed: 11, total: 55, action: "delete" },
@@ -17,7 +17,7 @@ test.each([
   ({ objectsMax, percentMax, removed, total, action }) => {
     const all = Array.from({ length: total }, (_, index) => manifest(`ConfigMap/shop/m${index}`));
     const { lines } = decide(
-      lookOf({
+      snapshotOf({
         git: all.slice(removed),
         live: all.map((each) => appliedAt(each, NEW)),
         rules: { prune: { isEnabled: true, objectsMax, percentMax, unprotected: new Set() } },
@@ -43,7 +43,7 @@ test.each([
   );
   const prune = { isEnabled: true, objectsMax: 0, percentMax: 0, unprotected: new Set() };
   const { plan } = decide(
-    lookOf({ git, live: live.map((each) => appliedAt(each, NEW)), rules: { prune } }),
+    snapshotOf({ git, live: live.map((each) => appliedAt(each, NEW)), rules: { prune } }),
   );
   expect(new Set(plan.orphans.map((each) => each.action))).toEqual(new Set([action]));
 });

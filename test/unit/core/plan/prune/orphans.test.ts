@@ -5,11 +5,11 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   memoryOf,
   NEW,
   NOW_MS,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 
@@ -47,8 +47,8 @@ function annotated(object: JsonObject, annotations: JsonObject): JsonObject {
   return { ...object, metadata: { ...metadata, annotations: all } };
 }
 
-function orphansOf(look: WrittenLook): readonly string[] {
-  return decide(lookOf(look)).lines.filter((line) => line.includes("orphan "));
+function orphansOf(snapshot: WrittenSnapshot): readonly string[] {
+  return decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "));
 }
 
 const settingsLive = appliedAt(settings, NEW);
@@ -56,17 +56,17 @@ const settingsLive = appliedAt(settings, NEW);
 describe("what becomes of what Git no longer has", () => {
   test.each<{
     readonly title: string;
-    readonly look: WrittenLook;
+    readonly snapshot: WrittenSnapshot;
     readonly lines: readonly string[];
   }>([
     {
       title: "it is deleted",
-      look: { git: [other], live: live(other, settings) },
+      snapshot: { git: [other], live: live(other, settings) },
       lines: ["delete orphan ConfigMap/shop/settings: removed from Git"],
     },
     {
       title: "dependents go before their targets",
-      look: { git: [other], live: live(other, db, web) },
+      snapshot: { git: [other], live: live(other, db, web) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
         "delete orphan ConfigMap/shop/web: removed from Git",
@@ -74,7 +74,7 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "one that goes already is waited for, with what it waits for itself",
-      look: {
+      snapshot: {
         git: [other],
         live: [...live(other, db), terminating(appliedAt(web, NEW), ["example.com/hold"])],
       },
@@ -85,7 +85,7 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "waves go in reverse order, and what stays is not in their way",
-      look: { git: [other], live: live(other, first, second) },
+      snapshot: { git: [other], live: live(other, first, second) },
       lines: [
         "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
         "delete orphan ConfigMap/shop/second: removed from Git",
@@ -93,40 +93,40 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "a wave that stays keeps no earlier one",
-      look: { git: [second], live: live(first, second) },
+      snapshot: { git: [second], live: live(first, second) },
       lines: ["delete orphan ConfigMap/shop/first: removed from Git"],
     },
     {
       title: "what Git still depends on stays, and why",
-      look: { git: [web, other], live: live(db, web, other) },
+      snapshot: { git: [web, other], live: live(db, web, other) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (annotation:lockstep.dev/after)",
       ],
     },
     {
       title: "also by a reference of structure",
-      look: { git: [user], live: live(user, settings) },
+      snapshot: { git: [user], live: live(user, settings) },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
       ],
     },
     {
       title: "what a change in Git no longer uses stays until that is rolled out",
-      look: { git: [freed], before: [user], live: [appliedAt(user), settingsLive] },
+      snapshot: { git: [freed], before: [user], live: [appliedAt(user), settingsLive] },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (structure:ConfigMap)",
       ],
     },
     {
       title: "and when it is applied, until it is rolled out: old pods may use it",
-      look: { git: [freed], live: [appliedAt(freed, NEW), settingsLive] },
+      snapshot: { git: [freed], live: [appliedAt(freed, NEW), settingsLive] },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which may use it until its rollout completes",
       ],
     },
     {
       title: "prune: disabled on the object",
-      look: {
+      snapshot: {
         git: [other],
         live: [...live(other), annotated(settingsLive, { "lockstep.dev/prune": "disabled" })],
       },
@@ -136,7 +136,7 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "the same in another tool's words",
-      look: {
+      snapshot: {
         git: [other],
         live: [
           ...live(other),
@@ -151,7 +151,7 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "kinds that take data with them stay",
-      look: { git: [other], live: live(other, claim, namespace) },
+      snapshot: { git: [other], live: live(other, claim, namespace) },
       lines: [
         "keep orphan Namespace/shop: a Namespace is only pruned when prune.protected lists Namespace",
         "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
@@ -159,7 +159,7 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "unless the config names the kind",
-      look: {
+      snapshot: {
         git: [other],
         live: live(other, claim),
         rules: {
@@ -175,7 +175,7 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "pruning that is off",
-      look: {
+      snapshot: {
         git: [other],
         live: live(other, settings),
         rules: {
@@ -186,12 +186,12 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "a mode that only looks",
-      look: { git: [other], live: live(other, settings), rules: { mode: "observe" } },
+      snapshot: { git: [other], live: live(other, settings), rules: { mode: "observe" } },
       lines: ["keep orphan ConfigMap/shop/settings: mode observe disables pruning"],
     },
     {
       title: "one that moves to another stack",
-      look: {
+      snapshot: {
         git: [other],
         live: live(other, settings),
         siblings: [billing({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
@@ -200,14 +200,18 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "while another stack was not looked at, it may be there",
-      look: { git: [other], live: live(other, settings), siblings: [billing({ keys: undefined })] },
+      snapshot: {
+        git: [other],
+        live: live(other, settings),
+        siblings: [billing({ keys: undefined })],
+      },
       lines: [
         "hold orphan ConfigMap/shop/settings: it may be moving to stack billing, whose manifests are not loaded yet",
       ],
     },
     {
       title: "a kind that cannot be listed",
-      look: {
+      snapshot: {
         git: [other],
         live: live(other, settings),
         unlisted: { "Deployment.apps": "forbidden" },
@@ -218,20 +222,20 @@ describe("what becomes of what Git no longer has", () => {
     },
     {
       title: "a file that does not parse may be its manifest",
-      look: { git: [other], live: live(other, settings), unparsed: ["settings.yaml:1:4"] },
+      snapshot: { git: [other], live: live(other, settings), unparsed: ["settings.yaml:1:4"] },
       lines: [
         "hold orphan ConfigMap/shop/settings: settings.yaml:1:4 was not read and may still define this object; fix it, or list it in .lockstepignore",
       ],
     },
     {
       title: "a delete that was refused waits for its time",
-      look: {
+      snapshot: {
         git: [other],
         live: live(other, settings),
         memory: memoryOf({
           "ConfigMap/shop/settings": {
             refused: {
-              intentHash: "delete",
+              desiredHash: "delete",
               refusal: { code: "forbidden", message: "may not delete", retry: "after-change" },
               attempts: 1,
               retryAtMs: NOW_MS + 1,
@@ -241,7 +245,7 @@ describe("what becomes of what Git no longer has", () => {
       },
       lines: ["hold orphan ConfigMap/shop/settings: may not delete"],
     },
-  ])("$title", ({ look, lines }) => {
-    expect(orphansOf(look)).toEqual(lines);
+  ])("$title", ({ snapshot, lines }) => {
+    expect(orphansOf(snapshot)).toEqual(lines);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyFrom, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
 const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };
@@ -17,8 +17,8 @@ function object(kind: string, spec: object, more: { metadata?: object; status?: 
   };
 }
 
-function lookWith(...dropped) {
-  return lookOf({ git: [kept], live: [kept, ...dropped].map((each) => appliedAt(each, NEW)) });
+function snapshotWith(...dropped) {
+  return snapshotOf({ git: [kept], live: [kept, ...dropped].map((each) => appliedAt(each, NEW)) });
 }
 
 const template = { spec: MOUNT };
@@ -48,7 +48,7 @@ test.each([
     object("CronJob", { suspend: true, jobTemplate: { spec: { template } } }),
   ],
 ])("if %s mounts a dropped ConfigMap, the action is %s", (_, action, user) => {
-  const { plan } = decide(lookWith(manifest("ConfigMap/shop/old")), { pods: [user] });
+  const { plan } = decide(snapshotWith(manifest("ConfigMap/shop/old")), { pods: [user] });
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 
@@ -57,7 +57,9 @@ test.each([
   ["Secret", { initContainers: [{ envFrom: [{ secretRef: { name: "old" } }] }] }],
   ["ServiceAccount", { serviceAccountName: "old" }],
 ])("a pod holds the %s that it names in %j", (kind, spec) => {
-  const { lines } = decide(lookWith(manifest(`${kind}/shop/old`)), { pods: [object("Pod", spec)] });
+  const { lines } = decide(snapshotWith(manifest(`${kind}/shop/old`)), {
+    pods: [object("Pod", spec)],
+  });
   expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: waits for Pod/shop/user, which uses it`);
 });
 
@@ -65,14 +67,14 @@ test.each([
   ["unreadable", "hold"],
   ["forbidden", "prune"],
 ])("if the list of pods is %s and nothing rolls out, the action is %s", (pods, action) => {
-  const { plan } = decide(lookWith(manifest("ConfigMap/shop/old")), { pods });
+  const { plan } = decide(snapshotWith(manifest("ConfigMap/shop/old")), { pods });
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 
 test("a user from an earlier pass holds without a request", () => {
   const user = { key: keyFrom("Pod/shop/user"), uid: "1" };
   const podUsers = new Map([[keyFrom("ConfigMap/shop/old"), user]]);
-  const { plan, asked } = decide({ ...lookWith(manifest("ConfigMap/shop/old")), podUsers });
+  const { plan, asked } = decide({ ...snapshotWith(manifest("ConfigMap/shop/old")), podUsers });
   expect(plan.orphans).toMatchObject([{ action: "hold", user }]);
   expect(asked.filter((line) => line.includes("pods"))).toEqual([]);
 });
@@ -82,15 +84,15 @@ test("a pod keeps the binding of a dropped ServiceAccount, but not a revoked one
     rest: "subjects: [{kind: ServiceAccount, name: runner}]",
   });
   const pods = [object("Pod", { serviceAccountName: "runner" })];
-  const both = decide(lookWith(binding, manifest("ServiceAccount/shop/runner")), { pods });
+  const both = decide(snapshotWith(binding, manifest("ServiceAccount/shop/runner")), { pods });
   expect(both.plan.orphans).toMatchObject([{ action: "hold" }, { action: "hold" }]);
-  expect(decide(lookWith(binding), { pods }).plan.orphans).toMatchObject([{ action: "prune" }]);
+  expect(decide(snapshotWith(binding), { pods }).plan.orphans).toMatchObject([{ action: "prune" }]);
 });
 
 test("a workload goes before a ConfigMap that its pods use, whatever the annotated order", () => {
   const config = manifest("ConfigMap/shop/old", { after: "Deployment.apps/web@exists" });
   const web = manifest("Deployment.apps/shop/web", { spec: JSON.stringify({ template }) });
-  const { plan } = decide(lookWith(config, web), { pods: [object("Pod", MOUNT)] });
+  const { plan } = decide(snapshotWith(config, web), { pods: [object("Pod", MOUNT)] });
   expect(plan.orphans).toMatchObject([
     { action: "hold" },
     { action: "prune", step: { after: [] } },
@@ -105,6 +107,6 @@ test.each([
     manifest("Job.batch/shop/task", { labels: { tag } }),
   );
   const live = [appliedAt(before), appliedAt(manifest("ConfigMap/shop/old"))];
-  const { plan } = decide(lookOf({ git: [after], before: [before], live }), { pods });
+  const { plan } = decide(snapshotOf({ git: [after], before: [before], live }), { pods });
   expect(plan.orphans).toMatchObject([{ action }]);
 });

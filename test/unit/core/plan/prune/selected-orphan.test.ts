@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const template =
   "{replicas: 0, selector: {matchLabels: {app: hook}}, template: {metadata: {labels: {app: hook}}}}";
@@ -19,7 +19,7 @@ test.each([
   ["a webhook", [service, judge]],
 ])("an orphan whose pods %s of Git selects goes", (_name, git) => {
   const live = [...git.map((each) => appliedAt(each, NEW)), appliedAt(old, OLD)];
-  const { plan } = decide(lookOf({ git, before: [...git, old], live }));
+  const { plan } = decide(snapshotOf({ git, before: [...git, old], live }));
   expect(plan.orphans.map(({ action, reason }) => ({ action, reason }))).toEqual([
     { action: "prune", reason: "removed from Git" },
   ]);

@@ -1,11 +1,17 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import type { Sibling } from "../../../../../src/core/plan/model/look.ts";
+import type { OtherStack } from "../../../../../src/core/plan/model/look.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, short } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, lookOf, NEW, readingOf } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  keyOf,
+  NEW,
+  readingOf,
+  snapshotOf,
+} from "../../../../support/plan/look-builder.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
@@ -15,7 +21,7 @@ const SETTINGS = "ConfigMap/shop/settings";
 const settingsLive = appliedAt(settings, NEW);
 
 /** What the open stack `billing` sees of its objects. */
-function seeing(...objects: readonly JsonObject[]): Sibling {
+function seeing(...objects: readonly JsonObject[]): OtherStack {
   return billing({
     readings: new Map(objects.map((each) => [keyOf(each), readingOf(each, "cache")])),
   });
@@ -107,12 +113,12 @@ describe("what another stack uses now stays, by what its last look saw", () => {
       waits: undefined,
     },
   ])("$title", ({ orphan = settingsLive, sees, waits }) => {
-    const look = {
+    const snapshot = {
       git: [other],
       live: [appliedAt(other, NEW), orphan],
       siblings: [seeing(...sees)],
     };
-    const { plan, lines } = decide(lookOf(look));
+    const { plan, lines } = decide(snapshotOf(snapshot));
     const last = lines.at(-1) ?? "";
     expect(waits === undefined ? last.startsWith("delete orphan") : last).toEqual(
       waits === undefined ? true : `hold orphan ${short(keyOf(orphan))}: waits for ${waits}`,
@@ -133,7 +139,7 @@ describe("orphans of two stacks that depend on each other", () => {
     readonly title: string;
     readonly own: Manifest;
     readonly theirs: readonly Manifest[];
-    readonly knows: Partial<Sibling>;
+    readonly knows: Partial<OtherStack>;
     readonly line: RegExp;
   }>([
     {
@@ -193,21 +199,21 @@ describe("orphans of two stacks that depend on each other", () => {
   ])("$title", ({ own, theirs, knows, line }) => {
     const seen = theirs.map((each) => ofSet(appliedAt(each, NEW), "applyset-billing-v1"));
     const sibling = { ...seeing(...seen), ...knows };
-    const look = { git: [other], live: [appliedAt(other, NEW), appliedAt(own, NEW)] };
-    expect(decide(lookOf({ ...look, siblings: [sibling] })).lines.at(-1)).toMatch(line);
+    const snapshot = { git: [other], live: [appliedAt(other, NEW), appliedAt(own, NEW)] };
+    expect(decide(snapshotOf({ ...snapshot, siblings: [sibling] })).lines.at(-1)).toMatch(line);
   });
 });
 
 test("B9: for what stays anyway nobody looks at what lives in other stacks", () => {
-  const unseen: Sibling = {
+  const unseen: OtherStack = {
     ...billing(),
     get readings(): never {
       throw new Error("somebody looked");
     },
   };
   const claim = appliedAt(manifest("PersistentVolumeClaim/shop/data"), NEW);
-  const look = { git: [other], live: [appliedAt(other, NEW), claim], siblings: [unseen] };
-  expect(decide(lookOf(look)).lines.at(-1)).toMatch(/^keep orphan PersistentVolumeClaim/);
-  const free = { ...look, live: [...look.live, settingsLive] };
-  expect(() => decide(lookOf(free))).toThrow("somebody looked");
+  const snapshot = { git: [other], live: [appliedAt(other, NEW), claim], siblings: [unseen] };
+  expect(decide(snapshotOf(snapshot)).lines.at(-1)).toMatch(/^keep orphan PersistentVolumeClaim/);
+  const free = { ...snapshot, live: [...snapshot.live, settingsLive] };
+  expect(() => decide(snapshotOf(free))).toThrow("somebody looked");
 });

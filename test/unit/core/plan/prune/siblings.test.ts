@@ -1,15 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
-  lookOf,
   memoryOf,
   NEW,
   NOW_MS,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 
@@ -23,8 +23,8 @@ const settingsLive = appliedAt(settings, NEW);
 const live = [appliedAt(other, NEW), settingsLive];
 
 /** The questions about other stacks, and what becomes of the orphans. */
-function linesOf(look: WrittenLook, answers: Answers = {}): readonly string[] {
-  const { asked, lines } = decide(lookOf(look), answers);
+function linesOf(snapshot: WrittenSnapshot, answers: QueryResults = {}): readonly string[] {
+  const { asked, lines } = decide(snapshotOf(snapshot), answers);
   return [
     ...asked.filter((line) => line.startsWith("ask siblings")),
     ...lines.filter((line) => line.includes("orphan ")),
@@ -38,34 +38,34 @@ const UNKNOWN = `hold orphan ${SETTINGS}: it may be moving to stack billing, who
 describe("when the repositories of other stacks are asked", () => {
   test.each<{
     readonly title: string;
-    readonly look: Omit<WrittenLook, "git">;
-    readonly answers?: Answers;
+    readonly snapshot: Omit<WrittenSnapshot, "git">;
+    readonly answers?: QueryResults;
     readonly lines: readonly string[];
   }>([
     {
       title: "before each delete",
-      look: { live, siblings: [billing()] },
+      snapshot: { live, siblings: [billing()] },
       lines: [ASKED, GONE],
     },
     {
       title: "also when they were asked in an earlier pass",
-      look: { live, siblings: [billing()], heard: { [SETTINGS]: NOW_MS - 1 } },
+      snapshot: { live, siblings: [billing()], heard: { [SETTINGS]: NOW_MS - 1 } },
       lines: [ASKED, GONE],
     },
     {
       title: "what is found there stays, and they are not asked again",
-      look: { live, siblings: [billing({ keys: undefined })] },
+      snapshot: { live, siblings: [billing({ keys: undefined })] },
       answers: { siblings: [billing({ keys: new Set([keyFrom(SETTINGS)]) })] },
       lines: [ASKED, `keep orphan ${SETTINGS}: it is moving to stack billing`],
     },
     {
       title: "one that does not tell holds it",
-      look: { live, siblings: [billing({ keys: undefined })] },
+      snapshot: { live, siblings: [billing({ keys: undefined })] },
       lines: [ASKED, UNKNOWN],
     },
     {
       title: "and is left alone for a while",
-      look: {
+      snapshot: {
         live,
         siblings: [billing({ keys: undefined })],
         heard: { [SETTINGS]: NOW_MS - 29_999 },
@@ -74,7 +74,7 @@ describe("when the repositories of other stacks are asked", () => {
     },
     {
       title: "then it is asked again",
-      look: {
+      snapshot: {
         live,
         siblings: [billing({ keys: undefined })],
         heard: { [SETTINGS]: NOW_MS - 30_000 },
@@ -83,20 +83,20 @@ describe("when the repositories of other stacks are asked", () => {
     },
     {
       title: "never for what stays anyway",
-      look: { live: [appliedAt(claim, NEW)], siblings: [billing({ keys: undefined })] },
+      snapshot: { live: [appliedAt(claim, NEW)], siblings: [billing({ keys: undefined })] },
       lines: [
         "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
       ],
     },
     {
       title: "nor for what waits for something else",
-      look: {
+      snapshot: {
         live,
         siblings: [billing({ keys: undefined })],
         memory: memoryOf({
           [SETTINGS]: {
             refused: {
-              intentHash: "delete",
+              desiredHash: "delete",
               refusal: { code: "forbidden", message: "may not delete", retry: "after-change" },
               attempts: 1,
               retryAtMs: NOW_MS + 1,
@@ -108,31 +108,31 @@ describe("when the repositories of other stacks are asked", () => {
     },
     {
       title: "one that is open and has not looked at the cluster may use it",
-      look: { live, siblings: [billing({ readings: undefined })] },
+      snapshot: { live, siblings: [billing({ readings: undefined })] },
       lines: [
         ASKED,
         `hold orphan ${SETTINGS}: it may be used by stack billing, which has not read the cluster yet`,
       ],
     },
-  ])("$title", ({ look, answers, lines }) => {
-    expect(linesOf({ git: [other], ...look }, answers)).toEqual(lines);
+  ])("$title", ({ snapshot, answers, lines }) => {
+    expect(linesOf({ git: [other], ...snapshot }, answers)).toEqual(lines);
   });
 
   test("a stack that does not tell is asked again when its time has come, without an event", () => {
-    const look = {
+    const snapshot = {
       git: [other],
       live,
       siblings: [billing({ keys: undefined })],
       heard: { [SETTINGS]: NOW_MS - 10_000 },
     };
-    expect(decide(lookOf(look)).plan.lookAgainAtMs).toBe(NOW_MS + 20_000);
+    expect(decide(snapshotOf(snapshot)).plan.requeueAtMs).toBe(NOW_MS + 20_000);
   });
 
   test("once before the brake counts: what only moves is not many", () => {
     const moving = [...live, ...many.map((each) => appliedAt(each, NEW))];
     const keys = new Set(many.map(({ id }) => objectKey(id)));
-    const look = { git: [other], live: moving, siblings: [billing({ keys: undefined })] };
-    const lines = linesOf(look, { siblings: [billing({ keys })] });
+    const snapshot = { git: [other], live: moving, siblings: [billing({ keys: undefined })] };
+    const lines = linesOf(snapshot, { siblings: [billing({ keys })] });
     expect(lines.filter((line) => line.startsWith("keep orphan"))).toHaveLength(many.length);
     expect(lines).toContain(GONE);
   });
@@ -140,8 +140,8 @@ describe("when the repositories of other stacks are asked", () => {
   test("and not again while a person is waited for", () => {
     const all = many.map((each) => appliedAt(each, NEW));
     const heard = Object.fromEntries(many.map(({ id }) => [objectKey(id), 0]));
-    const look = { git: [other], live: [appliedAt(other, NEW), ...all], heard };
-    const lines = linesOf({ ...look, siblings: [billing()] });
+    const snapshot = { git: [other], live: [appliedAt(other, NEW), ...all], heard };
+    const lines = linesOf({ ...snapshot, siblings: [billing()] });
     expect(lines).toHaveLength(many.length);
     expect(lines[0]).toContain("hold orphan ConfigMap/shop/m10: prune limit exceeded (11 objects");
   });

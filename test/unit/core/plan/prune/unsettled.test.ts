@@ -6,12 +6,12 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
-  lookOf,
   memoryOf,
   NEW,
   NOW_MS,
   OLD,
   runningAt,
+  snapshotOf,
 } from "../../../../support/plan/look-builder.ts";
 
 const workloads = ["a", "b", "c"].map((name) =>
@@ -23,8 +23,8 @@ const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW);
 /** The fresh reads that are asked for, and what becomes of the orphan. */
 function linesBeside(live: JsonObject): readonly string[] {
   const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
-  const look = lookOf({ git: [...workloads, slow], live: [...running, live, orphan] });
-  const { asked, lines } = decide(look);
+  const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
+  const { asked, lines } = decide(snapshot);
   return [...asked.filter((line) => line.startsWith("ask rollout")), lines.at(-1) ?? ""];
 }
 
@@ -48,19 +48,19 @@ test("O19: what is made again as an earlier commit had it may use what that one 
   const before = manifest(web, { after: "ConfigMap/shop/settings@exists", spec: "version: 9.1.0" });
   const after = manifest(web, { spec: "version: 9.2.0" });
   const refused = {
-    intentHash: hashOf(after),
+    desiredHash: hashOf(after),
     refusal: { code: "invalid", message: "no", retry: "after-change" },
     attempts: 1,
     retryAtMs: NOW_MS + 1,
   } as const;
-  const look = lookOf({
+  const snapshot = snapshotOf({
     git: [after],
     before: [before, settings],
     live: [appliedAt(settings, OLD)],
     absent: [web],
     memory: memoryOf({ [web]: { appliedRevision: OLD, refused } }),
   });
-  expect(decide(look).lines).toEqual([
+  expect(decide(snapshot).lines).toEqual([
     `apply ${web} create: refused invalid + missing reverted [Stalled]`,
     `hold orphan ConfigMap/shop/settings: waits for ${web}, which may use it until its rollout completes`,
   ]);
@@ -120,8 +120,8 @@ test.each([
       { ...applied, metadata: { ...objectAt(applied, "metadata"), generation: 2 } },
       appliedAt(manifest(`${kind}/shop/old`), OLD),
     ];
-    expect(decide(lookOf({ git: [queue], live }), { pods: given.pods }).plan.orphans).toMatchObject(
-      [{ action }],
-    );
+    expect(
+      decide(snapshotOf({ git: [queue], live }), { pods: given.pods }).plan.orphans,
+    ).toMatchObject([{ action }]);
   },
 );

@@ -2,10 +2,14 @@ import { describe, expect, test } from "vitest";
 import { Memos } from "../../../../../src/core/base/memoize.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import type { ObjectKey } from "../../../../../src/core/object/object-id.ts";
-import { buildIntent } from "../../../../../src/core/plan/desired/intent.ts";
-import type { Look, ObjectMemory, StackRules } from "../../../../../src/core/plan/model/look.ts";
-import { placeMarks, slotOf } from "../../../../../src/core/restart/marks.ts";
-import type { ContentKeys, SourceView } from "../../../../../src/core/restart/source-view.ts";
+import { buildDesiredObject } from "../../../../../src/core/plan/desired/intent.ts";
+import type {
+  ObjectHistory,
+  Snapshot,
+  StackRules,
+} from "../../../../../src/core/plan/model/look.ts";
+import { slotOf, withMarks } from "../../../../../src/core/restart/marks.ts";
+import type { ConfigSourceView, ContentKeys } from "../../../../../src/core/restart/source-view.ts";
 import { applyObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
@@ -13,10 +17,10 @@ import {
   appliedAt,
   digest,
   keyFrom,
-  lookOf,
   NEW,
   NOW_MS,
   rulesOf,
+  snapshotOf,
 } from "../../../../support/plan/look-builder.ts";
 
 const WEB = manifest("Deployment.apps/shop/web", {
@@ -34,7 +38,7 @@ function contentOf(object: JsonObject): string {
   return typeof object["data"] === "string" ? object["data"] : "";
 }
 
-function sources(content: string): SourceView {
+function sources(content: string): ConfigSourceView {
   const labels = content === "(unlabelled)" ? "" : "labels: { lockstep.dev/watched-by: lockstep },";
   const db = yaml(
     `{ apiVersion: v1, kind: Secret, data: "${content}", metadata: { ${labels} name: db, namespace: shop } }`,
@@ -52,25 +56,25 @@ interface Told {
 }
 
 /** Looks one after the other, a minute apart, at a Secret that holds this and then that; nothing is written in between. */
-function lookOn(
+function snapshotOn(
   contents: readonly string[],
   start: { readonly live: JsonObject; readonly rules: Partial<StackRules> } & Pick<
-    Partial<Look>,
-    "isOnlyLook" | "isSuspended"
+    Partial<Snapshot>,
+    "isSinglePass" | "isSuspended"
   >,
 ): readonly Told[] {
   const { live, rules, ...more } = start;
-  let memory: ReadonlyMap<ObjectKey, ObjectMemory> = new Map();
+  let memory: ReadonlyMap<ObjectKey, ObjectHistory> = new Map();
   return contents.map((content, index) => {
     const nowMs = NOW_MS + index * 60_000;
-    const look = lookOf({ git: [WEB], live: [live], rules, memory, nowMs });
+    const snapshot = snapshotOf({ git: [WEB], live: [live], rules, memory, nowMs });
     const seen = sources(content);
     const { plan } = decide(
-      { ...look, ...more, sources: seen },
+      { ...snapshot, ...more, sources: seen },
       { live: [...seen.followed.values()] },
     );
     memory = new Map(
-      plan.objects.map(({ ref, learned }) => [
+      plan.objects.map(({ ref, nextHistory: learned }) => [
         keyFrom(`Deployment.apps/shop/${ref.id.name}`),
         learned,
       ]),
@@ -90,13 +94,13 @@ function carrying(content: string): JsonObject {
     bySlot: new Map([[slot, { baseline: `k.${content}`, content: undefined }]]),
     uids: new Set<string>(),
   };
-  const { body } = buildIntent(WEB, {
+  const { body } = buildDesiredObject(WEB, {
     rules: rulesOf(),
     revision: NEW,
     digest,
     memos: new Memos(),
   });
-  return applyObject(undefined, placeMarks(body, marks, ["spec", "template"]), "lockstep");
+  return applyObject(undefined, withMarks(body, marks, ["spec", "template"]), "lockstep");
 }
 
 /** As a person made it, before Lockstep came. */
@@ -106,7 +110,7 @@ function madeByOthers(): JsonObject {
 
 describe("a Secret that changes where nothing is written", () => {
   test("observed since it was applied: the first look is the baseline, without a mark on the workload", () => {
-    const told = lookOn(["one", "one", "two", "two", "one"], {
+    const told = snapshotOn(["one", "one", "two", "two", "one"], {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
     });
@@ -121,7 +125,7 @@ describe("a Secret that changes where nothing is written", () => {
 
   test("observed and never applied: it is told, and the first apply will restart nothing for it", () => {
     const rules = { mode: "observe" } as const;
-    const told = lookOn(["one", "two"], { live: madeByOthers(), rules });
+    const told = snapshotOn(["one", "two"], { live: madeByOthers(), rules });
     expect(told.map(({ action, restart }) => [action, restart])).toEqual([
       ["apply", ""],
       ["apply", OBSERVED],
@@ -129,7 +133,7 @@ describe("a Secret that changes where nothing is written", () => {
   });
 
   test("a label that comes later is a first sight there, too, and one that goes ends it", () => {
-    const told = lookOn(["one", "(unlabelled)", "two", "three"], {
+    const told = snapshotOn(["one", "(unlabelled)", "two", "three"], {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
     });
@@ -152,7 +156,7 @@ describe("a Secret that changes where nothing is written", () => {
       action: "restart",
     },
   ])("$what", ({ action, more = {}, rules, says }) => {
-    const told = lookOn(["one", "two", "two"], { live: appliedAt(WEB, NEW), rules, ...more });
+    const told = snapshotOn(["one", "two", "two"], { live: appliedAt(WEB, NEW), rules, ...more });
     expect(told.at(-1)).toMatchObject({
       action,
       restart: `its pods are not restarted ${says}: Secret/shop/db changed`,
@@ -171,9 +175,9 @@ describe("a Secret that changes where nothing is written", () => {
     [true, { action: "restart", step: "restart", restart: "its pods restart now" }],
   ])(
     "no other look follows (%s): a preview and a sync of one pass wait for no window",
-    (isOnlyLook, told) => {
+    (isOnlySnapshot, told) => {
       const live = carrying("one");
-      const [first] = lookOn(["two"], { live, rules: {}, isOnlyLook });
+      const [first] = snapshotOn(["two"], { live, rules: {}, isSinglePass: isOnlySnapshot });
       expect(first).toEqual({ ...told, restart: `${told.restart}: Secret/shop/db changed` });
     },
   );
@@ -185,7 +189,7 @@ describe("a Secret that changes where nothing is written", () => {
       yaml("{ metadata: { labels: { lockstep.dev/skip-reconciliation: 'true' } } }"),
       "x",
     );
-    expect(lookOn(["one", "two", "two"], { live: skipped, rules: {} }).at(-1)).toEqual({
+    expect(snapshotOn(["one", "two", "two"], { live: skipped, rules: {} }).at(-1)).toEqual({
       action: "skip",
       step: "",
       restart: "its pods are not restarted while it is skipped: Secret/shop/db changed",

@@ -6,11 +6,11 @@ import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  lookOf,
   NEW,
   NOW_MS,
   rulesOf,
-  type WrittenLook,
+  snapshotOf,
+  type WrittenSnapshot,
 } from "../../../../support/plan/look-builder.ts";
 
 const WEB = manifest("Deployment.apps/shop/web", {
@@ -27,14 +27,14 @@ const NO_RULE: IgnoreRule = {
   untilMs: undefined,
 };
 
-function lints(written: Partial<WrittenLook>): readonly string[] {
-  const { lints: told } = planPass(lookOf({ git: [WEB], live: [DEFAULTED], ...written }));
+function lints(written: Partial<WrittenSnapshot>): readonly string[] {
+  const { lints: told } = planPass(snapshotOf({ git: [WEB], live: [DEFAULTED], ...written }));
   return told
     .map(({ where, what }) => `${where}: ${what}`)
     .filter((text) => text.includes("no effect"));
 }
 
-function ignore(...rules: readonly Partial<IgnoreRule>[]): Partial<WrittenLook> {
+function ignore(...rules: readonly Partial<IgnoreRule>[]): Partial<WrittenSnapshot> {
   return { rules: rulesOf({ ignore: rules.map((each) => ({ ...NO_RULE, ...each })) }) };
 }
 
@@ -84,14 +84,14 @@ describe("W6: a rule whose path nothing has is a lint", () => {
     ]);
   });
 
-  test.each<[string, Partial<WrittenLook>]>([
+  test.each<[string, Partial<WrittenSnapshot>]>([
     ["nobody has looked at an object", { live: [] }],
     [
       "an object cannot be read",
       { live: [], seen: { "Deployment.apps/shop/web": { kind: "unreadable", reason: "no" } } },
     ],
     ["files cannot be read", { unparsed: ["a.yaml"] }],
-    ["a kind cannot be listed", { unlistable: { Secret: "forbidden" } }],
+    ["a kind cannot be listed", { listForbidden: { Secret: "forbidden" } }],
   ])("nothing is said while %s", (_, written) => {
     expect(lints({ ...ignore({ path: "/spec/replica" }), ...written })).toEqual([]);
   });

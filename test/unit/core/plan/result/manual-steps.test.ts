@@ -4,7 +4,7 @@ import { uidOf } from "../../../../../src/core/object/live-object.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, lookOf, readingOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, keyOf, readingOf, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const STATUSES: Readonly<Record<string, JsonObject>> = {
   ready: { conditions: [{ type: "Ready", status: "True" }] },
@@ -50,9 +50,9 @@ test.each([
     },
     status: STATUSES[state] ?? {},
   }));
-  const look = lookOf({ git: [git], before: [git], live: [live] });
+  const snapshot = snapshotOf({ git: [git], before: [git], live: [live] });
   const readings = new Map([[keyOf(live), { ...readingOf(live, "fresh"), pods }]]);
-  const [plan] = decide({ ...look, readings }).plan.objects;
+  const [plan] = decide({ ...snapshot, readings }).plan.objects;
   const message = plan?.cause?.message ?? plan?.conditions[0]?.message ?? "";
   expect([plan?.phase, /kubectl delete pod (\S+) -n shop$/.exec(message)?.[1]]).toEqual([
     phase,

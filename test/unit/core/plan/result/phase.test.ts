@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import type { ObjectMemory } from "../../../../../src/core/plan/model/look.ts";
+import type { ObjectHistory } from "../../../../../src/core/plan/model/look.ts";
 import { type Decision, NOTHING_DECIDED } from "../../../../../src/core/plan/result/decision.ts";
 import { choosePhase, type PhaseDecision } from "../../../../../src/core/plan/result/phase.ts";
-import { assessProgress } from "../../../../../src/core/rollout/health/progress.ts";
-import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
-import { worldOf } from "../../../../support/plan/decide.ts";
+import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import { contextOf } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { keyOf, lookOf, memoryOf, NEW, NOW_MS } from "../../../../support/plan/look-builder.ts";
+import { keyOf, memoryOf, NEW, NOW_MS, snapshotOf } from "../../../../support/plan/look-builder.ts";
 import { blockerOf, writeStep } from "../../../../support/plan/plan-builder.ts";
 import { liveObject, readingOf, workload } from "../../../../support/rollout/rollout-builders.ts";
 
@@ -47,42 +47,42 @@ const job = readingOf(
 const silent = readingOf(liveObject("Boat.sea.example/shop/x"));
 
 interface Seen {
-  readonly reading: RolloutReading;
+  readonly rollout: RolloutStatus;
   readonly decision?: Partial<Decision>;
-  readonly memory?: Partial<ObjectMemory>;
+  readonly memory?: Partial<ObjectHistory>;
   readonly isPending?: boolean;
   readonly isUnread?: boolean;
 }
 
 /** The phase of an applied object by one reading. */
 function phaseOf(seen: Seen): PhaseDecision {
-  const { object } = seen.reading;
+  const { object } = seen.rollout;
   const key = keyOf(object);
   const appliedRevision = seen.isPending === true ? "" : NEW;
-  const look = lookOf({
+  const snapshot = snapshotOf({
     git: [manifest(key)],
     live: [object],
     memory: memoryOf({ [key]: { appliedRevision, ...seen.memory } }),
   });
-  const readings = new Map(seen.isUnread === true ? [] : [[key, seen.reading] as const]);
-  const world = worldOf({ ...look, readings });
-  const item = world.cases.get(key);
+  const readings = new Map(seen.isUnread === true ? [] : [[key, seen.rollout] as const]);
+  const context = contextOf({ ...snapshot, readings });
+  const item = context.states.get(key);
   if (item === undefined) throw new Error(`no case of ${key}`);
-  return choosePhase(item, { ...NOTHING_DECIDED, ...seen.decision }, world);
+  return choosePhase(item, { ...NOTHING_DECIDED, ...seen.decision }, context);
 }
 
 /** It has looked like this for so many seconds. */
-function since(reading: RolloutReading, seconds: number): Partial<ObjectMemory> {
-  const fingerprint = assessProgress(reading, { paths: new Map(), trust: "status" });
+function since(reading: RolloutStatus, seconds: number): Partial<ObjectHistory> {
+  const fingerprint = fingerprintProgress(reading, { paths: new Map(), trust: "status" });
   return { progress: { fingerprint, sinceMs: NOW_MS - seconds * 1_000 } };
 }
 
 /** `Stalled ImagePullBackOff x-0, HealthUnknown, look again in 600 s`. */
-function brief({ phase, cause, conditions, lookAgainAtMs }: PhaseDecision): string {
+function brief({ phase, cause, conditions, requeueAtMs }: PhaseDecision): string {
   return [
     cause === undefined ? phase : `${phase} ${cause.reason}${cause.pod && ` ${cause.pod}`}`,
     ...conditions.map(({ type }) => type),
-    ...(lookAgainAtMs === undefined ? [] : [`look again in ${(lookAgainAtMs - NOW_MS) / 1_000} s`]),
+    ...(requeueAtMs === undefined ? [] : [`look again in ${(requeueAtMs - NOW_MS) / 1_000} s`]),
   ].join(", ");
 }
 
@@ -92,42 +92,42 @@ describe("choosePhase, by what was decided", () => {
   test.each<{ readonly title: string; readonly seen: Seen; readonly phase: string }>([
     {
       title: "the mode says hands off",
-      seen: { reading: stuck, decision: { isSkipped: true } },
+      seen: { rollout: stuck, decision: { isSkipped: true } },
       phase: "Skipped",
     },
     {
       title: "its write was refused until somebody changes something",
-      seen: { reading: healthy, decision: { refusal } },
+      seen: { rollout: healthy, decision: { refusal } },
       phase: "Stalled invalid",
     },
     {
       title: "its write was refused for now",
-      seen: { reading: healthy, decision: { refusal: { ...refusal, retry: "after-wait" } } },
+      seen: { rollout: healthy, decision: { refusal: { ...refusal, retry: "after-wait" } } },
       phase: "Pending invalid",
     },
     {
       title: "held, and stuck as it is: a held object never stalls",
-      seen: { reading: stuck, decision: { blockers: [blockerOf("ConfigMap/shop/b")] } },
+      seen: { rollout: stuck, decision: { blockers: [blockerOf("ConfigMap/shop/b")] } },
       phase: "DelayingChanges",
     },
     {
       title: "a change goes out",
-      seen: { reading: healthy, decision: { step: writeStep(DEPLOYMENT) } },
+      seen: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT) } },
       phase: "ApplyingChanges",
     },
     {
       title: "a revert goes out: it is as healthy as it is",
-      seen: { reading: healthy, decision: { step: writeStep(DEPLOYMENT, { why: "revert" }) } },
+      seen: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT, { why: "revert" }) } },
       phase: "Ready",
     },
     {
       title: "a change of Git's that nobody sends",
-      seen: { reading: healthy, isPending: true },
+      seen: { rollout: healthy, isPending: true },
       phase: "Pending",
     },
     {
       title: "nothing is known of its rollout",
-      seen: { reading: healthy, isUnread: true },
+      seen: { rollout: healthy, isUnread: true },
       phase: "Pending",
     },
   ])("$title: $phase", ({ seen, phase }) => {
@@ -137,51 +137,51 @@ describe("choosePhase, by what was decided", () => {
 
 describe("choosePhase, by the rollout", () => {
   test.each<{ readonly title: string; readonly seen: Seen; readonly phase: string }>([
-    { title: "rolled out", seen: { reading: healthy }, phase: "Ready" },
-    { title: "a Job that ended", seen: { reading: job }, phase: "Done" },
+    { title: "rolled out", seen: { rollout: healthy }, phase: "Ready" },
+    { title: "a Job that ended", seen: { rollout: job }, phase: "Done" },
     {
       title: "rolling out, seen for the first time",
-      seen: { reading: rolling },
+      seen: { rollout: rolling },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
       title: "no progress, a second before the deadline",
-      seen: { reading: rolling, memory: since(rolling, 599) },
+      seen: { rollout: rolling, memory: since(rolling, 599) },
       phase: "ApplyingChanges, look again in 1 s",
     },
     {
       title: "no progress at the deadline",
-      seen: { reading: rolling, memory: since(rolling, 600) },
+      seen: { rollout: rolling, memory: since(rolling, 600) },
       phase: "Stalled ProgressDeadlineExceeded",
     },
     {
       title: "progress begins the deadline anew",
-      seen: { reading: rolling, memory: since(stuck, 600) },
+      seen: { rollout: rolling, memory: since(stuck, 600) },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
       title: "a pod of the new revision that no waiting helps",
-      seen: { reading: stuck },
+      seen: { rollout: stuck },
       phase: "Stalled ImagePullBackOff x-0",
     },
     {
       title: "a pod of the old revision is not to blame",
-      seen: { reading: oldIsStuck },
+      seen: { rollout: oldIsStuck },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
       title: "a kind that never writes status, at first",
-      seen: { reading: silent },
+      seen: { rollout: silent },
       phase: "ApplyingChanges, look again in 60 s",
     },
     {
       title: "a kind that never writes status, within the grace period",
-      seen: { reading: silent, memory: since(silent, 59) },
+      seen: { rollout: silent, memory: since(silent, 59) },
       phase: "ApplyingChanges, look again in 1 s",
     },
     {
       title: "a kind that never writes status, after it",
-      seen: { reading: silent, memory: since(silent, 60) },
+      seen: { rollout: silent, memory: since(silent, 60) },
       phase: "Ready, HealthUnknown",
     },
   ])("$title: $phase", ({ seen, phase }) => {
@@ -190,17 +190,17 @@ describe("choosePhase, by the rollout", () => {
 
   test("since when it stands still is remembered, and forgotten when it is rolled out", () => {
     const memory = since(rolling, 100);
-    expect(phaseOf({ reading: rolling, memory }).progress).toEqual(memory.progress);
-    expect(phaseOf({ reading: healthy, memory }).progress).toBeUndefined();
+    expect(phaseOf({ rollout: rolling, memory }).progress).toEqual(memory.progress);
+    expect(phaseOf({ rollout: healthy, memory }).progress).toBeUndefined();
   });
 
   test("a failure that an operator reports counts after ten seconds", () => {
     const reading = readingOf(liveObject("Boat.sea.example/shop/x", "status: {phase: Failed}"));
-    const first = phaseOf({ reading });
+    const first = phaseOf({ rollout: reading });
     expect(brief(first)).toBe("ApplyingChanges, Waiting, look again in 10 s");
     function after(durationMs: number): string {
       const progress = { fingerprint: "", sinceMs: 0, failsAtMs: NOW_MS + 10_000 - durationMs };
-      return phaseOf({ reading, memory: { progress } }).phase;
+      return phaseOf({ rollout: reading, memory: { progress } }).phase;
     }
     expect([after(9_999), after(10_000)]).toEqual(["ApplyingChanges", "Stalled"]);
   });
@@ -212,12 +212,12 @@ describe("choosePhase, by the rollout", () => {
     const time = new Date(NOW_MS - seconds * 1_000).toISOString();
     const members = `{metadata: {managedFields: [{time: "${time}"}]}, status: {phase: Failed}}`;
     expect(
-      phaseOf({ reading: readingOf(liveObject("Boat.sea.example/shop/x", members)) }).phase,
+      phaseOf({ rollout: readingOf(liveObject("Boat.sea.example/shop/x", members)) }).phase,
     ).toBe(phase);
   });
 
   test("the deadline is the stack's", () => {
-    const { lookAgainAtMs } = phaseOf({ reading: rolling });
-    expect(lookAgainAtMs).toBe(NOW_MS + DEADLINE_MS);
+    const { requeueAtMs } = phaseOf({ rollout: rolling });
+    expect(requeueAtMs).toBe(NOW_MS + DEADLINE_MS);
   });
 });

@@ -7,7 +7,7 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../../../../src/core/object/object-id.ts";
-import type { DryRunAnswer } from "../../../../../src/core/plan/model/look.ts";
+import type { DryRunResult } from "../../../../../src/core/plan/model/look.ts";
 import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
 import { restartsPods, rollsPods } from "../../../../../src/core/plan/result/pod-replacement.ts";
 import { deployment, settings } from "../../../../support/manifests/kube-manifests.ts";
@@ -15,7 +15,7 @@ import { deployment, settings } from "../../../../support/manifests/kube-manifes
 const WEB = deployment("web");
 const NEWER = deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.1" }] } });
 const SCALED = deployment("web", { spec: { replicas: 3 } });
-const REFUSED: DryRunAnswer = {
+const REFUSED: DryRunResult = {
   kind: "refused",
   refusal: { code: "invalid", message: "", retry: "after-change" },
 };
@@ -54,7 +54,7 @@ test.each([
   const step = stepTo(ref, live, live);
   const drifts =
     taken === undefined ? [] : [{ drift: driftAt(id, taken), action: "reverted" } as const];
-  expect(restartsPods({ key, live, ref }, step, { look: { dryRuns }, drifts })).toBe(rolls);
+  expect(restartsPods({ key, live, ref }, step, { snapshot: { dryRuns }, drifts })).toBe(rolls);
 });
 
 const OLD_POD = { containers: [{ name: "web", image: "web:1.0.0" }] };
@@ -92,27 +92,27 @@ test.each([
   ({ kind, live, git, taken, rolls }) => {
     const object = workload(kind, live, OLD_POD);
     const id = idOf(object);
-    const intent = workload(kind, git, NEW_POD);
+    const desired = workload(kind, git, NEW_POD);
     expect(
-      rollsPods(driftAt(id, "/spec/template/spec"), { live: object, intent, takenBack: taken }),
+      rollsPods(driftAt(id, "/spec/template/spec"), { live: object, desired, takenBack: taken }),
     ).toBe(rolls);
     const key = objectKey(id);
-    const dryRuns = new Map([[`preflight\n${key}\nhash`, accepted(intent)]]);
+    const dryRuns = new Map([[`preflight\n${key}\nhash`, accepted(desired)]]);
     const ref = { id, apiVersion: "apps/v1" };
     const drifts = taken.map((path) => ({ drift: driftAt(id, path), action: "reverted" }) as const);
-    const step = stepTo(ref, object, intent);
-    expect(restartsPods({ key, live: object, ref }, step, { look: { dryRuns }, drifts })).toBe(
+    const step = stepTo(ref, object, desired);
+    expect(restartsPods({ key, live: object, ref }, step, { snapshot: { dryRuns }, drifts })).toBe(
       rolls,
     );
   },
 );
 
-function stepTo(ref: ObjectRef, live: JsonObject, intent: JsonObject): WriteStep {
+function stepTo(ref: ObjectRef, live: JsonObject, desired: JsonObject): WriteStep {
   return {
     ref,
     why: "change",
-    intent,
-    intentHash: "hash",
+    desired,
+    desiredHash: "hash",
     revision: "",
     live,
     transfer: [],
@@ -139,6 +139,6 @@ function driftAt(id: ObjectId, path: string): Drift {
   };
 }
 
-function accepted(object: JsonObject): DryRunAnswer {
+function accepted(object: JsonObject): DryRunResult {
   return { kind: "accepted", object };
 }

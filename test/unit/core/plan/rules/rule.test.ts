@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { PlanState } from "../../../../../src/core/plan/incremental/state.ts";
-import type { Question } from "../../../../../src/core/plan/model/plan.ts";
+import type { Query } from "../../../../../src/core/plan/model/plan.ts";
 import {
   type Check,
   holdWith,
@@ -8,9 +8,9 @@ import {
   PASS,
   runRules,
 } from "../../../../../src/core/plan/rules/rule.ts";
-import { lookOf } from "../../../../support/plan/look-builder.ts";
+import { snapshotOf } from "../../../../support/plan/look-builder.ts";
 
-function read(name: string): Question {
+function read(name: string): Query {
   return {
     ask: "object",
     ref: { id: { group: "", kind: "ConfigMap", namespace: "shop", name }, apiVersion: "v1" },
@@ -18,9 +18,9 @@ function read(name: string): Question {
 }
 
 function run(stopAt: readonly ("hold" | "needs")[], checks: readonly Check<string>[]) {
-  const { world } = new PlanState(lookOf({ git: [] }));
-  const results = runRules({ stopAt, rules: checks.map((check) => () => check) }, { world });
-  return { ...results, reads: [...world.questions.values()].map(({ ref }) => ref.id.name) };
+  const { context } = new PlanState(snapshotOf({ git: [] }));
+  const results = runRules({ stopAt, rules: checks.map((check) => () => check) }, { context });
+  return { ...results, reads: [...context.queries.values()].map(({ ref }) => ref.id.name) };
 }
 
 const CHECKS = [

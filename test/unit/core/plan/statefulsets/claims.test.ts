@@ -4,7 +4,7 @@ import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, lookOf, readingOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, keyOf, readingOf, snapshotOf } from "../../../../support/plan/look-builder.ts";
 
 const DB = "StatefulSet.apps/shop/db";
 
@@ -42,10 +42,10 @@ function planOf(
   related: readonly JsonObject[] | undefined,
 ): ObjectPlan | undefined {
   const live = appliedAt(before);
-  const look = lookOf({ git: [after], before: [before], live: [live] });
+  const snapshot = snapshotOf({ git: [after], before: [before], live: [live] });
   const readings = new Map([[keyOf(live), { ...readingOf(live, "fresh"), related }]]);
   const refuse = { [`ask preflight ${DB}`]: "immutable" };
-  return decide({ ...look, readings }, { refuse }).plan.objects[0];
+  return decide({ ...snapshot, readings }, { refuse }).plan.objects[0];
 }
 
 const [SMALL, LARGE] = [claimSpec("1Gi"), claimSpec("2Gi")];

@@ -9,9 +9,9 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
-  lookOf,
   memoryOf,
   NOW_MS,
+  snapshotOf,
 } from "../../../../support/plan/look-builder.ts";
 
 const BACKEND = "Deployment.apps/shop/policy";
@@ -72,7 +72,7 @@ function planOf({ before, after, rejected, attempts = 1, isStarting = false }: S
     'failed calling webhook "policy.example.org": Post "https://policy.shop.svc:443/": EOF';
   const refusal = { code: "webhook-failed", message, retry: "after-wait" } as const;
   const refused = rejected && {
-    intentHash: hashOf(rejected),
+    desiredHash: hashOf(rejected),
     refusal,
     attempts,
     retryAtMs: NOW_MS + 1,
@@ -81,7 +81,7 @@ function planOf({ before, after, rejected, attempts = 1, isStarting = false }: S
     [rejected?.id.kind === "ConfigMap" ? SETTINGS : BACKEND]: { refused },
   });
   const git = [service, backend("2"), ...after];
-  return decide(lookOf({ git, before: old, live, memory })).plan;
+  return decide(snapshotOf({ git, before: old, live, memory })).plan;
 }
 
 function isApplied({ objects }: Plan): boolean {
@@ -185,7 +185,7 @@ test.each([
   const api = manifest("APIService.apiregistration.k8s.io/v1.sea.example");
   const conditions = [{ type: "Available", status }];
   const live = [appliedAt(backend("1")), withStatus(appliedAt(api), { conditions })];
-  const { plan } = decide(lookOf({ git: [backend("2")], before: [backend("1"), api], live }));
+  const { plan } = decide(snapshotOf({ git: [backend("2")], before: [backend("1"), api], live }));
   expect(plan.orphans.map((each) => each.action)).toEqual([action]);
 });
 
@@ -200,14 +200,14 @@ test.each([
   const dead = manifest(id, { spec: `{group: sea.example, ${spec}}` });
   const unprotected = new Set(["CustomResourceDefinition.apiextensions.k8s.io"]);
   function reasonWith(kind: string): string | undefined {
-    const look = lookOf({
+    const snapshot = snapshotOf({
       git: [service],
       before: [service, dead],
       live: [service, dead].map((each) => appliedAt(each)),
       unlisted: { [kind]: "unavailable" },
       rules: { prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected } },
     });
-    return decide(look).plan.orphans[0]?.reason;
+    return decide(snapshot).plan.orphans[0]?.reason;
   }
   expect(reasonWith("Boat.sea.example")).toContain(command);
   expect(reasonWith("Car.road.example")).not.toContain("Deadlock");

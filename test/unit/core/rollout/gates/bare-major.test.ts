@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import { checkDependent } from "../../../../../src/core/rollout/gates/dependent-skew.ts";
-import { type GateFinding } from "../../../../../src/core/rollout/gates/finding.ts";
+import { type GateResult } from "../../../../../src/core/rollout/gates/finding.ts";
 import { evaluateGate } from "../../../../../src/core/rollout/gates/gate.ts";
 import { checkTarget } from "../../../../../src/core/rollout/gates/target-skew.ts";
-import { type Party } from "../../../../../src/core/rollout/party.ts";
-import { edgeBetween, partyOf, workload } from "../../../../support/rollout/rollout-builders.ts";
+import { type EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
+import { edgeBetween, endpointOf, workload } from "../../../../support/rollout/rollout-builders.ts";
 
-function running(version: string): Party {
-  return partyOf(
+function running(version: string): EdgeEndpoint {
+  return endpointOf(
     workload("Deployment", version, { pods: [{ version }, { version }, { version }] }),
   );
 }
 
-function reasonOf({ blockers }: GateFinding): string {
+function reasonOf({ blockers }: GateResult): string {
   return blockers[0]?.reason ?? "open";
 }
 
@@ -27,20 +27,28 @@ test.each([
   [">=9", "VersionOutOfRange"],
   ["<8", "VersionOutOfRange"],
 ])("the range %s on a target that runs 8: %s", (range, expected) => {
-  const party = running("8");
-  const edge = edgeBetween({ dependent: party, target: party, gate: { kind: "range", range } });
-  expect(reasonOf(evaluateGate({ edge, party }, new Map()))).toBe(expected);
+  const endpoint = running("8");
+  const edge = edgeBetween({
+    dependent: endpoint,
+    target: endpoint,
+    gate: { kind: "range", range },
+  });
+  expect(reasonOf(evaluateGate({ edge, endpoint }, new Map()))).toBe(expected);
 });
 
 function write(
   check: typeof checkTarget,
   [from, to, other]: readonly [string, string, string],
 ): string {
-  const [self, party] = [running(from), running(other)];
-  const edge = edgeBetween({ dependent: self, target: party, gate: { kind: "lockstep" } });
+  const [self, endpoint] = [running(from), running(other)];
+  const edge = edgeBetween({ dependent: self, target: endpoint, gate: { kind: "lockstep" } });
   const body = workload("Deployment", to, { pods: [] }).object;
   return reasonOf(
-    check({ kind: "change", self, body, targets: [], dependents: [] }, { edge, party }, new Map()),
+    check(
+      { kind: "change", self, body, targets: [], dependents: [] },
+      { edge, endpoint },
+      new Map(),
+    ),
   );
 }
 

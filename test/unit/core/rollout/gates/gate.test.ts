@@ -1,63 +1,67 @@
 import { describe, expect, test } from "vitest";
 import { type Edge, parseGate } from "../../../../../src/core/graph/model/edge.ts";
 import { evaluateGate } from "../../../../../src/core/rollout/gates/gate.ts";
-import type { Party } from "../../../../../src/core/rollout/party.ts";
-import type { ExternalAnswer } from "../../../../../src/core/rollout/versions/external.ts";
+import type { EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
+import type { ExternalResult } from "../../../../../src/core/rollout/versions/external.ts";
 import {
-  absentParty,
+  absentEndpoint,
   briefFinding,
   edgeBetween,
   elastic,
+  endpointOf,
   liveObject,
-  partyOf,
   readingOf,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
 const CONFIG = "ConfigMap/n/c";
-const config = partyOf(readingOf(liveObject(CONFIG)));
-const dependent = absentParty("Deployment.apps/n/web");
+const config = endpointOf(readingOf(liveObject(CONFIG)));
+const dependent = absentEndpoint("Deployment.apps/n/web");
 
-interface Asked {
+interface GateOptions {
   readonly choices?: Partial<Edge>;
-  readonly external?: ExternalAnswer;
+  readonly external?: ExternalResult;
 }
 
-function brief(gateText: string, target: Party, asked: Asked = {}): string {
+function brief(gateText: string, target: EdgeEndpoint, options: GateOptions = {}): string {
   const gate = parseGate(gateText) ?? { kind: "exists" };
-  const edge = edgeBetween({ dependent, target, gate }, asked.choices);
-  return briefFinding(evaluateGate({ edge, party: target, external: asked.external }, new Map()));
+  const edge = edgeBetween({ dependent, target, gate }, options.choices);
+  return briefFinding(
+    evaluateGate({ edge, endpoint: target, external: options.external }, new Map()),
+  );
 }
 
-function es(version: string | undefined): Party {
-  return partyOf(elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", { version }));
+function es(version: string | undefined): EdgeEndpoint {
+  return endpointOf(
+    elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", { version }),
+  );
 }
 
-const rolling = partyOf(
+const rolling = endpointOf(
   workload("Deployment", "9.1.0", {
     pods: [{ version: "9.1.0" }, { version: "9.1.0" }, { version: "8.19.2", revision: "old" }],
   }),
 );
 
 /** Its status names the lowest version that runs. */
-const moving = partyOf(
+const moving = endpointOf(
   elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", {
     version: "9.1.0",
     more: "{observedGeneration: 2, phase: ApplyingChanges}",
   }),
 );
 
-const heldBelow: Party = { ...es("9.1.0"), change: "pending", isHeldBelow: true };
+const downgradeHeld: EdgeEndpoint = { ...es("9.1.0"), change: "pending", isDowngradeHeld: true };
 
 describe("evaluateGate", () => {
-  test.each<[string, string, Party, string]>([
+  test.each<[string, string, EdgeEndpoint, string]>([
     ["there", "exists", config, "open"],
     ["applied by this pass", "exists", { ...config, change: "sent" }, "open"],
-    ["created by this pass", "exists", absentParty(CONFIG, { change: "sent" }), "open"],
+    ["created by this pass", "exists", absentEndpoint(CONFIG, { change: "sent" }), "open"],
     [
       "not there and not in Git",
       "exists",
-      absentParty(CONFIG),
+      absentEndpoint(CONFIG),
       "TargetNotFound, wants exists, has it is neither in the cluster nor in Git",
     ],
     [
@@ -69,7 +73,7 @@ describe("evaluateGate", () => {
     [
       "terminating",
       "exists",
-      partyOf(readingOf(liveObject(CONFIG, "{metadata: {deletionTimestamp: t}}"))),
+      endpointOf(readingOf(liveObject(CONFIG, "{metadata: {deletionTimestamp: t}}"))),
       "TargetTerminating, wants exists, has it is being deleted",
     ],
     [
@@ -81,7 +85,7 @@ describe("evaluateGate", () => {
     [
       "no such kind",
       "ready",
-      absentParty(CONFIG, { sighting: "not-served" }),
+      absentEndpoint(CONFIG, { observation: "not-served" }),
       "NotServed, wants ready, has the cluster does not serve this kind yet",
     ],
     ["ready", "ready", es("8.19.2"), "open"],
@@ -114,7 +118,7 @@ describe("evaluateGate", () => {
     [
       "failed permanently",
       "ready",
-      partyOf(readingOf(liveObject("Pod/n/x", "{status: {phase: Failed}}"))),
+      endpointOf(readingOf(liveObject("Pod/n/x", "{status: {phase: Failed}}"))),
       "Stalled, wants ready, has phase Failed: no reason given",
     ],
     ["in range, running and spec", ">=8 <10", rolling, "open"],
@@ -127,19 +131,19 @@ describe("evaluateGate", () => {
       "RollingOut, wants >=8 <10, has not rolled out, so its highest version is not known",
     ],
     ["the lowest version is in a range without an upper bound", ">=8", moving, "open"],
-    ["its own change waits for a dependent's downgrade", "exists", heldBelow, "open"],
-    ["its own change waits for a dependent's downgrade", "ready", heldBelow, "open"],
-    ["its own change waits for a dependent's downgrade", "rolled-out", heldBelow, "open"],
+    ["its own change waits for a dependent's downgrade", "exists", downgradeHeld, "open"],
+    ["its own change waits for a dependent's downgrade", "ready", downgradeHeld, "open"],
+    ["its own change waits for a dependent's downgrade", "rolled-out", downgradeHeld, "open"],
     [
       "what it runs is out of range, whatever its change waits for",
       ">=8 <9",
-      heldBelow,
+      downgradeHeld,
       "VersionOutOfRange, wants >=8 <9, has 9.1.0",
     ],
     [
       "a missing target closes the gate even if its change is held",
       "exists",
-      absentParty(CONFIG, { change: "pending", isHeldBelow: true }),
+      absentEndpoint(CONFIG, { change: "pending", isDowngradeHeld: true }),
       "TargetNotFound, wants exists, has it is neither in the cluster nor in Git",
     ],
     [
@@ -154,7 +158,7 @@ describe("evaluateGate", () => {
       config,
       "VersionUnknown, wants >=8, has it declares no version",
     ],
-    ["lockstep is left to checkSkew", "lockstep", absentParty(CONFIG), "open"],
+    ["lockstep is left to checkSkew", "lockstep", absentEndpoint(CONFIG), "open"],
   ])("%s (%s)", (_name, ...[gate, target, expected]) => {
     expect(brief(gate, target)).toBe(expected);
   });
@@ -176,14 +180,16 @@ describe("evaluateGate", () => {
   });
 
   test("an informational edge is never waited for", () => {
-    expect(brief("exists", absentParty(CONFIG), { choices: { informational: true } })).toBe("open");
+    expect(brief("exists", absentEndpoint(CONFIG), { choices: { informational: true } })).toBe(
+      "open",
+    );
   });
 });
 
 describe("a target outside the cluster", () => {
-  const secret = partyOf(readingOf(liveObject("Secret/n/s")));
-  const absent = absentParty("Secret/n/s");
-  test.each<[string, string, Party, ExternalAnswer | undefined, string]>([
+  const secret = endpointOf(readingOf(liveObject("Secret/n/s")));
+  const absent = absentEndpoint("Secret/n/s");
+  test.each<[string, string, EdgeEndpoint, ExternalResult | undefined, string]>([
     [
       "not polled yet",
       "ready",
@@ -229,10 +235,10 @@ describe("a target outside the cluster", () => {
       "VersionUnknown, wants >=9, has serverless is not a valid version",
     ],
   ])("%s (%s)", (_name, ...[gate, target, external, expected]) => {
-    const asked = {
+    const options = {
       choices: { external: "Elasticsearch.elasticsearch.k8s.elastic.co" },
       ...(external === undefined ? {} : { external }),
     };
-    expect(brief(gate, target, asked)).toBe(expected);
+    expect(brief(gate, target, options)).toBe(expected);
   });
 });

@@ -4,28 +4,30 @@ import {
   BUMPED,
   dependentWrite,
   ES,
+  endpoint,
   KB,
   NEW_KB,
-  party,
 } from "../../../../support/rollout/skew-cases.ts";
 
 /** Downgraded by hand and upgraded again by Lockstep. The status predates both changes. */
-const outdated = party(ES, { spec: "9.1.0", status: "9.1.0", more: "{observedGeneration: 1}" });
+const outdated = endpoint(ES, { spec: "9.1.0", status: "9.1.0", more: "{observedGeneration: 1}" });
 const body = elastic(KB, "9.1.0").object;
 const NOT_OBSERVED = "NotObserved, wants 9.1.0, has generation 2 of the Elasticsearch, observed 1";
 
 test("a target's outdated status holds the dependent's upgrade", () => {
   expect(dependentWrite(NEW_KB, outdated)).toBe(NOT_OBSERVED);
-  expect(dependentWrite(party(KB, BUMPED), outdated, { kind: "revert", body })).toBe(NOT_OBSERVED);
+  expect(dependentWrite(endpoint(KB, BUMPED), outdated, { kind: "revert", body })).toBe(
+    NOT_OBSERVED,
+  );
 });
 
 test("reverting a manual downgrade counts as an upgrade, even if the status still shows the higher version", () => {
-  const self = party(KB, { spec: "8.19.2", status: "9.1.0" });
+  const self = endpoint(KB, { spec: "8.19.2", status: "9.1.0" });
   expect(dependentWrite(self, outdated, { kind: "revert", body })).toBe(NOT_OBSERVED);
-  const low = party(ES, { spec: "8.19.2", status: "8.19.2" });
+  const low = endpoint(ES, { spec: "8.19.2", status: "8.19.2" });
   expect(dependentWrite(self, low, { kind: "revert", body })).toBe(
     "VersionBehind, wants 9.1.0, has 8.19.2",
   );
-  const rolledOut = party(ES, { spec: "9.1.0" });
+  const rolledOut = endpoint(ES, { spec: "9.1.0" });
   expect(dependentWrite(self, rolledOut, { kind: "revert", body })).toBe("open");
 });

@@ -2,13 +2,13 @@ import { describe, expect, test } from "vitest";
 import {
   dependentWrite,
   ES,
+  endpoint,
   KB,
-  party,
   RED,
   targetWrite,
 } from "../../../../support/rollout/skew-cases.ts";
 
-const ANEW = { isMadeAnew: true };
+const RECREATE = { isRecreate: true };
 
 describe("an object that is recreated", () => {
   test.each([
@@ -41,9 +41,9 @@ describe("an object that is recreated", () => {
       anew: "VersionAhead, wants 9.0.0, has 9.1.0",
     },
   ])("downgrade rule, $title: updated $changed, recreated $anew", (row) => {
-    const [target, dependent] = [party(ES, row.target), party(KB, row.dependent)];
+    const [target, dependent] = [endpoint(ES, row.target), endpoint(KB, row.dependent)];
     expect(targetWrite(target, dependent)).toBe(row.changed);
-    expect(targetWrite(target, dependent, ANEW)).toBe(row.anew);
+    expect(targetWrite(target, dependent, RECREATE)).toBe(row.anew);
   });
 
   test.each([
@@ -76,8 +76,8 @@ describe("an object that is recreated", () => {
       anew: "open",
     },
   ])("upgrade and rollout rules, $title: updated $changed, recreated $anew", (row) => {
-    const [target, dependent] = [party(ES, row.target), party(KB, row.dependent)];
+    const [target, dependent] = [endpoint(ES, row.target), endpoint(KB, row.dependent)];
     expect(dependentWrite(dependent, target)).toBe(row.changed);
-    expect(dependentWrite(dependent, target, ANEW)).toBe(row.anew);
+    expect(dependentWrite(dependent, target, RECREATE)).toBe(row.anew);
   });
 });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { assessRolledOut } from "../../../../../src/core/rollout/gates/rolled-out.ts";
-import type { Party } from "../../../../../src/core/rollout/party.ts";
-import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import type { EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import {
-  absentParty,
+  absentEndpoint,
   briefVerdict,
   elastic,
+  endpointOf,
   liveObject,
-  partyOf,
   readingOf,
   shapeOf,
   workload,
@@ -15,73 +15,77 @@ import {
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 
-function brief(party: Party, trust: "status" | "pods" = "status"): string {
-  return briefVerdict(assessRolledOut(party, { paths: new Map(), trust }));
+function brief(endpoint: EdgeEndpoint, trust: "status" | "pods" = "status"): string {
+  return briefVerdict(assessRolledOut(endpoint, { paths: new Map(), trust }));
 }
 
-function reported(version: string | undefined, more?: string): RolloutReading {
+function reported(version: string | undefined, more?: string): RolloutStatus {
   return elastic(ES, "9.1.0", { version, ...(more === undefined ? {} : { more }) });
 }
 
 describe("assessRolledOut by the target's state", () => {
   const settled = reported("9.1.0");
-  test.each<[string, Party, string]>([
-    ["settled", partyOf(settled), "ok"],
-    ["unmanaged, its status still counts", partyOf(settled, { intent: undefined }), "ok"],
+  test.each<[string, EdgeEndpoint, string]>([
+    ["settled", endpointOf(settled), "ok"],
+    ["unmanaged, its status still counts", endpointOf(settled, { desired: undefined }), "ok"],
     [
       "neither there nor in Git",
-      absentParty(ES),
+      absentEndpoint(ES),
       "TargetNotFound: it is neither in the cluster nor in Git",
     ],
     [
       "in Git, not there yet",
-      absentParty(ES, { intent: settled.object, change: "pending" }),
+      absentEndpoint(ES, { desired: settled.object, change: "pending" }),
       "TargetNotApplied: it is in Git and not in the cluster yet",
     ],
     [
       "created by this pass",
-      absentParty(ES, { intent: settled.object, change: "sent" }),
+      absentEndpoint(ES, { desired: settled.object, change: "sent" }),
       "RollingOut: applied just now; not observed yet",
     ],
-    ["unreadable", absentParty(ES, { sighting: "unreadable" }), "Unreadable: it could not be read"],
+    [
+      "unreadable",
+      absentEndpoint(ES, { observation: "unreadable" }),
+      "Unreadable: it could not be read",
+    ],
     [
       "no such kind",
-      absentParty(ES, { sighting: "not-served" }),
+      absentEndpoint(ES, { observation: "not-served" }),
       "NotServed: the cluster does not serve this kind yet",
     ],
     [
       "its own change pending",
-      partyOf(settled, { change: "pending" }),
+      endpointOf(settled, { change: "pending" }),
       "TargetNotApplied: its own change is not applied yet",
     ],
     [
       "its own change sent by this pass",
-      partyOf(settled, { change: "sent" }),
+      endpointOf(settled, { change: "sent" }),
       "RollingOut: applied just now; not observed yet",
     ],
     [
       "drifted",
-      partyOf(settled, { isDrifted: true }),
+      endpointOf(settled, { isDrifted: true }),
       "TargetNotApplied: its live spec differs from what was applied",
     ],
     [
       "terminating",
-      partyOf(readingOf(liveObject(ES, "{metadata: {deletionTimestamp: t}}"))),
+      endpointOf(readingOf(liveObject(ES, "{metadata: {deletionTimestamp: t}}"))),
       "TargetTerminating: it is being deleted",
     ],
     [
       "recreated, nothing reported",
-      partyOf(reported(undefined, "{}"), { isRecreated: true }),
+      endpointOf(reported(undefined, "{}"), { isRecreated: true }),
       "NotObserved: generation 2 of the Elasticsearch, observed none (recreated since it was applied)",
     ],
-    ["recreated, and it has reported since", partyOf(settled, { isRecreated: true }), "ok"],
-  ])("%s", (_name, party, expected) => {
-    expect(brief(party)).toBe(expected);
+    ["recreated, and it has reported since", endpointOf(settled, { isRecreated: true }), "ok"],
+  ])("%s", (_name, endpoint, expected) => {
+    expect(brief(endpoint)).toBe(expected);
   });
 });
 
 describe("assessRolledOut by versions", () => {
-  test.each<[string, RolloutReading, string]>([
+  test.each<[string, RolloutStatus, string]>([
     ["observed and green, old version", reported("8.19.2"), "VersionBehind: 8.19.2"],
     [
       "new version, old generation observed",
@@ -130,15 +134,15 @@ describe("assessRolledOut by versions", () => {
     ],
     ["a build that only the status names", elasticLike("1.30.1", "1.30.1+k3s1"), "ok"],
     ["pods of a bare ReplicaSet are not replaced", bareReplicaSet(), "VersionBehind: 8.19.2"],
-  ])("%s", (_name, reading, expected) => {
-    expect(brief(partyOf(reading))).toBe(expected);
+  ])("%s", (_name, rollout, expected) => {
+    expect(brief(endpointOf(rollout))).toBe(expected);
   });
 
   test("a version that is behind is reported before a pod without a version", () => {
-    const reading = workload("StatefulSet", "9.1.0", {
+    const rollout = workload("StatefulSet", "9.1.0", {
       pods: [{ version: "9.1.0" }, { version: "8.19.2" }, { version: "" }],
     });
-    expect(brief(partyOf(reading))).toBe("VersionBehind: 8.19.2");
+    expect(brief(endpointOf(rollout))).toBe("VersionBehind: 8.19.2");
   });
 
   test.each([
@@ -149,8 +153,8 @@ describe("assessRolledOut by versions", () => {
       name: "es-0",
       labels: { "elasticsearch.k8s.elastic.co/cluster-name": "es" },
     };
-    const reading = { ...reported("8.19.2"), pods: [{ ...shapeOf("9.1.0"), metadata }] };
-    expect(brief(partyOf(reading), trust)).toBe(expected);
+    const rollout = { ...reported("8.19.2"), pods: [{ ...shapeOf("9.1.0"), metadata }] };
+    expect(brief(endpointOf(rollout), trust)).toBe(expected);
   });
 });
 
@@ -158,12 +162,12 @@ function three(version: string): { readonly version: string }[] {
   return [{ version }, { version }, { version }];
 }
 
-function elasticLike(declared: string, running: string): RolloutReading {
+function elasticLike(declared: string, running: string): RolloutStatus {
   return elastic(ES, declared, { version: running });
 }
 
-function bareReplicaSet(): RolloutReading {
-  const reading = workload("DaemonSet", "9.1.0", { pods: three("8.19.2") });
+function bareReplicaSet(): RolloutStatus {
+  const rollout = workload("DaemonSet", "9.1.0", { pods: three("8.19.2") });
   const status = {
     observedGeneration: 2,
     replicas: 3,
@@ -171,7 +175,7 @@ function bareReplicaSet(): RolloutReading {
     readyReplicas: 3,
     availableReplicas: 3,
   };
-  const pods = reading.pods.map((pod) => ({
+  const pods = rollout.pods.map((pod) => ({
     ...pod,
     metadata: {
       name: "p",
@@ -179,5 +183,5 @@ function bareReplicaSet(): RolloutReading {
       ownerReferences: [{ kind: "ReplicaSet", uid: "uid-x", controller: true }],
     },
   }));
-  return { ...reading, pods, object: { ...reading.object, kind: "ReplicaSet", status } };
+  return { ...rollout, pods, object: { ...rollout.object, kind: "ReplicaSet", status } };
 }

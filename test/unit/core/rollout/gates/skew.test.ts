@@ -1,66 +1,70 @@
 import { describe, expect, test } from "vitest";
 import type { Edge } from "../../../../../src/core/graph/model/edge.ts";
-import type { EdgeEnd } from "../../../../../src/core/rollout/gates/edge-end.ts";
-import type { Party } from "../../../../../src/core/rollout/party.ts";
+import type { ResolvedEdge } from "../../../../../src/core/rollout/gates/edge-end.ts";
+import type { EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
 import {
-  absentParty,
+  absentEndpoint,
   edgeBetween,
+  endpointOf,
   liveObject,
-  partyOf,
   readingOf,
 } from "../../../../support/rollout/rollout-builders.ts";
 import {
   BUMPED,
   dependentWrite,
   ES,
+  endpoint,
   KB,
-  party,
   RED,
   written,
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("unknownVersion: allow", () => {
   const choices = { unknownVersion: "allow" } as const;
-  test.each<[string, Party, string]>([
+  test.each<[string, EdgeEndpoint, string]>([
     [
       "no status.version",
-      party(ES, { spec: "9.1.0", status: "none" }),
+      endpoint(ES, { spec: "9.1.0", status: "none" }),
       "allowed: status reports no version",
     ],
-    ["unparsable", party(ES, { spec: "9.1.0", status: "x" }), "allowed: x is not a valid version"],
+    [
+      "unparsable",
+      endpoint(ES, { spec: "9.1.0", status: "x" }),
+      "allowed: x is not a valid version",
+    ],
     [
       "declares none",
-      partyOf(readingOf(liveObject("ConfigMap/n/c"))),
+      endpointOf(readingOf(liveObject("ConfigMap/n/c"))),
       "allowed: it declares no version",
     ],
     [
       "known to be behind",
-      party(ES, { spec: "9.1.0", status: "8.19.2" }),
+      endpoint(ES, { spec: "9.1.0", status: "8.19.2" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
     [
       "unknown and not ready",
-      party(ES, { spec: "9.1.0", status: "none", more: RED }),
+      endpoint(ES, { spec: "9.1.0", status: "none", more: RED }),
       "NotReady, wants 9.1.0, has health red",
     ],
   ])("%s", (_name, target, expected) => {
-    expect(dependentWrite(party(KB, BUMPED), target, { choices })).toBe(expected);
+    expect(dependentWrite(endpoint(KB, BUMPED), target, { choices })).toBe(expected);
   });
 });
 
 describe("checkSkew checks every edge", () => {
-  const self = party(KB, BUMPED);
-  function endTo(target: Party, choices: Partial<Edge> = {}): EdgeEnd {
+  const self = endpoint(KB, BUMPED);
+  function endTo(target: EdgeEndpoint, choices: Partial<Edge> = {}): ResolvedEdge {
     const edge = edgeBetween({ dependent: self, target, gate: { kind: "lockstep" } }, choices);
-    return { edge, party: target };
+    return { edge, endpoint: target };
   }
-  const serverless: EdgeEnd = {
-    ...endTo(partyOf(readingOf(liveObject("Secret/n/s"))), {
+  const serverless: ResolvedEdge = {
+    ...endTo(endpointOf(readingOf(liveObject("Secret/n/s"))), {
       external: "Elasticsearch.elasticsearch.k8s.elastic.co",
     }),
     external: { kind: "version", version: "serverless" },
   };
-  const lagging = endTo(party(ES, { spec: "9.1.0", status: "8.19.2" }));
+  const lagging = endTo(endpoint(ES, { spec: "9.1.0", status: "8.19.2" }));
 
   test("an unknown and a lagging target are both reported, in either order", () => {
     const unknown = "VersionUnknown, wants 9.1.0, has serverless is not a valid version";
@@ -72,9 +76,9 @@ describe("checkSkew checks every edge", () => {
   });
 
   test("other gates and informational edges are ignored", () => {
-    const far = absentParty(ES);
+    const far = absentEndpoint(ES);
     const ready = edgeBetween({ dependent: self, target: far, gate: { kind: "ready" } });
-    const targets = [{ edge: ready, party: far }, endTo(far, { informational: true })];
+    const targets = [{ edge: ready, endpoint: far }, endTo(far, { informational: true })];
     expect(written(self, { targets, dependents: [] }, {})).toBe("open");
   });
 

@@ -4,7 +4,7 @@ import { parseExpression } from "../../../../../src/core/expression/parser.ts";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import { findCatalogueRule } from "../../../../../src/core/rollout/health-rule.ts";
 import {
-  judgeState,
+  assessState,
   parseState,
   readStateFolder,
   readStates,
@@ -18,7 +18,7 @@ test.each(
     .flatMap(readStates)
     .map((state) => [state.title, state] as const),
 )("%s", (_title, state) => {
-  expect(judgeState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.label);
 });
 
 // The figures in docs/concepts/health.md. Once a rule is adjusted to the held-out sample, measure on a new one.
@@ -31,9 +31,9 @@ test.each([
     expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
     const healthy = states.filter(({ label }) => label === "ready");
     const unhealthy = states.filter(({ label }) => label !== "ready");
-    const opened = unhealthy.filter((state) => judgeState(state) === "ready");
-    const held = healthy.filter((state) => judgeState(state) !== "ready");
-    const reported = states.filter((state) => judgeState(state) === "failed");
+    const opened = unhealthy.filter((state) => assessState(state) === "ready");
+    const held = healthy.filter((state) => assessState(state) !== "ready");
+    const reported = states.filter((state) => assessState(state) === "failed");
     const failures = states.filter(({ label }) => label === "failed");
     const groups = [opened, unhealthy, held, healthy, reported, failures];
     expect(groups.map(({ length }) => length)).toEqual(counts);
@@ -60,7 +60,7 @@ test.each([
   "ready | Ready=True | backup: {state: Failed}",
 ])("only an unfinished run or component holds the gate: %s", (line) => {
   const state = parseState(KIND, line);
-  expect(judgeState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.label);
 });
 
 test.each([
@@ -161,5 +161,5 @@ test.each([
   [KIND, "waiting | Ready=True | observedGeneration: 7c9f"],
 ])("%s: %s", (kind, line) => {
   const state = parseState(kind, line);
-  expect(judgeState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.label);
 });

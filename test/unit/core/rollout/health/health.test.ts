@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
-import type { KindFacts, RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import type { KindFacts, RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import {
   briefVerdict,
   liveObject,
   readingOf,
 } from "../../../../support/rollout/rollout-builders.ts";
 
-function healthOf(reading: RolloutReading): string {
-  return briefVerdict(assessHealth(reading));
+function healthOf(rollout: RolloutStatus): string {
+  return briefVerdict(assessHealth(rollout));
 }
 
-function written(id: string, members: string, facts: Partial<KindFacts> = {}): RolloutReading {
+function written(id: string, members: string, facts: Partial<KindFacts> = {}): RolloutStatus {
   const all = { hasStatusSubresource: true, declaresObservedGeneration: false, ...facts };
   return readingOf(liveObject(id, members), { facts: all });
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { assessProgress } from "../../../../../src/core/rollout/health/progress.ts";
-import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import {
   elastic,
   type WrittenPod,
@@ -10,15 +10,15 @@ import {
 const OLD: WrittenPod = { version: "8.19.2", revision: "old" };
 const NEW: WrittenPod = { version: "9.1.0" };
 
-function rolling(pods: readonly WrittenPod[], status = "{}"): RolloutReading {
+function rolling(pods: readonly WrittenPod[], status = "{}"): RolloutStatus {
   return workload("Deployment", "9.1.0", { pods, status });
 }
 
-function kibana(more: string): RolloutReading {
+function kibana(more: string): RolloutStatus {
   return elastic("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", { version: "8.19.2", more });
 }
 
-function condition(members: string): RolloutReading {
+function condition(members: string): RolloutStatus {
   return rolling([OLD], `{conditions: [{type: Progressing, ${members}}]}`);
 }
 
@@ -28,7 +28,7 @@ describe("fingerprintProgress", () => {
     ...replaced,
     pods: replaced.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
   };
-  test.each<[string, RolloutReading, RolloutReading, "moves" | "stays"]>([
+  test.each<[string, RolloutStatus, RolloutStatus, "moves" | "stays"]>([
     ["one more new pod", rolling([OLD, OLD]), rolling([OLD, NEW]), "moves"],
     [
       "an old pod begins to terminate",
@@ -56,7 +56,7 @@ describe("fingerprintProgress", () => {
     ["retries", kibana("{failed: 1}"), kibana("{failed: 2}"), "stays"],
   ])("%s", (_name, ...[before, after, expected]) => {
     const options = { paths: new Map(), trust: "status" } as const;
-    const isSame = assessProgress(before, options) === assessProgress(after, options);
+    const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
     expect(isSame ? "stays" : "moves").toBe(expected);
   });
 });

@@ -3,8 +3,8 @@ import type { Expression } from "../../../../../src/core/expression/expression.t
 import { parseExpression } from "../../../../../src/core/expression/parser.ts";
 import { objectAt } from "../../../../../src/core/object/json.ts";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
-import { assessProgress } from "../../../../../src/core/rollout/health/progress.ts";
-import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import {
   briefVerdict,
   liveObject,
@@ -23,16 +23,16 @@ function conditionOf(text: string | undefined): Expression | undefined {
 }
 
 function ruled(
-  reading: RolloutReading,
+  rollout: RolloutStatus,
   rule: { readonly ready?: string; readonly failed?: string },
-): RolloutReading {
+): RolloutStatus {
   return {
-    ...reading,
+    ...rollout,
     rule: { ready: conditionOf(rule.ready), failed: conditionOf(rule.failed) },
   };
 }
 
-function thing(members: string): RolloutReading {
+function thing(members: string): RolloutStatus {
   return readingOf(liveObject("Thing.example.com/n/x", members));
 }
 
@@ -76,8 +76,8 @@ describe("a health rule for a custom kind", () => {
       "failed: Stalled is True",
     ],
   ])("%s: %s", (members, expected) => {
-    const reading = ruled(thing(members), { ready: READY, failed: FAILED });
-    expect(briefVerdict(assessHealth(reading))).toBe(expected);
+    const rollout = ruled(thing(members), { ready: READY, failed: FAILED });
+    expect(briefVerdict(assessHealth(rollout))).toBe(expected);
   });
 
   test("a rule with only failed leaves readiness to the conventions", () => {
@@ -99,7 +99,7 @@ describe("a health rule for a custom kind", () => {
   test("a change in a field that the rule reads counts as progress", () => {
     const options = { paths: new Map(), trust: "status" } as const;
     function fingerprint(members: string, ready: string): string {
-      return assessProgress(ruled(thing(members), { ready }), options);
+      return fingerprintProgress(ruled(thing(members), { ready }), options);
     }
     const rule = "status.copied >= 100";
     const [before, after] = ["{status: {copied: 1}}", "{status: {copied: 2}}"];
@@ -125,10 +125,10 @@ describe("a health rule for a built-in kind adds to the built-in check", () => {
       `NotReady: the health rule's ready condition is not met: metadata.annotations["cold"] is missing`,
     ],
   ])("%s", (_name, status, ...[ready, expected]) => {
-    const reading = workload("Deployment", "1.0.0", { pods, status });
-    const metadata = { ...objectAt(reading.object, "metadata"), annotations: { warm: "yes" } };
-    const object = { ...reading.object, metadata };
-    expect(briefVerdict(assessHealth(ruled({ ...reading, object }, { ready })))).toBe(expected);
+    const rollout = workload("Deployment", "1.0.0", { pods, status });
+    const metadata = { ...objectAt(rollout.object, "metadata"), annotations: { warm: "yes" } };
+    const object = { ...rollout.object, metadata };
+    expect(briefVerdict(assessHealth(ruled({ ...rollout, object }, { ready })))).toBe(expected);
   });
 
   test("an Ingress can be made to wait for its address", () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import { findStallCause } from "../../../../../src/core/rollout/health/stall-cause.ts";
-import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   briefVerdict,
@@ -24,11 +24,11 @@ const UNSCHEDULABLE: WrittenPod = {
   status: `{phase: Pending, conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: 0/3 nodes}]}`,
 };
 
-function brief(reading: RolloutReading): string {
-  const cause = findStallCause(reading);
+function brief(rollout: RolloutStatus): string {
+  const cause = findStallCause(rollout);
   const found =
     cause === undefined ? "none" : `${cause.pod || "itself"} ${cause.reason}: ${cause.message}`;
-  return `${found} → ${briefVerdict(assessHealth(reading)).replace(/:.*/, "")}`;
+  return `${found} → ${briefVerdict(assessHealth(rollout)).replace(/:.*/, "")}`;
 }
 
 describe("the cause of a stall comes from the new revision", () => {
@@ -76,32 +76,32 @@ describe("the cause of a stall comes from the new revision", () => {
   });
 
   test("a quota that blocks the new ReplicaSet is reported", () => {
-    const reading = workload("Deployment", "9.1.0", {
+    const rollout = workload("Deployment", "9.1.0", {
       pods: [{ version: "8.19.2", revision: "old" }],
     });
     const status = yaml(
       `{conditions: [{type: ReplicaFailure, status: "True", reason: FailedCreate, message: exceeded quota}]}`,
     );
-    const replicaSets = reading.replicaSets.map((each, index) =>
+    const replicaSets = rollout.replicaSets.map((each, index) =>
       index === 0 ? { ...each, status } : each,
     );
-    expect(brief({ ...reading, replicaSets })).toBe(
+    expect(brief({ ...rollout, replicaSets })).toBe(
       "itself FailedCreate: exceeded quota → RollingOut",
     );
   });
 
   test("a paused Deployment is reported as paused, even if a pod crashes", () => {
-    const reading = workload("Deployment", "9.1.0", {
+    const rollout = workload("Deployment", "9.1.0", {
       pods: [stuck("CrashLoopBackOff")],
       spec: "{paused: true}",
     });
-    expect(briefVerdict(assessHealth(reading))).toBe("RollingOut: it is paused (spec.paused)");
+    expect(briefVerdict(assessHealth(rollout))).toBe("RollingOut: it is paused (spec.paused)");
   });
 
   test("ProgressDeadlineExceeded is reported with the new revision's cause", () => {
     const status = `{conditions: [{type: Progressing, status: "False", reason: ProgressDeadlineExceeded}]}`;
-    const reading = workload("Deployment", "9.1.0", { pods: [UNSCHEDULABLE], status });
-    expect(assessHealth(reading)).toMatchObject({
+    const rollout = workload("Deployment", "9.1.0", { pods: [UNSCHEDULABLE], status });
+    expect(assessHealth(rollout)).toMatchObject({
       kind: "failed",
       cause: { pod: "x-0", reason: "Unschedulable" },
     });

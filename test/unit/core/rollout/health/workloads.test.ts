@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { objectAt } from "../../../../../src/core/object/json.ts";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
-import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import {
   briefVerdict,
   type WrittenPod,
@@ -12,8 +12,8 @@ const NEW: WrittenPod = { version: "9.1.0" };
 const OLD: WrittenPod = { version: "8.19.2", revision: "old" };
 const DYING: WrittenPod = { ...OLD, isTerminating: true };
 
-function healthOf(reading: RolloutReading): string {
-  return briefVerdict(assessHealth(reading));
+function healthOf(rollout: RolloutStatus): string {
+  return briefVerdict(assessHealth(rollout));
 }
 
 describe("Deployment health", () => {
@@ -120,19 +120,19 @@ describe("Deployment health", () => {
   });
 
   test("an empty status counts as not observed", () => {
-    const reading = workload("Deployment", "9.1.0", { pods: three });
-    const object = { ...reading.object, status: {} };
-    expect(healthOf({ ...reading, object })).toBe(
+    const rollout = workload("Deployment", "9.1.0", { pods: three });
+    const object = { ...rollout.object, status: {} };
+    expect(healthOf({ ...rollout, object })).toBe(
       "NotObserved: generation 2 of the Deployment, observed none",
     );
   });
 
   test("all pods are old if no ReplicaSet has the current template", () => {
-    const reading = workload("Deployment", "9.1.0", { pods: three });
-    const replicaSets = reading.replicaSets.filter(
+    const rollout = workload("Deployment", "9.1.0", { pods: three });
+    const replicaSets = rollout.replicaSets.filter(
       (each) => objectAt(each, "metadata")?.["name"] === "x-old",
     );
-    expect(healthOf({ ...reading, replicaSets })).toBe(
+    expect(healthOf({ ...rollout, replicaSets })).toBe(
       "RollingOut: 0 of 3 pods updated, 3 old pods remaining",
     );
   });

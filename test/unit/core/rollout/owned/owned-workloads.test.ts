@@ -7,7 +7,7 @@ import {
   findAwaitedReaction,
 } from "../../../../../src/core/rollout/owned/reaction.ts";
 import { findKeptPods } from "../../../../../src/core/rollout/owned/workloads.ts";
-import type { Owned, RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import type { OwnedResources, RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   briefVerdict,
@@ -28,15 +28,15 @@ const CRASHING =
 function owning(
   object: JsonObject,
   objects: readonly JsonObject[],
-  rest: Partial<Owned> = {},
-): RolloutReading {
-  const owned = { objects, templateSource: undefined, isPartial: false, unreadable: undefined };
+  rest: Partial<OwnedResources> = {},
+): RolloutStatus {
+  const owned = { objects, templateWorkload: undefined, isPartial: false, unreadable: undefined };
   return readingOf(object, { owned: { ...owned, ...rest } });
 }
 
 function running(kind: Parameters<typeof workload>[0], ...pods: WrittenPod[]): JsonObject[] {
-  const reading = workload(kind, "2.0.0", { pods });
-  return [reading.object, ...reading.replicaSets, ...reading.pods];
+  const rollout = workload(kind, "2.0.0", { pods });
+  return [rollout.object, ...rollout.replicaSets, ...rollout.pods];
 }
 
 function pod(members: string): JsonObject {
@@ -63,8 +63,8 @@ function replicaSet(
   ];
 }
 
-function judge(reading: RolloutReading): string {
-  return briefVerdict(assessHealth(reading));
+function judge(rollout: RolloutStatus): string {
+  return briefVerdict(assessHealth(rollout));
 }
 
 describe("a custom resource whose operator reports ready", () => {
@@ -119,19 +119,19 @@ describe("a custom resource whose operator reports ready", () => {
   test("does not fail for a crashing pod of a ReplicaSet that is scaled down", () => {
     const [old = {}, last = {}] = replicaSet("a", { replicas: 0 });
     const status = { ...objectAt(old, "status"), replicas: 1 };
-    const reading = owning(ROLLOUT, [
+    const rollout = owning(ROLLOUT, [
       { ...old, status },
       { ...last, status: yaml(CRASHING) },
     ]);
-    expect(judge(reading)).toBe("RollingOut: ReplicaSet a: 1 old pod remaining");
-    expect(findStallCause(reading)).toBeUndefined();
+    expect(judge(rollout)).toBe("RollingOut: ReplicaSet a: 1 old pod remaining");
+    expect(findStallCause(rollout)).toBeUndefined();
   });
 
   test("may keep a ReplicaSet for a rollback", () => {
     const kept = replicaSet("a", { metadata: "{annotations: {scale-down-deadline: soon}}" });
-    const reading = owning(ROLLOUT, [...kept, ...replicaSet("b")]);
-    expect(judge(reading)).toBe("ok");
-    expect(findKeptPods(reading)).toEqual([kept[1]]);
+    const rollout = owning(ROLLOUT, [...kept, ...replicaSet("b")]);
+    expect(judge(rollout)).toBe("ok");
+    expect(findKeptPods(rollout)).toEqual([kept[1]]);
   });
 
   test("waits while its workloads cannot be read, unless a permission is missing", () => {
@@ -156,12 +156,12 @@ test("a resource without a status whose pods are not ready does not count as unk
 });
 
 test("a new pod that never becomes ready is named as the cause of a stall", () => {
-  const reading = owning(THING, running("Deployment", OLD, NEW));
-  expect(findStallCause(reading)).toMatchObject({ pod: "x-1", reason: "NotReady" });
+  const rollout = owning(THING, running("Deployment", OLD, NEW));
+  expect(findStallCause(rollout)).toMatchObject({ pod: "x-1", reason: "NotReady" });
 });
 
 describe("a resource that takes its template from a Deployment", () => {
-  const templateSource = liveObject(
+  const templateWorkload = liveObject(
     "Deployment.apps/shop/api",
     "spec: {template: {spec: {containers: [{name: api, image: api, envFrom: [{configMapRef: {name: c2}}]}]}}}",
   );
@@ -176,7 +176,7 @@ describe("a resource that takes its template from a Deployment", () => {
   ])("a %s whose copy uses the ConfigMap %s", (kind, name, expected) => {
     const object = kind === "Canary" ? canary : THING;
     const container = `{name: api, image: api, tty: true, envFrom: [{configMapRef: {name: ${name}}}]}`;
-    expect(judge(owning(object, replicaSet("a", { container }), { templateSource }))).toBe(
+    expect(judge(owning(object, replicaSet("a", { container }), { templateWorkload }))).toBe(
       expected,
     );
   });
@@ -186,7 +186,7 @@ describe("a resource that takes its template from a Deployment", () => {
     ["2", "ok"],
   ])("whose generation %s it has observed", (workloadObservedGeneration, expected) => {
     const status = { phase: "Healthy", workloadObservedGeneration };
-    expect(judge(owning({ ...ROLLOUT, status }, [], { templateSource }))).toBe(expected);
+    expect(judge(owning({ ...ROLLOUT, status }, [], { templateWorkload }))).toBe(expected);
   });
 });
 

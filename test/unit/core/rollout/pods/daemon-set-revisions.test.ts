@@ -22,11 +22,11 @@ function verdictOf(written: {
   readonly pods: readonly WrittenPod[];
   readonly status?: string;
 }): string {
-  const reading = workload("DaemonSet", "9.1.0", written);
+  const rollout = workload("DaemonSet", "9.1.0", written);
   const annotations = { "deprecated.daemonset.template.generation": "3" };
-  const metadata = { ...objectAt(reading.object, "metadata"), annotations };
-  const pods = reading.pods.map(ofFirstGeneration);
-  return briefVerdict(assessHealth({ ...reading, object: { ...reading.object, metadata }, pods }));
+  const metadata = { ...objectAt(rollout.object, "metadata"), annotations };
+  const pods = rollout.pods.map(ofFirstGeneration);
+  return briefVerdict(assessHealth({ ...rollout, object: { ...rollout.object, metadata }, pods }));
 }
 
 test.each([

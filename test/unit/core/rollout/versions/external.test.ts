@@ -35,9 +35,9 @@ describe("the version of an external target", () => {
     [ES, [], undefined],
     [ES, null, undefined],
     ["Deployment.apps", { version: { number: "9.1.0" } }, undefined],
-  ])("%s: %j", (kind, answer, version) => {
+  ])("%s: %j", (kind, response, version) => {
     const endpoint = findEndpoint(kind);
-    expect(endpoint && readExternalVersion(endpoint, answer)).toBe(version);
+    expect(endpoint && readExternalVersion(endpoint, response)).toBe(version);
   });
 
   test.each([

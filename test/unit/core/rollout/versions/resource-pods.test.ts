@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import {
   readVersions,
-  type VersionReading,
+  type VersionStatus,
 } from "../../../../../src/core/rollout/versions/running.ts";
 import { liveObject, readingOf } from "../../../../support/rollout/rollout-builders.ts";
 
 /** Pods are written as `container=image`. */
-function versionsOf(kind: string, members: string, pods: readonly string[]): VersionReading {
+function versionsOf(kind: string, members: string, pods: readonly string[]): VersionStatus {
   const related = pods.map((text, at) => {
     const [name, image] = text.split("=");
     return liveObject(

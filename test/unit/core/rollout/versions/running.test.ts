@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
 import { readVersions } from "../../../../../src/core/rollout/versions/running.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
@@ -11,15 +11,15 @@ import {
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
-function brief(reading: RolloutReading, trust: "status" | "pods" = "status"): string {
-  const seen = readVersions(reading, { paths: new Map(), trust });
+function brief(rollout: RolloutStatus, trust: "status" | "pods" = "status"): string {
+  const seen = readVersions(rollout, { paths: new Map(), trust });
   return [
     `declared ${seen.declared ?? "none"}`,
     `running ${seen.running.join(",") || "none"}`,
     `all ${seen.all.join(",") || "none"}`,
     ...(seen.unknown.length === 0 ? [] : [`unknown ${seen.unknown.join(",")}`]),
     ...(seen.statusBehindPods ? ["status behind pods"] : []),
-    ...(seen.nothingRuns ? ["nothing runs"] : []),
+    ...(seen.isScaledDown ? ["nothing runs"] : []),
   ].join("; ");
 }
 
@@ -27,8 +27,8 @@ const OLD = { version: "8.19.2", revision: "old" } as const;
 const NEW = { version: "9.1.0" } as const;
 
 /** The same rollout status with one pod changed. */
-function withPod(reading: RolloutReading, index: number, change: JsonObject): RolloutReading {
-  const pods = reading.pods.map((pod, at) => {
+function withPod(rollout: RolloutStatus, index: number, change: JsonObject): RolloutStatus {
+  const pods = rollout.pods.map((pod, at) => {
     if (at !== index) return pod;
     return {
       ...pod,
@@ -36,7 +36,7 @@ function withPod(reading: RolloutReading, index: number, change: JsonObject): Ro
       metadata: { ...objectAt(pod, "metadata"), ...objectAt(change, "metadata") },
     };
   });
-  return { ...reading, pods };
+  return { ...rollout, pods };
 }
 
 describe("a workload's versions are those of all its live pods", () => {
@@ -79,8 +79,8 @@ describe("a workload's versions are those of all its live pods", () => {
       ...liveObject("ReplicaSet.apps/shop/other"),
       metadata: { name: "other", uid: "uid-other", ...ownerReferences("Deployment", "y") },
     };
-    const reading = { ...rolling, replicaSets: [...rolling.replicaSets, other] };
-    expect(brief(withPod(reading, 0, change))).toBe(expected);
+    const rollout = { ...rolling, replicaSets: [...rolling.replicaSets, other] };
+    expect(brief(withPod(rollout, 0, change))).toBe(expected);
   });
 });
 
@@ -124,30 +124,30 @@ describe("declared and running versions are read from the same field", () => {
   const spec = { replicas: 1, selector: { matchLabels: { app: "x" } }, template: labelled };
 
   test("a pod without its template's version label is unknown, whatever its image", () => {
-    const reading = workload("StatefulSet", "1.0.0", { pods: [{ version: "1.0.0" }] });
-    const object = { ...reading.object, spec };
-    expect(brief({ ...reading, object })).toBe(
+    const rollout = workload("StatefulSet", "1.0.0", { pods: [{ version: "1.0.0" }] });
+    const object = { ...rollout.object, spec };
+    expect(brief({ ...rollout, object })).toBe(
       "declared 9.1.0; running none; all 9.1.0; unknown x-0",
     );
   });
 
   test("an injected sidecar's image is ignored", () => {
-    const reading = workload("StatefulSet", "9.1.0", { pods: [NEW] });
+    const rollout = workload("StatefulSet", "9.1.0", { pods: [NEW] });
     const containers = [
       { name: "proxy", image: "proxy:1.20.0" },
       { name: "app", image: "app:9.1.0" },
     ];
-    expect(brief(withPod(reading, 0, { spec: { containers } }))).toBe(
+    expect(brief(withPod(rollout, 0, { spec: { containers } }))).toBe(
       "declared 9.1.0; running 9.1.0; all 9.1.0",
     );
   });
 
   test("the images in a pod's status are ignored, because tags can move", () => {
-    const reading = workload("StatefulSet", "9.1.0", { pods: [NEW] });
+    const rollout = workload("StatefulSet", "9.1.0", { pods: [NEW] });
     const status = yaml(
       `{phase: Running, containerStatuses: [{name: app, image: "app:8.0.0", imageID: "x@sha256:a"}]}`,
     );
-    expect(brief(withPod(reading, 0, { status }))).toBe("declared 9.1.0; running 9.1.0; all 9.1.0");
+    expect(brief(withPod(rollout, 0, { status }))).toBe("declared 9.1.0; running 9.1.0; all 9.1.0");
   });
 });
 
@@ -181,17 +181,17 @@ describe("an object scaled to zero", () => {
       counted(0, "{observedGeneration: 2, availableNodes: 1}"),
       "declared 9.1.0; running 8.19.2; all 8.19.2,9.1.0",
     ],
-  ])("%s", (_name, reading, expected) => {
-    expect(brief(reading)).toBe(expected);
+  ])("%s", (_name, rollout, expected) => {
+    expect(brief(rollout)).toBe(expected);
   });
 });
 
-function counted(count: number, more: string): RolloutReading {
-  const reading = elastic("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", {
+function counted(count: number, more: string): RolloutStatus {
+  const rollout = elastic("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", {
     version: "8.19.2",
     more,
   });
-  return { ...reading, object: { ...reading.object, spec: { version: "9.1.0", count } } };
+  return { ...rollout, object: { ...rollout.object, spec: { version: "9.1.0", count } } };
 }
 
 describe("kinds that report their version in their status", () => {
@@ -203,8 +203,8 @@ describe("kinds that report their version in their status", () => {
       "running 8.19.2; all 8.19.2,9.1.0",
     ],
     ["no status.version", elastic(es, "9.1.0"), "running none; all 9.1.0; unknown status"],
-  ])("%s", (_name, reading, expected) => {
-    expect(brief(reading)).toBe(`declared 9.1.0; ${expected}`);
+  ])("%s", (_name, rollout, expected) => {
+    expect(brief(rollout)).toBe(`declared 9.1.0; ${expected}`);
   });
 
   test("a kind that declares no version need not report one", () => {
@@ -221,8 +221,8 @@ describe("kinds that report their version in their status", () => {
     ["status", "running 8.19.2; all 8.19.2,9.1.0; status behind pods"],
     ["pods", "running 9.1.0; all 9.1.0; status behind pods"],
   ] as const)("status.version behind the visible pods, trust %s", (trust, expected) => {
-    const stranger = { ...shapeOf("1.0.0"), metadata: { name: "stranger", labels: {} } };
-    const reading = { ...elastic(es, "9.1.0", { version: "8.19.2" }), pods: [pod, stranger] };
-    expect(brief(reading, trust)).toBe(`declared 9.1.0; ${expected}`);
+    const unrelated = { ...shapeOf("1.0.0"), metadata: { name: "stranger", labels: {} } };
+    const rollout = { ...elastic(es, "9.1.0", { version: "8.19.2" }), pods: [pod, unrelated] };
+    expect(brief(rollout, trust)).toBe(`declared 9.1.0; ${expected}`);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import {
   compareVersions,
+  hasNoUpperBound,
   isInRange,
-  isOpenUpwards,
   isSameVersion,
   parseVersion,
 } from "../../../../../src/core/rollout/versions/version.ts";
@@ -112,7 +112,7 @@ describe("hasNoUpperBound", () => {
     <=9.3.0   | no
     `),
   )("%s: %s", (range = "", expected = "") => {
-    expect(isOpenUpwards(range)).toBe(expected === "yes");
+    expect(hasNoUpperBound(range)).toBe(expected === "yes");
   });
 });
 
