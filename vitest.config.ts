@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
-import { bundleScenario } from "./test/property/simulation/bundle-story.ts";
+import { bundleScenario } from "./test/property/simulation/scenario-bundle.ts";
 import { SummaryReporter } from "./test/support/runner/summary-reporter.ts";
 
 const COMMON = {

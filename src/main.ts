@@ -21,7 +21,7 @@ import { chooseWorkTree } from "./adapters/files/work-tree.ts";
 import { openForge, openGitHubApp, openProposalPorts } from "./adapters/forge/connection.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/report-branch.ts";
-import { openDemoEnvironment } from "./adapters/git/example/demo-stage.ts";
+import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
 import {
@@ -43,19 +43,23 @@ import type { PreviewPorts } from "./agent/previews/planner.ts";
 import { PreviewPublisher } from "./agent/previews/publisher.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
-import { StackRegistry } from "./agent/siblings/registry.ts";
+import { StackRegistry } from "./agent/stacks/registry.ts";
 import type { Command, PreviewSource } from "./cli/arguments/command.ts";
+import type {
+  CommandContext,
+  OpenedStack,
+  OpenStackOptions,
+} from "./cli/context/command-context.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
-import type { CommandContext, OpenedStack, OpenStackOptions } from "./cli/context/outside.ts";
 import { openLogScreen, openScreen } from "./cli/context/screen.ts";
 import { previewOfOtherStack } from "./cli/context/stacks.ts";
 import { runCommand } from "./cli/dispatch.ts";
 import { renderValidationErrors, showApiError, stackTraceOf } from "./cli/output/errors.ts";
 import { EXIT_CODES } from "./cli/output/exit-code.ts";
 import { choosePalette } from "./cli/terminal/palette.ts";
-import { AgentError } from "./core/base/errors.ts";
-import type { Problem } from "./core/base/problem.ts";
 import type { AgentConfig, PullRequestConfig, StackConfig } from "./core/config/agent-config.ts";
+import { AgentError } from "./core/model/base/errors.ts";
+import type { Problem } from "./core/model/base/problem.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
 

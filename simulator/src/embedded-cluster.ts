@@ -1,5 +1,5 @@
 import { randomInt, randomUUID } from "node:crypto";
-import type { JsonObject } from "../../src/core/object/json.ts";
+import type { JsonObject } from "../../src/core/model/object/json.ts";
 import { loadOrCreateCredentials } from "./api/credentials/credentials.ts";
 import { type ClusterAddress, writeKubeconfig } from "./api/credentials/kubeconfig.ts";
 import { startApiServer } from "./api/server.ts";

@@ -14,10 +14,10 @@ import { suspendStacks } from "./commands/suspend.ts";
 import { syncStacks } from "./commands/sync.ts";
 import { validateManifests } from "./commands/validate.ts";
 import { waitForStacks } from "./commands/wait.ts";
+import { loadAdHocConfig } from "./context/ad-hoc-stack.ts";
+import type { CommandContext } from "./context/command-context.ts";
 import { loadConfig } from "./context/config.ts";
 import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
-import type { CommandContext } from "./context/outside.ts";
-import { loadAdHocConfig } from "./context/typed-source.ts";
 import { showValidationErrors } from "./output/errors.ts";
 import { withTextWarnings } from "./output/warnings.ts";
 

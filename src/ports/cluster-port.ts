@@ -1,11 +1,11 @@
 import type { Operation } from "fast-json-patch";
-import type { ClusterErrorCode } from "../core/base/errors.ts";
-import type { WatchedEdit } from "../core/drift/seen-edits.ts";
-import type { JsonObject } from "../core/object/json.ts";
-import type { ObjectId, ObjectKey, ObjectRef } from "../core/object/object-id.ts";
-import type { Observation } from "../core/object/sighting.ts";
-import type { Capabilities } from "../core/render/rendered-file.ts";
-import type { KindFacts } from "../core/rollout/reading.ts";
+import type { WatchedEdit } from "../core/drift/watched-edits.ts";
+import type { Capabilities } from "../core/manifests/render/rendered-file.ts";
+import type { ClusterErrorCode } from "../core/model/base/errors.ts";
+import type { JsonObject } from "../core/model/object/json.ts";
+import type { ObjectId, ObjectKey, ObjectRef } from "../core/model/object/object-id.ts";
+import type { Observation } from "../core/model/object/observation.ts";
+import type { KindFacts } from "../core/rollout/rollout-status.ts";
 
 /** A kind that the API server serves at one version. */
 export interface ServedKind {

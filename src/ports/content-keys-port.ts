@@ -1,5 +1,5 @@
-import type { JsonObject } from "../core/object/json.ts";
-import type { ContentKeys } from "../core/restart/source-view.ts";
+import type { JsonObject } from "../core/model/object/json.ts";
+import type { ContentKeys } from "../core/rollout/restart/source-view.ts";
 
 /** Keyed digests. The keys are stored in a Secret in the agent's namespace. */
 export interface ContentKeysPort {

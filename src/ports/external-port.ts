@@ -1,6 +1,6 @@
 import type { EndpointEntry } from "../core/catalogue/schema/integration.ts";
 import type { ExternalHost } from "../core/config/agent-config.ts";
-import type { JsonObject } from "../core/object/json.ts";
+import type { JsonObject } from "../core/model/object/json.ts";
 import type { ExternalResult } from "../core/rollout/versions/external.ts";
 
 export interface ExternalQuery {

@@ -1,5 +1,5 @@
-import type { Permission } from "../core/install/rbac.ts";
-import type { ResourceNames } from "../core/object/resource-names.ts";
+import type { Permission } from "../core/config/install/rbac.ts";
+import type { ResourceNames } from "../core/model/object/resource-names.ts";
 import type { ClusterPort } from "./cluster-port.ts";
 
 /** The cluster that a connection points to. */

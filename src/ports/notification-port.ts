@@ -1,4 +1,4 @@
-import type { Notification } from "../core/documents/notification.ts";
+import type { Notification } from "../core/report/documents/notification.ts";
 
 /** One receiver of a stack's notifications. */
 export interface NotificationPort {

@@ -1,7 +1,7 @@
-import type { SelectedFile } from "../core/manifest/files/selection.ts";
-import type { TreeEntry } from "../core/manifest/files/source-tree.ts";
-import type { Capabilities, RenderedFile } from "../core/render/rendered-file.ts";
-import type { HelmSettings } from "../core/render/settings.ts";
+import type { SelectedFile } from "../core/manifests/files/selection.ts";
+import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
+import type { Capabilities, RenderedFile } from "../core/manifests/render/rendered-file.ts";
+import type { HelmSettings } from "../core/manifests/render/settings.ts";
 import type { SourcePort } from "./source-port.ts";
 
 /** Turns files of a commit into manifests. Methods throw `RenderError`, or `SourceError` for an outage. */

@@ -1,4 +1,4 @@
-import type { TreeEntry } from "../core/manifest/files/source-tree.ts";
+import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
 
 /** How one commit relates to another. `unknown` means that the available history is too short. */
 export type CommitRelation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import type { LiveView } from "../agent/reconcile/live-view.ts";
+import type { LiveView } from "../agent/manager/live-view.ts";
 import type { Listen } from "../core/config/agent-config.ts";
 import { isLoopback } from "../core/config/values/network.ts";
 import { openFrameSeries } from "./events/frames.ts";

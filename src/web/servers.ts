@@ -1,4 +1,4 @@
-import type { LiveView } from "../agent/reconcile/live-view.ts";
+import type { LiveView } from "../agent/manager/live-view.ts";
 import type { AgentConfig, Listen } from "../core/config/agent-config.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { type HttpResponse, textResponse } from "./http/response.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import pLimit from "p-limit";
 import { Agent, request } from "undici";
-import { type JsonObject, textAt } from "../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../src/core/model/object/json.ts";
 import { KubeClient } from "../support/cluster/kube-client.ts";
 import type { ClusterAddress } from "../support/real/cluster-address.ts";
 import { freePorts } from "../support/real/free-ports.ts";

@@ -1,9 +1,9 @@
-import { buildGraph } from "../../src/core/graph/graph.ts";
-import type { Manifest } from "../../src/core/manifest/manifest.ts";
+import type { Manifest } from "../../src/core/manifests/manifest.ts";
+import { buildGraph } from "../../src/core/rollout/graph/graph.ts";
 import { decide } from "../support/plan/decide.ts";
 import { planPass } from "../support/plan/full-pass.ts";
 import { manifest } from "../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../support/plan/snapshot-builder.ts";
 import { median } from "./median.ts";
 
 /** What one size of a stack costs, in milliseconds. */

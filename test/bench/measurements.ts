@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import pLimit from "p-limit";
-import { textAt } from "../../src/core/object/json.ts";
+import { textAt } from "../../src/core/model/object/json.ts";
 import { commitFiles, git } from "../support/git/git-repository.ts";
 import type { AgentProcess } from "./agent-process.ts";
 import { BenchCluster, CONFIG_MAPS, type Scenario } from "./cluster.ts";

@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { admin, provideCluster } from "../support/cluster/real-cluster.ts";
-import { makeGiteaFixture } from "../support/forge/forge-world.ts";
+import { makeGiteaFixture } from "../support/forge/forge-fixture.ts";
 import { openPreviewedStack } from "../support/forge/previewed-stack.ts";
 import { manifestText } from "../support/manifests/manifest-text.ts";
 import { startControlPlane } from "../support/real/start-control-plane.ts";

@@ -1,6 +1,11 @@
 import { Agent, request } from "undici";
 import { JsonLines } from "../../src/adapters/kubernetes/watch/watch-stream.ts";
-import { isJsonObject, type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  objectAt,
+  textAt,
+} from "../../src/core/model/object/json.ts";
 import type { KubeAddress } from "../support/cluster/kube-client.ts";
 
 /** One event of a watch. */

@@ -1,5 +1,5 @@
 import { stringify } from "yaml";
-import type { JsonObject } from "../../src/core/object/json.ts";
+import type { JsonObject } from "../../src/core/model/object/json.ts";
 import { deployment } from "../support/manifests/kube-manifests.ts";
 
 export const NAMESPACE = "bench";

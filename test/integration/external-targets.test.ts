@@ -7,7 +7,7 @@ import {
   queryServer,
   type RequestOptions,
   SERVER_PASSWORD,
-} from "../support/network/ask-external.ts";
+} from "../support/network/external-query.ts";
 import {
   respondWithJson,
   respondWithStatus,

@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { Receiver } from "../../src/adapters/notifications/receiver.ts";
-import type { ReceiverConfig } from "../../src/core/documents/notification.ts";
+import type { ReceiverConfig } from "../../src/core/report/documents/notification.ts";
 import { startReceiver } from "../support/network/webhook-receiver.ts";
 import { eventually } from "../support/runner/eventually.ts";
 

@@ -1,12 +1,16 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { AdoptableDrift } from "../../src/core/adopt/adoption.ts";
-import { planAdoption } from "../../src/core/adopt/plan.ts";
-import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import { parseFile } from "../../src/core/manifest/parsing/file.ts";
-import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
-import { type Json, type Step, valueAt } from "../../src/core/object/json.ts";
-import { formatPath, type PathElement, parsePath } from "../../src/core/ownership/fields/path.ts";
+import type { AdoptableDrift } from "../../src/core/drift/adopt/adoption.ts";
+import { planAdoption } from "../../src/core/drift/adopt/plan.ts";
+import {
+  formatPath,
+  type PathElement,
+  parsePath,
+} from "../../src/core/drift/ownership/fields/path.ts";
+import type { Manifest } from "../../src/core/manifests/manifest.ts";
+import { parseFile } from "../../src/core/manifests/parsing/file.ts";
+import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
+import { type Json, type Step, valueAt } from "../../src/core/model/object/json.ts";
 import { changedLines, commentsAbove, ownLines } from "../support/adopt/changed-lines.ts";
 import { drawLiveEdit, type LiveEdit } from "../support/adopt/draw-live-edit.ts";
 import { drawYaml } from "../support/adopt/draw-yaml.ts";

@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { parseAfter } from "../../src/core/graph/annotations/after.ts";
-import { renderGraph } from "../../src/core/graph/diagram.ts";
-import { describeGraph } from "../../src/core/graph/document.ts";
-import { buildGraph } from "../../src/core/graph/graph.ts";
-import type { Edge, Graph } from "../../src/core/graph/model/edge.ts";
-import { findComponents } from "../../src/core/graph/order/components.ts";
-import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../src/core/object/json.ts";
-import { type ObjectKey, objectKey } from "../../src/core/object/object-id.ts";
+import type { Manifest } from "../../src/core/manifests/manifest.ts";
+import type { JsonObject } from "../../src/core/model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../src/core/model/object/object-id.ts";
+import { parseAfter } from "../../src/core/rollout/graph/annotations/after.ts";
+import { renderGraph } from "../../src/core/rollout/graph/diagram.ts";
+import { describeGraph } from "../../src/core/rollout/graph/document.ts";
+import { buildGraph } from "../../src/core/rollout/graph/graph.ts";
+import type { Edge, Graph } from "../../src/core/rollout/graph/model/edge.ts";
+import { findComponents } from "../../src/core/rollout/graph/order/components.ts";
 import { graphOf, idFrom, manifest } from "../support/plan/graph-builders.ts";
 import { runs } from "../support/runner/property-runs.ts";
 

@@ -1,13 +1,13 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { objectKey } from "../../src/core/object/object-id.ts";
+import type { Manifest } from "../../src/core/manifests/manifest.ts";
+import { type JsonObject, textAt } from "../../src/core/model/object/json.ts";
+import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { ObjectPlan } from "../../src/core/plan/model/plan.ts";
 import { withStatus } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
 import { long, manifest } from "../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, runningAt, snapshotOf } from "../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, runningAt, snapshotOf } from "../support/plan/snapshot-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const RUNS = runs(60, { sample: 20 });

@@ -5,22 +5,22 @@ import { fieldPathText, ownedSet } from "../../simulator/src/ownership/values/fi
 import { mergeValues } from "../../simulator/src/ownership/values/merge.ts";
 import { removePaths } from "../../simulator/src/ownership/values/pruning.ts";
 import {
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  listAt,
-  objectAt,
-  textAt,
-} from "../../src/core/object/json.ts";
-import {
   differenceSets,
   EMPTY_SET,
   type FieldSet,
   isEmptySet,
   pathsOf,
   unionSets,
-} from "../../src/core/ownership/fields/field-set.ts";
-import { parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
+} from "../../src/core/drift/ownership/fields/field-set.ts";
+import { parseFieldSet } from "../../src/core/drift/ownership/fields/fields-v1.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../src/core/model/object/json.ts";
 import { runWrites, type Write } from "../support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET } from "../support/ownership/tracked-kinds.ts";
 import { runs } from "../support/runner/property-runs.ts";

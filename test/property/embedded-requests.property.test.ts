@@ -3,7 +3,7 @@ import { test } from "vitest";
 import { scanJson } from "../../simulator/src/requests/body/json-scan.ts";
 import { jsonPatch, type PatchOperation } from "../../simulator/src/requests/patch/json-patch.ts";
 import { mergePatch } from "../../simulator/src/requests/patch/patch-formats.ts";
-import { isJsonEqual, isJsonObject, type Json } from "../../src/core/object/json.ts";
+import { isJsonEqual, isJsonObject, type Json } from "../../src/core/model/object/json.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const TOKENS = '{ } [ ] " : , 0 1 - + . e \\ u a t r l s n'.split(" ");

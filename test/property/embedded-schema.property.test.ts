@@ -9,7 +9,7 @@ import type { Schema } from "../../simulator/src/schema/schema.ts";
 import { makeSchema } from "../../simulator/src/schema/schema.ts";
 import { strategicMerge } from "../../simulator/src/schema/strategic-merge/strategic-merge.ts";
 import { checkValues } from "../../simulator/src/schema/validation/object-checks.ts";
-import { isJsonObject, type Json } from "../../src/core/object/json.ts";
+import { isJsonObject, type Json } from "../../src/core/model/object/json.ts";
 
 const types = loadKubernetesTypes();
 const KINDS = ["Deployment", "StatefulSet", "DaemonSet"];

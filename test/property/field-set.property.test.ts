@@ -1,7 +1,5 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { compareText } from "../../src/core/base/text.ts";
-import type { Json } from "../../src/core/object/json.ts";
 import {
   differenceSets,
   type FieldSet,
@@ -10,14 +8,16 @@ import {
   intersectSets,
   pathsOf,
   unionSets,
-} from "../../src/core/ownership/fields/field-set.ts";
-import { formatFieldSet, parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
+} from "../../src/core/drift/ownership/fields/field-set.ts";
+import { formatFieldSet, parseFieldSet } from "../../src/core/drift/ownership/fields/fields-v1.ts";
 import {
   compareElements,
   type FieldPath,
   formatPath,
   type PathElement,
-} from "../../src/core/ownership/fields/path.ts";
+} from "../../src/core/drift/ownership/fields/path.ts";
+import { compareText } from "../../src/core/model/base/text.ts";
+import type { Json } from "../../src/core/model/object/json.ts";
 
 const name = fc.oneof(
   fc.constantFrom("a", "b", "__proto__", "", "[x]", "."),

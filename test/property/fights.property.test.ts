@@ -7,7 +7,7 @@ import {
   MINUTE_MS,
   type Move,
   simulateFight,
-} from "../support/drift/play-fight.ts";
+} from "../support/drift/fight-simulation.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const WINDOW_MS = FIGHT_RULES.windowMs;

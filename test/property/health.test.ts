@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { describeFields } from "../../src/core/expression/description.ts";
-import { evaluateExpression } from "../../src/core/expression/evaluation.ts";
-import type { Expression } from "../../src/core/expression/expression.ts";
-import { parseExpression } from "../../src/core/expression/parser.ts";
-import type { Json, JsonObject } from "../../src/core/object/json.ts";
+import { describeFields } from "../../src/core/catalogue/expression/description.ts";
+import { evaluateExpression } from "../../src/core/catalogue/expression/evaluation.ts";
+import type { Expression } from "../../src/core/catalogue/expression/expression.ts";
+import { parseExpression } from "../../src/core/catalogue/expression/parser.ts";
+import type { Json, JsonObject } from "../../src/core/model/object/json.ts";
 import { assessHealth } from "../../src/core/rollout/health/health.ts";
 import { fingerprintProgress } from "../../src/core/rollout/health/progress.ts";
 import { readVersions } from "../../src/core/rollout/versions/running.ts";

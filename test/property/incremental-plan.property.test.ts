@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { findHistoryUpdates } from "../../src/core/plan/memory.ts";
-import { emptyStatus } from "../../src/core/status/empty-status.ts";
-import { StatusSummarizer } from "../../src/core/status/summary.ts";
+import { findHistoryUpdates } from "../../src/core/plan/history.ts";
+import { emptyStatus } from "../../src/core/report/status/empty-status.ts";
+import { StatusSummarizer } from "../../src/core/report/status/summary.ts";
 import { checkedPlanner, decide } from "../support/plan/decide.ts";
 import { summarizePass } from "../support/plan/full-pass.ts";
 import { passRecord } from "../support/plan/plan-builder.ts";
 import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
-import { seededRandom } from "./simulation/dice.ts";
+import { seededRandom } from "./simulation/random.ts";
 
 const SEEDS = Array.from({ length: suiteSize({ sample: 10, soak: 300 }) }, (_, seed) => seed);
 const PASSES = 40;

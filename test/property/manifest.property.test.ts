@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { base64Of } from "../../src/core/base/encoding.ts";
-import { selectFiles } from "../../src/core/manifest/files/selection.ts";
-import type { TreeEntry } from "../../src/core/manifest/files/source-tree.ts";
-import type { ParsedManifest } from "../../src/core/manifest/manifest.ts";
-import { assembleManifests } from "../../src/core/manifest/parsing/assembly.ts";
-import { parseFile } from "../../src/core/manifest/parsing/file.ts";
-import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
+import { selectFiles } from "../../src/core/manifests/files/selection.ts";
+import type { TreeEntry } from "../../src/core/manifests/files/source-tree.ts";
+import type { ParsedManifest } from "../../src/core/manifests/manifest.ts";
+import { assembleManifests } from "../../src/core/manifests/parsing/assembly.ts";
+import { parseFile } from "../../src/core/manifests/parsing/file.ts";
+import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
+import { base64Of } from "../../src/core/model/base/encoding.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 /** Pieces that make YAML break in many ways when they are put together at random. */

@@ -1,24 +1,24 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { FoundDrift } from "../../src/core/drift/context.ts";
+import type { FoundDrift } from "../../src/core/drift/analysis.ts";
 import { type DriftFinding, findDrift } from "../../src/core/drift/finding.ts";
-import {
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  objectAt,
-  textAt,
-} from "../../src/core/object/json.ts";
 import {
   differenceSets,
   EMPTY_SET,
   type FieldSet,
   isEmptySet,
   unionSets,
-} from "../../src/core/ownership/fields/field-set.ts";
-import { formatFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
-import { readManagerEntries } from "../../src/core/ownership/fields/manager-entry.ts";
-import { planTransfer } from "../../src/core/ownership/transfer.ts";
+} from "../../src/core/drift/ownership/fields/field-set.ts";
+import { formatFieldSet } from "../../src/core/drift/ownership/fields/fields-v1.ts";
+import { readManagerEntries } from "../../src/core/drift/ownership/fields/manager-entry.ts";
+import { planTransfer } from "../../src/core/drift/ownership/transfer.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+} from "../../src/core/model/object/json.ts";
 import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership/ownership-model.ts";
 import { runs } from "../support/runner/property-runs.ts";
 

@@ -1,13 +1,14 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../src/core/object/json.ts";
-import { objectKey } from "../../src/core/object/object-id.ts";
+import type { Manifest } from "../../src/core/manifests/manifest.ts";
+import type { JsonObject } from "../../src/core/model/object/json.ts";
+import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../src/core/plan/model/plan.ts";
 import { applyObject, editObject, patchOwners } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
 import { learnOutcomes, planPass } from "../support/plan/full-pass.ts";
 import { manifest, yaml } from "../support/plan/graph-builders.ts";
+import { planLines } from "../support/plan/plan-lines.ts";
 import {
   appliedAt,
   keyFrom,
@@ -15,8 +16,7 @@ import {
   NEW,
   snapshotOf,
   type WrittenSnapshot,
-} from "../support/plan/look-builder.ts";
-import { planLines } from "../support/plan/plan-lines.ts";
+} from "../support/plan/snapshot-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 /** Each run decides a whole pass, often twice. */

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { readablePath } from "../../src/core/object/pointer.ts";
-import { type FieldPath, formatPath } from "../../src/core/ownership/fields/path.ts";
+import { type FieldPath, formatPath } from "../../src/core/drift/ownership/fields/path.ts";
+import { readablePath } from "../../src/core/model/object/pointer.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const name = fc.oneof(fc.string(), fc.constantFrom("a", "a.b", "a/b", "~1", "[", "=x", "0", ""));

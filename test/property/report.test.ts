@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { driftReportSchema } from "../../src/core/documents/drift-report.ts";
-import type { Json } from "../../src/core/object/json.ts";
+import type { Json } from "../../src/core/model/object/json.ts";
+import { driftReportSchema } from "../../src/core/report/documents/drift-report.ts";
 import { describeDrift } from "../../src/core/report/entries/drift.ts";
 import { parseReport } from "../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../src/core/report/plan.ts";

@@ -11,7 +11,7 @@ import {
   trueCeil,
   trueFloor,
   vanish,
-} from "../support/rollout/rollout-world.ts";
+} from "../support/rollout/rollout-model.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 /** One event in a scenario. */

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { stringify } from "yaml";
-import { parseManifestYaml } from "../../src/core/manifest/yaml/common-subset.ts";
-import type { YamlDocument } from "../../src/core/manifest/yaml/document.ts";
-import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
+import { parseManifestYaml } from "../../src/core/manifests/yaml/common-subset.ts";
+import type { YamlDocument } from "../../src/core/manifests/yaml/document.ts";
+import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const WORDS = "a b web on No ~ null 1 010 0x1f 1e3 1.50 -1 --x=1 web:1.0 a/b.c __proto__".split(

@@ -5,8 +5,8 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../src/core/object/object-id.ts";
+} from "../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
 import { badRequest, StatusError } from "../base/status-error.ts";
 import type { ClusterContext, Resource } from "../kinds/model/resource.ts";
 import { inVersion } from "../requests/call/identity.ts";

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { methodNotAllowed, StatusError } from "../base/status-error.ts";
 import type { Resource } from "../kinds/model/resource.ts";
 import type { ApiRequest } from "./http/api-request.ts";

@@ -7,7 +7,7 @@ import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import type { Certificate } from "./credentials/certificate.ts";
 import { OpenApi } from "./discovery/open-api.ts";
 import { isTooLong } from "./http/api-request.ts";
-import { openBacklog } from "./http/outlet.ts";
+import { openBacklog } from "./http/response-writer.ts";
 import { ProtobufDecoder } from "./protobuf/protobuf-decoder.ts";
 import { handleRequest, type RequestContext } from "./request-handler.ts";
 import { WatchLineCache } from "./watch/watch-events.ts";

@@ -1,4 +1,9 @@
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
 import { timeText } from "./time-text.ts";
 
 export function conditionsOf(object: JsonObject | undefined): readonly JsonObject[] {

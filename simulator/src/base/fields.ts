@@ -1,4 +1,4 @@
-import { type Json, type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { type Json, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 /** A copy with more fields in its metadata. */
 export function withMetadata(object: JsonObject, more: JsonObject): JsonObject {
   return { ...object, metadata: { ...objectAt(object, "metadata"), ...more } };

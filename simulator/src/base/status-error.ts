@@ -1,5 +1,5 @@
-import { type Json, type JsonObject, textAt } from "../../../src/core/object/json.ts";
-import { isTerminating } from "../../../src/core/object/live-object.ts";
+import { type Json, type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
+import { isTerminating } from "../../../src/core/model/object/live-object.ts";
 
 /** The content of an error response, without its status code. */
 interface StatusText {

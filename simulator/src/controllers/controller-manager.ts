@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { NODES } from "../kinds/model/collections.ts";
 import type { ClusterContext } from "../kinds/model/resource.ts";
 import { handleCall } from "../requests/dispatch.ts";

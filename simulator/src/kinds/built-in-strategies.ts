@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { withAnnotations, withMetadata, withoutStatus } from "../base/fields.ts";
 import { forbidden, groupKind } from "../base/status-error.ts";
 import { timeText } from "../base/time-text.ts";
@@ -15,7 +15,7 @@ import { admitPod, admitPodUpdate } from "./admission/pod-admission.ts";
 import { claimTemplateErrors } from "./apps/workload-checks.ts";
 import { applyBuiltInDefaults } from "./defaults/built-in-defaults.ts";
 import { TEMPLATE_GENERATION } from "./defaults/object-defaults.ts";
-import { crdNameErrors } from "./extensions/definition-checks.ts";
+import { crdNameErrors } from "./extensions/crd-checks.ts";
 import { STORAGE_CLASSES, VOLUME_CLAIMS } from "./model/collections.ts";
 import { quantityNanos } from "./model/quantity.ts";
 import {

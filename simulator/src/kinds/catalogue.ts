@@ -1,5 +1,5 @@
-import { compareUtf16 } from "../../../src/core/base/text.ts";
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { compareUtf16 } from "../../../src/core/model/base/text.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 import { builtInColumns } from "../tables/built-in-columns.ts";

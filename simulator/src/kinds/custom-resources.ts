@@ -5,7 +5,7 @@ import {
   objectAt,
   textAt,
   textsAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { withoutStatus } from "../base/fields.ts";
 import { schemaOfCrd } from "../schema/crd-schema.ts";
 import { decodeTyped } from "../schema/decoding/typed-decoder.ts";
@@ -13,7 +13,7 @@ import { fillDefaults } from "../schema/default-values.ts";
 import type { Schema } from "../schema/schema.ts";
 import { checkValues } from "../schema/validation/object-checks.ts";
 import { columnsOfCrd } from "../tables/crd-columns.ts";
-import { isEstablished } from "./extensions/definition-checks.ts";
+import { isEstablished } from "./extensions/crd-checks.ts";
 import {
   makeStrategy,
   type Resource,

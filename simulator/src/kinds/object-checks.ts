@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import type { FieldError } from "../base/fault.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import type { FieldError } from "../base/field-error.ts";
 import { autoscalerErrors } from "./apps/autoscaler-checks.ts";
 import {
   daemonSetErrors,
@@ -34,7 +34,7 @@ import {
   resourceQuotaErrors,
 } from "./cluster/small-kind-checks.ts";
 import { statusErrors } from "./cluster/status-checks.ts";
-import { crdErrors } from "./extensions/definition-checks.ts";
+import { crdErrors } from "./extensions/crd-checks.ts";
 import { webhooksErrors } from "./extensions/webhook-checks.ts";
 import type { Strategy } from "./model/resource.ts";
 import { allocationErrors } from "./network/allocation.ts";

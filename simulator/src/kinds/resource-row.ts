@@ -5,7 +5,7 @@ import {
   listAt,
   textAt,
   textsAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import type { ResourceRow, Subresource } from "./model/resource.ts";
 
 /** The data file stays in the source folder, where the bundle also finds it. */

@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
-import { invalidObject } from "../base/fault.ts";
+import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
+import { invalidObject } from "../base/field-error.ts";
 import { locationIn, PODS } from "./model/collections.ts";
 import type { Resource } from "./model/resource.ts";
 

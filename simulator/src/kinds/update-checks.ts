@@ -3,8 +3,8 @@ import {
   type Json,
   type JsonObject,
   objectAt,
-} from "../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid } from "../base/fault.ts";
+} from "../../../src/core/model/object/json.ts";
+import { type FieldError, forbidden, invalid } from "../base/field-error.ts";
 import { jobTaskErrors, jobUpdateErrors } from "./batch/job-checks.ts";
 import {
   clusterRoleBindingErrors,
@@ -13,7 +13,7 @@ import {
   roleErrors,
 } from "./cluster/rbac-checks.ts";
 import { nodeErrors } from "./cluster/small-kind-checks.ts";
-import { crdUpdateErrors } from "./extensions/definition-checks.ts";
+import { crdUpdateErrors } from "./extensions/crd-checks.ts";
 import type { Strategy } from "./model/resource.ts";
 import { serviceUpdateErrors } from "./network/service-checks.ts";
 import { podUpdateErrors } from "./pods/pod-update-checks.ts";

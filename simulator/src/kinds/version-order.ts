@@ -1,4 +1,4 @@
-import { compareUtf16 } from "../../../src/core/base/text.ts";
+import { compareUtf16 } from "../../../src/core/model/base/text.ts";
 
 const VERSION = /^v(?<major>[1-9]\d*)(?:(?<stage>alpha|beta)(?<minor>[1-9]\d*))?$/;
 

@@ -1,6 +1,3 @@
-import { compareText } from "../../../src/core/base/text.ts";
-import { isJsonEqual, type JsonObject } from "../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../src/core/object/object-id.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -9,7 +6,10 @@ import {
   intersectSets,
   isEmptySet,
   unionSets,
-} from "../../../src/core/ownership/fields/field-set.ts";
+} from "../../../src/core/drift/ownership/fields/field-set.ts";
+import { compareText } from "../../../src/core/model/base/text.ts";
+import { isJsonEqual, type JsonObject } from "../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
 import { internalError } from "../base/status-error.ts";
 import {
   type Conflict,

@@ -1,19 +1,19 @@
 import {
+  differenceSets,
+  fieldSetOf,
+  hasPath,
+  isEmptySet,
+} from "../../../src/core/drift/ownership/fields/field-set.ts";
+import type { FieldPath } from "../../../src/core/drift/ownership/fields/path.ts";
+import {
   isJsonEqual,
   type Json,
   type JsonObject,
   objectAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../src/core/object/object-id.ts";
-import {
-  differenceSets,
-  fieldSetOf,
-  hasPath,
-  isEmptySet,
-} from "../../../src/core/ownership/fields/field-set.ts";
-import type { FieldPath } from "../../../src/core/ownership/fields/path.ts";
+} from "../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
 import { internalError } from "../base/status-error.ts";
 import { makeSchema } from "../schema/schema.ts";
 import {

@@ -2,7 +2,7 @@ import {
   EMPTY_SET,
   type FieldSet,
   fieldSetOf,
-} from "../../../src/core/ownership/fields/field-set.ts";
+} from "../../../src/core/drift/ownership/fields/field-set.ts";
 import type { Schema } from "../schema/schema.ts";
 import { excludePaths, fieldPathOf } from "./values/field-sets.ts";
 

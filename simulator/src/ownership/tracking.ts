@@ -1,4 +1,10 @@
-import { utf8Size } from "../../../src/core/base/encoding.ts";
+import {
+  differenceSets,
+  type FieldSet,
+  isEmptySet,
+  unionSets,
+} from "../../../src/core/drift/ownership/fields/field-set.ts";
+import { utf8Size } from "../../../src/core/model/base/encoding.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -8,14 +14,8 @@ import {
   parseJson,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../src/core/object/object-id.ts";
-import {
-  differenceSets,
-  type FieldSet,
-  isEmptySet,
-  unionSets,
-} from "../../../src/core/ownership/fields/field-set.ts";
+} from "../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
 import { badRequest, internalError } from "../base/status-error.ts";
 import { goJsonText } from "../schema/scalars/go-text.ts";
 import { zeroOf } from "../schema/zero-value.ts";
@@ -32,7 +32,7 @@ import { trackScaleApply, trackScaleUpdate } from "./scale-tracking.ts";
 import type { TrackedResource, Writer } from "./tracked-resource.ts";
 import { compareValues } from "./values/comparison.ts";
 import { ownedSet } from "./values/field-sets.ts";
-import { findTypeErrors } from "./values/type-faults.ts";
+import { findTypeErrors } from "./values/type-errors.ts";
 
 interface Apply extends Writer {
   /** `undefined` for a create. */

@@ -5,7 +5,7 @@ import {
   objectAt,
   textAt,
   textsAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { loadKubernetesTypes } from "./kubernetes-types.ts";
 import { listTypeOf, makeSchema, plainTypeOf, type Schema } from "./schema.ts";
 

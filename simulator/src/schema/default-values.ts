@@ -3,7 +3,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import type { Schema } from "./schema.ts";
 
 /**

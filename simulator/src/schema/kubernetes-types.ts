@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
   textsAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { type GoField, listTypeOf, makeSchema, plainTypeOf, type Schema } from "./schema.ts";
 
 interface GroupVersionKind {

@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from "../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
 
 /**
  * The type of a value as the API server knows it: from the OpenAPI document of the built-in kinds, or from a CRD. It says how

@@ -1,4 +1,4 @@
-import { isJsonList, isJsonObject, type Json } from "../../../src/core/object/json.ts";
+import { isJsonList, isJsonObject, type Json } from "../../../src/core/model/object/json.ts";
 import type { GoField, Schema } from "./schema.ts";
 
 /**

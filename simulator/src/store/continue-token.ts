@@ -1,4 +1,4 @@
-import { type Json, numberAt, textAt } from "../../../src/core/object/json.ts";
+import { type Json, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import { badRequest, StatusError } from "../base/status-error.ts";
 
 /** The version of the token format. */

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { closeSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isJsonObject, numberAt, parseJson, textAt } from "../../../src/core/object/json.ts";
+import { isJsonObject, numberAt, parseJson, textAt } from "../../../src/core/model/object/json.ts";
 import { EmbeddedError } from "../base/embedded-error.ts";
 import { notRegularFile, readRegularFile, systemCode } from "./file-access.ts";
 

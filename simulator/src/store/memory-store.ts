@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { StatusError, tooLargeToStore } from "../base/status-error.ts";
 import {
   type Change,

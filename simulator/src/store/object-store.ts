@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { withMetadata } from "../base/fields.ts";
 
 /** All objects of one kind, across API versions. */

@@ -7,7 +7,7 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { EmbeddedError } from "../base/embedded-error.ts";
 import type { ObjectLocation } from "./object-store.ts";
 

@@ -1,5 +1,5 @@
-import { compareText } from "../../../src/core/base/text.ts";
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import { compareText } from "../../../src/core/model/base/text.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Change, ObjectLocation } from "./object-store.ts";
 
 /** The objects of one collection, and their recent changes. */

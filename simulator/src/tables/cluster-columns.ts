@@ -1,4 +1,4 @@
-import { compareText } from "../../../src/core/base/text.ts";
+import { compareText } from "../../../src/core/model/base/text.ts";
 import {
   type JsonObject,
   listAt,
@@ -6,7 +6,7 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { conditionOf, isConditionTrue } from "../base/conditions.ts";
 import {
   AGE_COLUMN,

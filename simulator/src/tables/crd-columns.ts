@@ -1,4 +1,4 @@
-import { compareUtf16 } from "../../../src/core/base/text.ts";
+import { compareUtf16 } from "../../../src/core/model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -8,7 +8,7 @@ import {
   numberAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { goJsonText } from "../schema/scalars/go-text.ts";
 import { ageCell, type Column, column, NAME_COLUMN } from "./cells/column.ts";
 import { ageSince, humanDuration } from "./cells/human-duration.ts";

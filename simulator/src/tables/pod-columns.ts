@@ -6,7 +6,7 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { isConditionTrue } from "../base/conditions.ts";
 import { AGE_COLUMN, type Column, column, NAME_COLUMN, wideColumn } from "./cells/column.ts";
 import { ageSince } from "./cells/human-duration.ts";

@@ -5,7 +5,7 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import {
   AGE_COLUMN,
   type Column,

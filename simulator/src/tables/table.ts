@@ -1,4 +1,9 @@
-import { type Json, type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
+import {
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
 import type { Column } from "./cells/column.ts";
 
 interface ShownKind {

@@ -6,7 +6,7 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { isConditionTrue } from "../base/conditions.ts";
 import {
   AGE_COLUMN,

@@ -5,8 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
-import { type RawRequest, requestCluster } from "../../../test/support/embedded/ask-cluster.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  objectAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
+import { type RawRequest, requestCluster } from "../../../test/support/embedded/raw-request.ts";
 import { watchLines } from "../../../test/support/embedded/watch-lines.ts";
 import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-cluster.ts";
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isJsonObject, type JsonObject, listAt } from "../../../src/core/object/json.ts";
-import { requestCluster } from "../../../test/support/embedded/ask-cluster.ts";
+import { isJsonObject, type JsonObject, listAt } from "../../../src/core/model/object/json.ts";
+import { requestCluster } from "../../../test/support/embedded/raw-request.ts";
 import { startBareEmbedded } from "../../../test/support/embedded/start-bare-embedded.ts";
 import { watchLines } from "../../../test/support/embedded/watch-lines.ts";
 import { eventually } from "../../../test/support/runner/eventually.ts";

@@ -1,6 +1,6 @@
 import { connect } from "node:tls";
 import { expect, test } from "vitest";
-import { requestCluster } from "../../../test/support/embedded/ask-cluster.ts";
+import { requestCluster } from "../../../test/support/embedded/raw-request.ts";
 import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-cluster.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";

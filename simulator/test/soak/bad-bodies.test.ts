@@ -1,4 +1,4 @@
-import { type Json } from "../../../src/core/object/json.ts";
+import { type Json } from "../../../src/core/model/object/json.ts";
 import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";

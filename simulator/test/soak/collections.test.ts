@@ -1,4 +1,4 @@
-import { textAt } from "../../../src/core/object/json.ts";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { inTurn } from "./harness/in-turn.ts";

@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { inTurn } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";

@@ -1,4 +1,4 @@
-import { objectAt } from "../../../src/core/object/json.ts";
+import { objectAt } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
 import { minimal } from "./objects/minimal.ts";

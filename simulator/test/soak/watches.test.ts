@@ -1,4 +1,4 @@
-import { resourceVersionOf } from "../../../src/core/object/live-object.ts";
+import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { inTurn } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";

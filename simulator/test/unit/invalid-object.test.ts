@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type FieldError, fieldErrorText, invalidObject } from "../../src/base/fault.ts";
+import { type FieldError, fieldErrorText, invalidObject } from "../../src/base/field-error.ts";
 
 const detail = "so it is";
 

@@ -1,7 +1,7 @@
 import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import { memoize } from "../../core/base/memoize.ts";
-import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
-import type { ContentKeys } from "../../core/restart/source-view.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
+import type { ContentKeys } from "../../core/rollout/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 
 /** The size of a new key, and the minimum size of an existing one. */

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
-import { parseJson } from "../../core/object/json.ts";
+import { parseJson } from "../../core/model/object/json.ts";
 import {
   type ExternalErrorCode,
   type ExternalResult,

@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { type JsonObject, textAt } from "../../core/object/json.ts";
+import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import type { ExternalErrorCode } from "../../core/rollout/versions/external.ts";
 import { errorCode } from "../files/errors.ts";
 

@@ -1,9 +1,9 @@
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Parsed, Problem } from "../../core/base/problem.ts";
 import { configFileError } from "../../core/config/parsing/parser.ts";
-import { decodeText } from "../../core/manifest/files/text-encoding.ts";
-import { explainUnreadable } from "../../core/messages/errors.ts";
+import { decodeText } from "../../core/manifests/files/text-encoding.ts";
+import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import { explainUnreadable } from "../../core/report/messages/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /** Writes a new configuration file. An existing file is reported, not overwritten. */

@@ -1,4 +1,4 @@
-import { SourceError } from "../../core/base/errors.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 
 /** File system errors that come from the environment, not from a bug. */
 const REASONS: ReadonlyMap<string, string> = new Map([

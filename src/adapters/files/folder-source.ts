@@ -2,14 +2,14 @@ import { existsSync, type Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { dirname, join, posix, relative, sep } from "node:path";
 import pLimit from "p-limit";
-import { SourceError } from "../../core/base/errors.ts";
-import type { Parsed } from "../../core/base/problem.ts";
-import { findIgnored } from "../../core/manifest/files/selection.ts";
+import { findIgnored } from "../../core/manifests/files/selection.ts";
 import {
   isWithin,
   normalizeFolder,
   type TreeEntry,
-} from "../../core/manifest/files/source-tree.ts";
+} from "../../core/manifests/files/source-tree.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { CommitRelation, LocalPath, SourcePort } from "../../ports/source-port.ts";
 import { sha256Hex } from "../digest/digests.ts";

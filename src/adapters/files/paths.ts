@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { dirname, isAbsolute, relative, resolve } from "node:path";
-import type { Parsed } from "../../core/base/problem.ts";
-import { explainUnreadable } from "../../core/messages/errors.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { explainUnreadable } from "../../core/report/messages/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /**

@@ -2,9 +2,9 @@ import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { SourceError, type SourceErrorCode } from "../../core/base/errors.ts";
 import type { WebhooksConfig } from "../../core/config/agent-config.ts";
-import { decodeText } from "../../core/manifest/files/text-encoding.ts";
+import { decodeText } from "../../core/manifests/files/text-encoding.ts";
+import { SourceError, type SourceErrorCode } from "../../core/model/base/errors.ts";
 import { errorCode } from "./errors.ts";
 
 const TOKEN_BYTES_MAX = 64 * 1024;

@@ -1,7 +1,7 @@
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SourceError } from "../../core/base/errors.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /**

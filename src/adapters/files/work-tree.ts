@@ -1,7 +1,7 @@
 import { readFile, realpath, rename, stat, writeFile } from "node:fs/promises";
 import { join, resolve, sep } from "node:path";
-import type { Parsed } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import { errorCode } from "./errors.ts";
 import { FolderSource } from "./folder-source.ts";

@@ -1,4 +1,4 @@
-import { type Json, textAt } from "../../core/object/json.ts";
+import { type Json, textAt } from "../../core/model/object/json.ts";
 import type { PostedStatus } from "../../ports/forge-port.ts";
 
 const STATES: ReadonlyMap<string | undefined, PostedStatus["state"]> = new Map([

@@ -1,22 +1,22 @@
 import { resolve } from "node:path";
-import { ForgeError } from "../../core/base/errors.ts";
 import type {
   GitHubAppConfig,
   PullRequestConfig,
   StackConfig,
 } from "../../core/config/agent-config.ts";
+import { ForgeError } from "../../core/model/base/errors.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
-import type { ProposalPorts } from "../../ports/offer-ports.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
+import type { ProposalPorts } from "../../ports/proposal-ports.ts";
 import { TokenFile } from "../files/secrets.ts";
 import { openProposalBranch } from "../git/branches/proposal-branch.ts";
 import type { Authorship } from "../git/signing/commit-signer.ts";
 import type { NetworkSettings } from "../http/connections.ts";
+import { type ForgeAccess, ForgeClient, type ForgeClientLimits } from "./client.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea.ts";
 import { createGitHubForge, gitHubHeaders } from "./github.ts";
 import { GitHubApp } from "./github-app.ts";
 import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
-import { type ForgeAccess, ForgeClient, type ForgeClientLimits } from "./http.ts";
 import { PreviewApi } from "./previews.ts";
 
 /** Passed in by `main.ts`. This adapter never reads the environment. */

@@ -1,7 +1,7 @@
-import { ForgeError, type ForgeErrorCode } from "../../core/base/errors.ts";
-import { maskCredentials as maskShapes } from "../../core/base/masking.ts";
-import { truncate, visibleText } from "../../core/base/text.ts";
-import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/object/json.ts";
+import { ForgeError, type ForgeErrorCode } from "../../core/model/base/errors.ts";
+import { maskCredentials as maskShapes } from "../../core/model/base/masking.ts";
+import { truncate, visibleText } from "../../core/model/base/text.ts";
+import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/model/object/json.ts";
 import { maskCredentials } from "../http/credential-mask.ts";
 
 export interface ResponseSummary {

@@ -1,9 +1,9 @@
 import { createPrivateKey } from "node:crypto";
-import { ForgeError, SourceError } from "../../core/base/errors.ts";
-import { type Json, numberAt, textAt } from "../../core/object/json.ts";
+import { ForgeError, SourceError } from "../../core/model/base/errors.ts";
+import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
 import { TokenFile } from "../files/secrets.ts";
+import { type ForgeAccess, ForgeClient, type ForgeRequest } from "./client.ts";
 import { gitHubHeaders } from "./github.ts";
-import { type ForgeAccess, ForgeClient, type ForgeRequest } from "./http.ts";
 
 /** A token lasts an hour. Renewing it early also replaces one that was revoked, or lacks a newly granted permission. */
 const REUSE_MS = 600_000;

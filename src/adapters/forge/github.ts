@@ -1,6 +1,6 @@
-import { type Json, numberAt, textAt } from "../../core/object/json.ts";
+import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
-import type { ForgeClient } from "./http.ts";
+import type { ForgeClient } from "./client.ts";
 import { PULL_REQUESTS_PER_PAGE } from "./pagination.ts";
 import { searchPullRequests } from "./pull-request.ts";
 import { createReposForge } from "./repos-api.ts";

@@ -1,4 +1,4 @@
-import { type Json, numberAt, textAt } from "../../core/object/json.ts";
+import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
 import type {
   CommitStatus,
   ForgePort,
@@ -7,8 +7,8 @@ import type {
   PullRequest,
   PullRequestQuery,
 } from "../../ports/forge-port.ts";
+import type { ForgeClient, ForgeRequest } from "./client.ts";
 import { readCommitStatus } from "./commit-status.ts";
-import type { ForgeClient, ForgeRequest } from "./http.ts";
 import { createFileUrlFinder, PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 import {
   checkTextLimits,

@@ -1,6 +1,6 @@
-import { type Json, listAt, textAt } from "../../core/object/json.ts";
+import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { BranchFile } from "../../ports/forge-port.ts";
-import type { ForgeClient } from "./http.ts";
+import type { ForgeClient } from "./client.ts";
 
 interface PagedRequest {
   /** Must already have a query, to which `page` is added. */

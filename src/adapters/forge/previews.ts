@@ -1,9 +1,9 @@
-import { ForgeError } from "../../core/base/errors.ts";
 import type { PullRequestConfig } from "../../core/config/agent-config.ts";
-import { type Json, numberAt, textAt } from "../../core/object/json.ts";
+import { ForgeError } from "../../core/model/base/errors.ts";
+import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
 import type { ForgeComment, OpenPullRequest, PreviewForge } from "../../ports/preview-forge.ts";
+import type { ForgeClient } from "./client.ts";
 import { escapeQuickActions } from "./gitlab.ts";
-import type { ForgeClient } from "./http.ts";
 import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;

@@ -1,7 +1,7 @@
-import { ForgeError } from "../../core/base/errors.ts";
-import type { Json } from "../../core/object/json.ts";
+import { ForgeError } from "../../core/model/base/errors.ts";
+import type { Json } from "../../core/model/object/json.ts";
 import type { ForgeLimits, PullRequest, PullRequestQuery } from "../../ports/forge-port.ts";
-import type { ForgeClient } from "./http.ts";
+import type { ForgeClient } from "./client.ts";
 import { readPages } from "./pagination.ts";
 
 /** The fields of a response before validation. */

@@ -1,4 +1,4 @@
-import { type Json, numberAt, textAt, valueAt } from "../../core/object/json.ts";
+import { type Json, numberAt, textAt, valueAt } from "../../core/model/object/json.ts";
 import type {
   ForgeLimits,
   ForgePort,
@@ -7,8 +7,8 @@ import type {
   PullRequest,
   PullRequestQuery,
 } from "../../ports/forge-port.ts";
+import type { ForgeClient } from "./client.ts";
 import { readCommitStatus } from "./commit-status.ts";
-import type { ForgeClient } from "./http.ts";
 import { createFileUrlFinder, readPages } from "./pagination.ts";
 import { checkTextLimits, type PullRequestFields, readPullRequest } from "./pull-request.ts";
 

@@ -1,4 +1,4 @@
-import { SourceError } from "../../core/base/errors.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 import { ClientClosedError } from "./client.ts";
 import { InvalidProxyError, parseProxy } from "./proxy.ts";
 

@@ -1,14 +1,14 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import { type JsonObject, textAt } from "../../core/object/json.ts";
-import { idOf } from "../../core/object/live-object.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { type JsonObject, textAt } from "../../core/model/object/json.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
 import {
   groupOf,
   type ObjectKey,
   type ObjectRef,
   objectKey,
   versionOf,
-} from "../../core/object/object-id.ts";
-import type { Observation } from "../../core/object/sighting.ts";
+} from "../../core/model/object/object-id.ts";
+import type { Observation } from "../../core/model/object/observation.ts";
 import type {
   ApplyRequest,
   ApplyResult,

@@ -1,4 +1,4 @@
-import { valueAt } from "../../core/object/json.ts";
+import { valueAt } from "../../core/model/object/json.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";

@@ -1,8 +1,8 @@
 import { createHash, randomUUID } from "node:crypto";
 import { LRUCache } from "lru-cache";
-import { formatTime } from "../../core/base/time.ts";
-import { type JsonObject, numberAt } from "../../core/object/json.ts";
-import { objectKey } from "../../core/object/object-id.ts";
+import { formatTime } from "../../core/model/base/time.ts";
+import { type JsonObject, numberAt } from "../../core/model/object/json.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
 import { translateApiError } from "./http/api-errors.ts";

@@ -1,4 +1,4 @@
-import type { ForeignPatch } from "../../ports/demo-stage.ts";
+import type { ForeignPatch } from "../../ports/demo-environment.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import { loadCredentials } from "./credentials/credentials.ts";
 import { translateApiError } from "./http/api-errors.ts";

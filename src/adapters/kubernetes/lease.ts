@@ -1,6 +1,6 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import { type JsonObject, numberAt, objectAt, textAt } from "../../core/object/json.ts";
-import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { type JsonObject, numberAt, objectAt, textAt } from "../../core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { Heartbeat, LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import { sha256Hex } from "../digest/digests.ts";

@@ -1,6 +1,6 @@
 import { pino } from "pino";
-import { maskCredentials } from "../../core/base/masking.ts";
-import { visibleText } from "../../core/base/text.ts";
+import { maskCredentials } from "../../core/model/base/masking.ts";
+import { visibleText } from "../../core/model/base/text.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 
 type LogLevel = "debug" | "info" | "warn" | "error";

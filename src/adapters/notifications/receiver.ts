@@ -1,8 +1,8 @@
 import { createHmac, randomUUID } from "node:crypto";
 import { resolve } from "node:path";
-import { SourceError } from "../../core/base/errors.ts";
 import { checkReceiverUrl } from "../../core/config/values/network.ts";
-import type { Notification, ReceiverConfig } from "../../core/documents/notification.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { Notification, ReceiverConfig } from "../../core/report/documents/notification.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { NotificationMetrics } from "../../ports/metrics-port.ts";

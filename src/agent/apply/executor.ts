@@ -1,5 +1,5 @@
-import { type ApplySetScope, scopeOf, unionScopes } from "../../core/inventory/apply-set.ts";
-import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import type {
   AcknowledgeStep,
   ObjectPlan,

@@ -1,10 +1,10 @@
 import { escapePathComponent } from "fast-json-patch";
 import pLimit from "p-limit";
-import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
-import { ClusterError } from "../../core/base/errors.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import { annotationOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
-import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { annotationOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { asCreateError } from "../../core/plan/apply/recreate.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
 import type {
@@ -13,7 +13,7 @@ import type {
   ObjectPlan,
   WriteStep,
 } from "../../core/plan/model/plan.ts";
-import type { StepResult } from "../../core/status/summary.ts";
+import type { StepResult } from "../../core/report/status/summary.ts";
 import type { ClusterPort, DeleteRequest, JsonPatchOperation } from "../../ports/cluster-port.ts";
 
 /** The outcome of a step. */

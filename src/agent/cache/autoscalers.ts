@@ -1,22 +1,22 @@
-import { uniqueBy } from "../../core/base/collections.ts";
-import { ClusterError } from "../../core/base/errors.ts";
 import type { AutoscalerEntry } from "../../core/catalogue/schema/integration.ts";
-import { type JsonObject, listAt, textAt } from "../../core/object/json.ts";
-import { idOf } from "../../core/object/live-object.ts";
+import {
+  AUTOSCALERS,
+  autoscalerEntries,
+  autoscalerKindsOf,
+} from "../../core/drift/unmanaged/autoscalers.ts";
+import { uniqueBy } from "../../core/model/base/collections.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { type JsonObject, listAt, textAt } from "../../core/model/object/json.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
   groupOf,
   kindKey,
   parseKind,
   versionOf,
-} from "../../core/object/object-id.ts";
-import type { Snapshot } from "../../core/plan/model/look.ts";
-import {
-  AUTOSCALERS,
-  autoscalerEntries,
-  autoscalerKindsOf,
-} from "../../core/released/autoscalers.ts";
-import type { KindFacts } from "../../core/rollout/reading.ts";
+} from "../../core/model/object/object-id.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { KindFacts } from "../../core/rollout/rollout-status.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import type { KindAtVersion } from "../runtime/selections.ts";
 import type { RevisionIndex } from "./revision-index.ts";

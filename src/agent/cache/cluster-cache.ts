@@ -1,18 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
-import { put, toggle } from "../../core/base/collections.ts";
-import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
-import { ClusterError } from "../../core/base/errors.ts";
-import { haveSameItems, Memos } from "../../core/base/memoize.ts";
-import type { ErrorStatus } from "../../core/documents/status-document.ts";
-import type { WatchedHistory } from "../../core/drift/seen-edits.ts";
-import {
-  type AssociationIndex,
-  indexAssociations,
-} from "../../core/graph/associations/catalogue.ts";
-import { isMember } from "../../core/inventory/membership.ts";
-import type { Warning } from "../../core/manifest/manifest.ts";
-import { type JsonObject, textAt } from "../../core/object/json.ts";
-import { idOf, labelOf, resourceVersionOf } from "../../core/object/live-object.ts";
+import type { WatchedHistory } from "../../core/drift/watched-edits.ts";
+import type { Warning } from "../../core/manifests/manifest.ts";
+import { put, toggle } from "../../core/model/base/collections.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
+import { type JsonObject, textAt } from "../../core/model/object/json.ts";
+import { idOf, labelOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
   groupOf,
@@ -21,16 +15,26 @@ import {
   type ObjectRef,
   objectKey,
   versionOf,
-} from "../../core/object/object-id.ts";
-import type { Observation } from "../../core/object/sighting.ts";
+} from "../../core/model/object/object-id.ts";
+import type { Observation } from "../../core/model/object/observation.ts";
 import { mayRefer } from "../../core/plan/context/live-edges.ts";
-import type { DesiredState, Snapshot } from "../../core/plan/model/look.ts";
-import type { ConfigSourceRead } from "../../core/restart/source-view.ts";
+import { isMember } from "../../core/plan/inventory/membership.ts";
+import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import {
+  type AssociationIndex,
+  indexAssociations,
+} from "../../core/rollout/graph/associations/association-index.ts";
 import { findWorkloadNamespaces } from "../../core/rollout/owned/scope.ts";
 import { findRelated, type Related } from "../../core/rollout/pods/related.ts";
-import type { KindFacts, OwnedResources, RolloutStatus } from "../../core/rollout/reading.ts";
+import type { ConfigSourceRead } from "../../core/rollout/restart/source-view.ts";
+import type {
+  KindFacts,
+  OwnedResources,
+  RolloutStatus,
+} from "../../core/rollout/rollout-status.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
-import { isForbidden } from "../access/fallback-watch.ts";
+import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { reuse } from "../runtime/identity.ts";
 import {
   isMemberSelection,
@@ -51,7 +55,7 @@ import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { PodIndex, podSelections } from "./pods.ts";
 import { ReferencedObjects } from "./references.ts";
 import { RelatedObjects } from "./related.ts";
-import { ResponseCache } from "./responses.ts";
+import { ResponseCache } from "./response-cache.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
 import { Watches } from "./watches.ts";
 

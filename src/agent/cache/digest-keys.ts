@@ -1,7 +1,7 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import { isJsonEqual, type Json, type JsonObject } from "../../core/object/json.ts";
-import { type ObjectRef, objectKey } from "../../core/object/object-id.ts";
-import type { ConfigSourceView } from "../../core/restart/source-view.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { isJsonEqual, type Json, type JsonObject } from "../../core/model/object/json.ts";
+import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
+import type { ConfigSourceView } from "../../core/rollout/restart/source-view.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";

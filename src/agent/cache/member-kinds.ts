@@ -1,9 +1,7 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import { ANY_KIND } from "../../core/inventory/apply-set.ts";
-import { isMember } from "../../core/inventory/membership.ts";
-import type { Warning } from "../../core/manifest/manifest.ts";
-import { objectAt, textAt } from "../../core/object/json.ts";
-import { idOf } from "../../core/object/live-object.ts";
+import type { Warning } from "../../core/manifests/manifest.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { objectAt, textAt } from "../../core/model/object/json.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
   groupOf,
@@ -11,8 +9,10 @@ import {
   type ObjectId,
   type ObjectRef,
   parseKind,
-} from "../../core/object/object-id.ts";
-import type { Snapshot, StackRules } from "../../core/plan/model/look.ts";
+} from "../../core/model/object/object-id.ts";
+import { ANY_KIND } from "../../core/plan/inventory/apply-set.ts";
+import { isMember } from "../../core/plan/inventory/membership.ts";
+import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
 import type { ClusterPort, Selection, WatchState } from "../../ports/cluster-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import {

@@ -1,12 +1,12 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import { haveSameItems } from "../../core/base/memoize.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import { isBuiltInKind } from "../../core/object/kind-family.ts";
-import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
-import { objectKey } from "../../core/object/object-id.ts";
-import { findTemplateWorkload } from "../../core/rollout/owned/template-source.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { isBuiltInKind } from "../../core/model/object/kind-family.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import { findTemplateWorkload } from "../../core/rollout/owned/template-workload.ts";
 import { OwnerIndex } from "../../core/rollout/pods/owner-index.ts";
-import type { OwnedResources, RolloutStatus } from "../../core/rollout/reading.ts";
+import type { OwnedResources, RolloutStatus } from "../../core/rollout/rollout-status.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 
 export interface ListFailure {

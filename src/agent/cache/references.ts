@@ -1,14 +1,14 @@
-import { put } from "../../core/base/collections.ts";
-import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { isLabelled } from "../../core/restart/rules.ts";
-import { explainWatchLimit } from "../../core/restart/source-report.ts";
+import { put } from "../../core/model/base/collections.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { isLabelled } from "../../core/rollout/restart/rules.ts";
 import {
   type ConfigSourceRead,
   type ConfigSourceView,
   listKey,
-} from "../../core/restart/source-view.ts";
+} from "../../core/rollout/restart/source-view.ts";
+import { explainWatchLimit } from "../../core/rollout/restart/warnings.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { isNewer, namedSelection, scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,7 +1,7 @@
-import { Index } from "../../core/base/collections.ts";
-import { ClusterError } from "../../core/base/errors.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import type { ObjectKey } from "../../core/object/object-id.ts";
+import { Index } from "../../core/model/base/collections.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { Related } from "../../core/rollout/pods/related.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";

@@ -1,24 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
-import { uniqueBy } from "../../core/base/collections.ts";
-import {
-  type AssociationIndex,
-  indexAssociations,
-} from "../../core/graph/associations/catalogue.ts";
-import { findVersionGated } from "../../core/graph/unversioned.ts";
-import { type ApplySetScope, scopeOf } from "../../core/inventory/apply-set.ts";
-import type { Manifest } from "../../core/manifest/manifest.ts";
+import { autoscalerKindsOf } from "../../core/drift/unmanaged/autoscalers.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { uniqueBy } from "../../core/model/base/collections.ts";
 import {
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
   objectKey,
-} from "../../core/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/look.ts";
-import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
-import { restartChoice, templateOf } from "../../core/restart/rules.ts";
-import { configSourceId } from "../../core/restart/source-view.ts";
-import { findConfigSources, findOperatorSources } from "../../core/restart/sources.ts";
+} from "../../core/model/object/object-id.ts";
+import { type ApplySetScope, scopeOf } from "../../core/plan/inventory/apply-set.ts";
+import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import {
+  type AssociationIndex,
+  indexAssociations,
+} from "../../core/rollout/graph/associations/association-index.ts";
+import { findVersionGated } from "../../core/rollout/graph/unversioned.ts";
 import { namespacesOf } from "../../core/rollout/owned/scope.ts";
+import { restartChoice, templateOf } from "../../core/rollout/restart/rules.ts";
+import { configSourceId } from "../../core/rollout/restart/source-view.ts";
+import { findConfigSources, findOperatorSources } from "../../core/rollout/restart/sources.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

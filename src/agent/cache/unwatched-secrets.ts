@@ -1,9 +1,9 @@
-import { uniqueBy } from "../../core/base/collections.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import { objectKey } from "../../core/object/object-id.ts";
-import type { Snapshot } from "../../core/plan/model/look.ts";
+import { uniqueBy } from "../../core/model/base/collections.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
-import { listKey } from "../../core/restart/source-view.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { listKey } from "../../core/rollout/restart/source-view.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 

@@ -1,5 +1,5 @@
-import { Index } from "../../core/base/collections.ts";
-import { groupOf, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import { Index } from "../../core/model/base/collections.ts";
+import { groupOf, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type {
   ClusterPort,
   ResourceWatch,

@@ -1,25 +1,25 @@
-import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
-import { ClusterError } from "../../core/base/errors.ts";
-import { Memos } from "../../core/base/memoize.ts";
-import type { Problem } from "../../core/base/problem.ts";
-import type { Blame } from "../../core/documents/blame.ts";
-import type { ErrorStatus } from "../../core/documents/status-document.ts";
-import { keepLiveValues } from "../../core/inputs/generated/generated-fields.ts";
-import { appliedDigestOf } from "../../core/inputs/render-digest.ts";
-import { isMember } from "../../core/inventory/membership.ts";
-import type { Manifest } from "../../core/manifest/manifest.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import { annotationOf } from "../../core/object/live-object.ts";
+import { findUnmanagedPaths } from "../../core/drift/unmanaged/detection.ts";
+import { keepLiveValues } from "../../core/manifests/inputs/generated/generated-fields.ts";
+import { appliedDigestOf } from "../../core/manifests/inputs/render-digest.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { Memos } from "../../core/model/base/memoize.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { annotationOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
   type ObjectId,
   type ObjectRef,
   objectKey,
-} from "../../core/object/object-id.ts";
-import { buildDesiredObject } from "../../core/plan/desired/intent.ts";
-import { findUnmanagedPathInputs } from "../../core/plan/desired/released-paths.ts";
-import { findUnmanagedPaths } from "../../core/released/releases.ts";
-import { type BlameInput, describeBlame } from "../../core/status/blame.ts";
+} from "../../core/model/object/object-id.ts";
+import { buildDesiredObject } from "../../core/plan/desired/desired-object.ts";
+import { findUnmanagedPathInputs } from "../../core/plan/desired/unmanaged-paths.ts";
+import { isMember } from "../../core/plan/inventory/membership.ts";
+import type { Blame } from "../../core/report/documents/blame.ts";
+import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import { type BlameInput, describeBlame } from "../../core/report/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 

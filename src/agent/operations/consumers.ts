@@ -1,7 +1,7 @@
-import type { StackConsumers } from "../../core/documents/consumers.ts";
-import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
+import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
-import { describeConsumers } from "../../core/restart/consumers.ts";
+import type { StackConsumers } from "../../core/report/documents/consumers.ts";
+import { describeConsumers } from "../../core/rollout/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type UnknownResult, unknownResult } from "./blame.ts";
 

@@ -1,4 +1,4 @@
-import { type Suspension, withRevision } from "../../core/inventory/stack-parent.ts";
+import { type Suspension, withRevision } from "../../core/plan/inventory/state-config-map.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**

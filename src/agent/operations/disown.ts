@@ -1,14 +1,14 @@
-import type { StackDisown } from "../../core/documents/disown-document.ts";
-import { isMember } from "../../core/inventory/membership.ts";
-import { type JsonObject, listAt } from "../../core/object/json.ts";
-import { uidOf } from "../../core/object/live-object.ts";
-import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
+import { type JsonObject, listAt } from "../../core/model/object/json.ts";
+import { uidOf } from "../../core/model/object/live-object.ts";
+import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
+import { isMember } from "../../core/plan/inventory/membership.ts";
+import type { StackDisown } from "../../core/report/documents/disown-document.ts";
 import {
   findWaveOwners,
   planDisown,
   WAVE_FINALIZER,
   type WaveOwner,
-} from "../../core/restart/disown.ts";
+} from "../../core/rollout/restart/wave-owners.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
 

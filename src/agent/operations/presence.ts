@@ -1,5 +1,5 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import type { ObjectId } from "../../core/object/object-id.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { memberLabel } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "../state/store.ts";

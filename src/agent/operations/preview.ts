@@ -1,12 +1,12 @@
-import { isAlreadyInGit } from "../../core/adopt/eligibility.ts";
-import type { StackDifferences } from "../../core/documents/difference.ts";
-import type { StackStatus } from "../../core/documents/status-document.ts";
+import { isAlreadyInGit } from "../../core/drift/adopt/eligibility.ts";
 import type { Drift } from "../../core/drift/drift.ts";
-import type { Manifest } from "../../core/manifest/manifest.ts";
-import { indexOfKey } from "../../core/manifest/parsing/reassembly.ts";
-import { describeDifferences } from "../../core/messages/differences.ts";
-import { objectKey } from "../../core/object/object-id.ts";
-import { addDiffs } from "../planning/diffs.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { StackDifferences } from "../../core/report/documents/difference.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { describeDifferences } from "../../core/report/messages/differences.ts";
+import { addDiffs } from "../reconcile/planning/diffs.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**

@@ -1,7 +1,7 @@
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import { assessWatch } from "../../core/inventory/agent-liveness.ts";
-import { leaseRef } from "../../core/inventory/stack-parent.ts";
-import { withSuspension } from "../../core/status/suspension.ts";
+import { assessWatch } from "../../core/plan/inventory/agent-liveness.ts";
+import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withSuspension } from "../../core/report/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**

@@ -1,12 +1,12 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import { withoutReady } from "../../core/documents/status-predicates.ts";
-import { explainCause } from "../../core/messages/blockers.ts";
-import { explainNotEnforcing } from "../../core/messages/stack-state.ts";
-import { isAtRest } from "../../core/status/rest.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { explainCause } from "../../core/report/messages/blockers.ts";
+import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
+import { isAtRest } from "../../core/report/status/rest.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
-import { runStack } from "../reconcile/loop.ts";
+import { runStack } from "../manager/loop.ts";
 import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 

@@ -1,7 +1,7 @@
-import { AgentError } from "../../core/base/errors.ts";
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import { isOff } from "../../core/documents/status-predicates.ts";
-import { rolloutOf } from "../../core/stacks/rollout.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
+import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isOff } from "../../core/report/documents/status-predicates.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { readStoredStatus } from "../state/stored-status.ts";

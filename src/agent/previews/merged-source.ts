@@ -1,10 +1,10 @@
 import { merge } from "node-diff3";
-import { SourceError } from "../../core/base/errors.ts";
 import {
   isWithin,
   normalizeFolder,
   type TreeEntry,
-} from "../../core/manifest/files/source-tree.ts";
+} from "../../core/manifests/files/source-tree.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 import { type SourcePort } from "../../ports/source-port.ts";
 
 /** Merging takes quadratic time in the lines between the first and the last change of a file. */

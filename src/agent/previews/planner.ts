@@ -1,29 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError, SourceError } from "../../core/base/errors.ts";
-import type { Problem } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { type Review, reviewPlan } from "../../core/diff/review.ts";
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import { withPlaceholders } from "../../core/inputs/placeholders.ts";
-import { SecretValues } from "../../core/inputs/secret-values.ts";
-import type { Manifest } from "../../core/manifest/manifest.ts";
-import type { DesiredState } from "../../core/plan/model/look.ts";
-import { Comparison } from "../../core/previews/comparison.ts";
-import { reviewPullRequest } from "../../core/previews/disclosure.ts";
-import { describeRef } from "../../core/source/ref.ts";
-import { emptyStatus } from "../../core/status/empty-status.ts";
+import { describeRef } from "../../core/config/git/ref.ts";
+import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
+import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import { type Review, reviewPlan } from "../../core/report/diff/review.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { Comparison } from "../../core/report/previews/comparison.ts";
+import { reviewPullRequest } from "../../core/report/previews/disclosure.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
-import type { ReportBranchPort } from "../../ports/ledger-port.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
 import type { Renderer } from "../../ports/renderer.ts";
+import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { addDiffs } from "../planning/diffs.ts";
+import { addDiffs } from "../reconcile/planning/diffs.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
-import { selectSource } from "../render/files.ts";
-import { readInputKeys } from "../render/outputs.ts";
-import { openSourceCache } from "../render/source-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { StackRegistry } from "../siblings/registry.ts";
 import {
   type CheckedOut,
   type CheckOut,
@@ -32,6 +28,10 @@ import {
   describeCheckOut,
   readManifests,
 } from "../source/checkout.ts";
+import { selectSource } from "../source/render/files.ts";
+import { readInputKeys } from "../source/render/outputs.ts";
+import { openSourceCache } from "../source/render/source-cache.ts";
+import { StackRegistry } from "../stacks/registry.ts";
 
 /** Low, so that a preview leaves most of the API connection to the sync. */
 const CONCURRENCY = 4;

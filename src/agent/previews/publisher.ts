@@ -1,9 +1,9 @@
-import { AgentError, ForgeError } from "../../core/base/errors.ts";
-import { shortCommit } from "../../core/base/text.ts";
-import { renderReview } from "../../core/diff/markdown.ts";
-import { type Review, reviewPlan, summarizeReview } from "../../core/diff/review.ts";
-import { markdownCode } from "../../core/messages/markdown.ts";
-import { emptyStatus } from "../../core/status/empty-status.ts";
+import { AgentError, ForgeError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import { renderReview } from "../../core/report/diff/markdown.ts";
+import { type Review, reviewPlan, summarizeReview } from "../../core/report/diff/review.ts";
+import { markdownCode } from "../../core/report/messages/markdown.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { ForgeComment, OpenPullRequest } from "../../ports/preview-forge.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";

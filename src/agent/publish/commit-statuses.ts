@@ -1,7 +1,7 @@
 import { LRUCache } from "lru-cache";
-import { ForgeError } from "../../core/base/errors.ts";
-import { shortCommit } from "../../core/base/text.ts";
-import { describeCommits } from "../../core/messages/commit-status.ts";
+import { ForgeError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import { describeCommits } from "../../core/report/messages/commit-status.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";

@@ -1,9 +1,9 @@
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import type { LeaderElector } from "../leader/elector.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
+import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
 
 /** The parts of a stack from which each publisher picks what it uses. Passes never wait for a publisher. */

@@ -1,20 +1,20 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import { groupBy } from "../../core/base/group-by.ts";
-import { findReplaced } from "../../core/base/memoize.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { findReplaced } from "../../core/model/base/memoize.ts";
+import { uidOf } from "../../core/model/object/live-object.ts";
+import type { ObjectPlan } from "../../core/plan/model/plan.ts";
 import type {
   DriftStatus,
   FightStatus,
   ObjectStatus,
   RestartStatus,
   StackStatus,
-} from "../../core/documents/status-document.ts";
-import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
-import { explainEdit, explainFight } from "../../core/messages/drift.ts";
-import { nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
-import { explainRestart, explainSkip } from "../../core/messages/outcomes.ts";
-import { uidOf } from "../../core/object/live-object.ts";
-import type { ObjectPlan } from "../../core/plan/model/plan.ts";
-import type { PassResult, PassSummary } from "../../core/status/summary.ts";
+} from "../../core/report/documents/status-document.ts";
+import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
+import { explainEdit, explainFight } from "../../core/report/messages/drift.ts";
+import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { explainRestart, explainSkip } from "../../core/report/messages/outcomes.ts";
+import type { PassResult, PassSummary } from "../../core/report/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 

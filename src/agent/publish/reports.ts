@@ -1,12 +1,11 @@
 import { dequal } from "dequal";
-import { SourceError } from "../../core/base/errors.ts";
-import { memoize } from "../../core/base/memoize.ts";
-import type { DriftReport } from "../../core/documents/drift-report.ts";
-import { redactEntry } from "../../core/documents/redaction.ts";
-import type { DriftStatus } from "../../core/documents/status-document.ts";
-import type { Graph } from "../../core/graph/model/edge.ts";
-import { parseJson, valueAt } from "../../core/object/json.ts";
-import { hideBlockers, hideValues } from "../../core/offer/private-values.ts";
+import { hideBlockers, hideValues } from "../../core/drift/proposals/private-values.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { parseJson, valueAt } from "../../core/model/object/json.ts";
+import type { DriftReport } from "../../core/report/documents/drift-report.ts";
+import { redactEntry } from "../../core/report/documents/redaction.ts";
+import type { DriftStatus } from "../../core/report/documents/status-document.ts";
 import { parseReport, renderReportJson } from "../../core/report/json-report.ts";
 import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
@@ -16,6 +15,7 @@ import {
   readQueue,
   serializeQueue,
 } from "../../core/report/queue.ts";
+import type { Graph } from "../../core/rollout/graph/model/edge.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";

@@ -1,25 +1,25 @@
-import type { DriftStatus, StackStatus } from "../../core/documents/status-document.ts";
-import { withoutReady } from "../../core/documents/status-predicates.ts";
-import { type ApplySetScope, scopeOf, unionScopes } from "../../core/inventory/apply-set.ts";
+import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import {
   isSameStoredState,
   type StoredState,
   withRevision,
-} from "../../core/inventory/stack-parent.ts";
-import { renderStatusText } from "../../core/inventory/status-text.ts";
-import { StateChanges } from "../../core/status/state-changes.ts";
-import type { PassSummary } from "../../core/status/summary.ts";
+} from "../../core/plan/inventory/state-config-map.ts";
+import { renderStatusText } from "../../core/plan/inventory/status-text.ts";
+import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { StateChanges } from "../../core/report/status/state-changes.ts";
+import type { PassSummary } from "../../core/report/status/summary.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
-import type { PlannedPass, PlannerState } from "../planning/planner-state.ts";
 import type { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import type { PublisherContext } from "../publish/context.ts";
 import { recordEvents } from "../publish/events.ts";
-import type { PullRequestPublisher } from "../publish/pull-requests.ts";
+import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import type { ReportPublisher } from "../publish/reports.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";
+import type { PlannedPass, PlannerState } from "./planning/planner-state.ts";
 
 /** The shortest time between two writes that change only the status, fights or publisher state. */
 const STATUS_EVERY_MS = 1_000;

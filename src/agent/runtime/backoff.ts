@@ -1,4 +1,4 @@
-import { ForgeError } from "../../core/base/errors.ts";
+import { ForgeError } from "../../core/model/base/errors.ts";
 
 /** A delay that doubles with each failure in a row. */
 export interface Backoff {

@@ -1,8 +1,8 @@
-import { withMissingRule } from "../../core/access/denial.ts";
-import { ClusterError } from "../../core/base/errors.ts";
-import type { ErrorStatus } from "../../core/documents/status-document.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import type { Observation } from "../../core/object/sighting.ts";
+import { withMissingRule } from "../../core/config/access/denial.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import type { Observation } from "../../core/model/object/observation.ts";
+import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 

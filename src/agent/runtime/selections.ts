@@ -1,8 +1,13 @@
-import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
-import { compareText } from "../../core/base/text.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import { idOf, resourceVersionOf } from "../../core/object/live-object.ts";
-import { groupOf, kindKey, type ObjectKey, type ObjectRef } from "../../core/object/object-id.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { compareText } from "../../core/model/base/text.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { idOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
+import {
+  groupOf,
+  kindKey,
+  type ObjectKey,
+  type ObjectRef,
+} from "../../core/model/object/object-id.ts";
 import type { Selection, WatchState } from "../../ports/cluster-port.ts";
 
 export type KindAtVersion = Pick<Selection, "apiVersion" | "kind">;

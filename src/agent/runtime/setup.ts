@@ -1,34 +1,34 @@
-import { AccessPolicy, mayOverlap } from "../../core/access/policy.ts";
-import type { Digest } from "../../core/base/digest.ts";
-import type { Memos } from "../../core/base/memoize.ts";
+import { AccessPolicy, mayOverlap } from "../../core/config/access/policy.ts";
 import {
   type AgentConfig,
   compileAllowRule,
   type IgnoreRuleConfig,
   type StackConfig,
 } from "../../core/config/agent-config.ts";
-import { applySetId } from "../../core/inventory/apply-set.ts";
-import { stateConfigMapId } from "../../core/inventory/stack-parent.ts";
-import type { ObjectId } from "../../core/object/object-id.ts";
-import type { ProposalRules } from "../../core/offer/tracking.ts";
-import { compilePattern } from "../../core/ownership/rules/field-managers.ts";
-import type { OtherStack, StackRules } from "../../core/plan/model/look.ts";
-import type { IgnoreRule } from "../../core/released/released-path.ts";
-import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
-import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+import { compilePattern } from "../../core/drift/ownership/rules/field-managers.ts";
+import type { ProposalRules } from "../../core/drift/proposals/tracking.ts";
+import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
+import type { Digest } from "../../core/model/base/digest.ts";
+import type { Memos } from "../../core/model/base/memoize.ts";
+import type { ObjectId } from "../../core/model/object/object-id.ts";
+import { applySetId } from "../../core/plan/inventory/apply-set.ts";
+import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import type { OtherStack, StackRules } from "../../core/plan/model/snapshot.ts";
+import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
+import { compileTemplates, type RestartRules } from "../../core/rollout/restart/rules.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 import type { ExternalPort } from "../../ports/external-port.ts";
-import type { ReportBranchPort } from "../../ports/ledger-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { MetricsPort } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
-import type { ProposalPorts } from "../../ports/offer-ports.ts";
 import type { PromotionPort } from "../../ports/promotion-port.ts";
+import type { ProposalPorts } from "../../ports/proposal-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
+import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { ScopedCluster } from "../access/scoped-cluster.ts";
+import { ScopedCluster } from "./access/scoped-cluster.ts";
 
 export interface StackPorts {
   /**

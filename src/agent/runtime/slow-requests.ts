@@ -1,5 +1,5 @@
-import { AgentError } from "../../core/base/errors.ts";
-import type { ObjectKey } from "../../core/object/object-id.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
+import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { StackSetup } from "./setup.ts";
 import { Timer } from "./timers.ts";
 import type { Watchdog } from "./watchdog.ts";

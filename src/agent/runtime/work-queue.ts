@@ -1,4 +1,4 @@
-import type { ObjectKey } from "../../core/object/object-id.ts";
+import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { Trigger } from "./trigger.ts";
 
 /** The objects to reconcile in the next pass. A key that is added twice is handled once. */

@@ -1,26 +1,26 @@
-import type { AccessPolicy } from "../../core/access/policy.ts";
-import type { Parsed, Problem } from "../../core/base/problem.ts";
-import type { Graph } from "../../core/graph/model/edge.ts";
-import type { Digests } from "../../core/inputs/render-digest.ts";
-import { describeGenerated, withoutIdentities } from "../../core/inputs/rendering.ts";
-import { SecretValues } from "../../core/inputs/secret-values.ts";
-import type { Variables } from "../../core/inputs/variables/substitution.ts";
+import type { AccessPolicy } from "../../core/config/access/policy.ts";
+import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
+import { describeGenerated, withoutIdentities } from "../../core/manifests/inputs/rendering.ts";
+import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
+import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type {
   Manifest,
   ParsedManifest,
   ScopeOf,
   SkippedInput,
   Warning,
-} from "../../core/manifest/manifest.ts";
-import { countRepeats } from "../../core/manifest/repeated-warnings.ts";
-import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/look.ts";
-import { compileTemplates } from "../../core/restart/rules.ts";
-import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+} from "../../core/manifests/manifest.ts";
+import { countRepeats } from "../../core/manifests/repeated-warnings.ts";
+import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/object/object-id.ts";
+import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import type { Graph } from "../../core/rollout/graph/model/edge.ts";
+import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
+import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
-import { type Content, type ContentOptions, readContent } from "../render/content.ts";
-import type { BuildOptions } from "../render/desired-state.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
+import { type Content, type ContentOptions, readContent } from "./render/content.ts";
+import type { BuildOptions } from "./render/desired-state.ts";
 
 /** The most validation errors that are reported for one revision. */
 const ERRORS_MAX = 200;

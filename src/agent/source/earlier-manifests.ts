@@ -1,9 +1,9 @@
-import { SourceError } from "../../core/base/errors.ts";
-import { shortCommit } from "../../core/base/text.ts";
-import type { Manifest } from "../../core/manifest/manifest.ts";
-import { indexOfKey } from "../../core/manifest/parsing/reassembly.ts";
-import { explainLostCommit } from "../../core/messages/errors.ts";
-import type { ObjectKey } from "../../core/object/object-id.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import type { ObjectKey } from "../../core/model/object/object-id.ts";
+import { explainLostCommit } from "../../core/report/messages/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 

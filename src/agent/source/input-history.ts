@@ -1,14 +1,14 @@
 import { z } from "zod";
-import type { Digest } from "../../core/base/digest.ts";
-import { takeFitting } from "../../core/base/encoding.ts";
-import { ClusterError } from "../../core/base/errors.ts";
-import type { Variables } from "../../core/inputs/variables/substitution.ts";
-import { type JsonObject, textAt } from "../../core/object/json.ts";
-import { labelOf } from "../../core/object/live-object.ts";
-import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
+import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
+import type { Capabilities } from "../../core/manifests/render/rendered-file.ts";
+import type { HelmSettings } from "../../core/manifests/render/settings.ts";
+import type { Digest } from "../../core/model/base/digest.ts";
+import { takeFitting } from "../../core/model/base/encoding.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { type JsonObject, textAt } from "../../core/model/object/json.ts";
+import { labelOf } from "../../core/model/object/live-object.ts";
+import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
-import type { Capabilities } from "../../core/render/rendered-file.ts";
-import type { HelmSettings } from "../../core/render/settings.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
 

@@ -1,16 +1,15 @@
-import { SourceError } from "../../core/base/errors.ts";
-import { memoize } from "../../core/base/memoize.ts";
-import type { Problem } from "../../core/base/problem.ts";
-import { shortCommit } from "../../core/base/text.ts";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
-import type { SecretValues, StackSecrets } from "../../core/inputs/secret-values.ts";
-import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
-import type { ObjectKey } from "../../core/object/object-id.ts";
-import { PrivateValues } from "../../core/offer/private-values.ts";
-import type { DesiredState } from "../../core/plan/model/look.ts";
-import { followsBranch } from "../../core/source/ref.ts";
+import { followsBranch } from "../../core/config/git/ref.ts";
+import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
+import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import type { ObjectKey } from "../../core/model/object/object-id.ts";
+import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
+import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { openSourceCache } from "../render/source-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Trigger } from "../runtime/trigger.ts";
@@ -25,6 +24,7 @@ import {
 } from "./checkout.ts";
 import { type EarlierManifests, readEarlier } from "./earlier-manifests.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
+import { openSourceCache } from "./render/source-cache.ts";
 
 interface Parts {
   readonly state: Pick<StateStore, "read">;

@@ -1,9 +1,9 @@
-import type { Parsed, Problem } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { VARIABLE_NAME } from "../../core/inputs/variables/expansion.ts";
-import type { Variables } from "../../core/inputs/variables/substitution.ts";
-import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
-import { type ObjectRef, objectKey } from "../../core/object/object-id.ts";
+import { VARIABLE_NAME } from "../../core/manifests/inputs/variables/expansion.ts";
+import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
+import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import { type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
+import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 

@@ -1,11 +1,19 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import type { StackStatus } from "../../core/documents/status-document.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
+import {
+  type ObjectId,
+  type ObjectRef,
+  objectKey,
+  parseKind,
+} from "../../core/model/object/object-id.ts";
+import { withPreconditions } from "../../core/plan/desired/request-body.ts";
 import {
   ANY_KIND,
   type ApplySetScope,
   isWithinScope,
   unionScopes,
-} from "../../core/inventory/apply-set.ts";
+} from "../../core/plan/inventory/apply-set.ts";
 import {
   activeSuspension,
   EMPTY_STORED_STATE,
@@ -18,17 +26,9 @@ import {
   type StoredState,
   type Suspension,
   withRevision,
-} from "../../core/inventory/stack-parent.ts";
-import { readStatus } from "../../core/inventory/status-text.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
-import {
-  type ObjectId,
-  type ObjectRef,
-  objectKey,
-  parseKind,
-} from "../../core/object/object-id.ts";
-import { withPreconditions } from "../../core/plan/desired/request-body.ts";
+} from "../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../core/plan/inventory/status-text.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 import { hasCaughtUp, isNewer, memberLabel } from "../runtime/selections.ts";

@@ -1,14 +1,14 @@
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import { assessWatch, isStatusInherited } from "../../core/inventory/agent-liveness.ts";
+import { assessWatch, isStatusInherited } from "../../core/plan/inventory/agent-liveness.ts";
 import {
   activeSuspension,
   leaseRef,
   readStoredState,
   stateConfigMapId,
-} from "../../core/inventory/stack-parent.ts";
-import { readStatus } from "../../core/inventory/status-text.ts";
-import { emptyStatus } from "../../core/status/empty-status.ts";
-import { withSuspension } from "../../core/status/suspension.ts";
+} from "../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../core/plan/inventory/status-text.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { withSuspension } from "../../core/report/status/suspension.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "./store.ts";
 

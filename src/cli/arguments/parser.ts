@@ -1,8 +1,8 @@
 import { CommanderError, type Command as Program } from "commander";
-import type { Parsed, Problem } from "../../core/base/problem.ts";
-import { suggestKey } from "../../core/base/spelling.ts";
-import { DID_YOU_MEAN } from "../../core/base/stored-phrases.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
+import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import { suggestKey } from "../../core/model/base/spelling.ts";
+import { DID_YOU_MEAN } from "../../core/model/base/stored-phrases.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
 import { invalid } from "./problems.ts";

@@ -1,4 +1,4 @@
-import type { Parsed, Problem } from "../../core/base/problem.ts";
+import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 
 /** A failed result with one validation error. */
 export function invalid(where: string, what: string, expected: string): Parsed<never> {

@@ -1,21 +1,24 @@
-import { adoptRenderedDrift } from "../../agent/adopt/built-adoption.ts";
+import { adoptRenderedDrift } from "../../agent/adopt/rendered-adoption.ts";
 import { type AdoptableDrifts, findAdoptableDrifts } from "../../agent/operations/preview.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { Adoption } from "../../core/adopt/adoption.ts";
-import { classifyDrifts, type LocatedDrift } from "../../core/adopt/eligibility.ts";
-import { joinAdoptions, planAdoption } from "../../core/adopt/plan.ts";
-import { SourceError } from "../../core/base/errors.ts";
-import type { Problem } from "../../core/base/problem.ts";
-import { countText, shortCommit } from "../../core/base/text.ts";
-import type { AdoptionDocument, StackAdoption } from "../../core/documents/adoption-document.ts";
+import type { Adoption } from "../../core/drift/adopt/adoption.ts";
+import { classifyDrifts, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
+import { joinAdoptions, planAdoption } from "../../core/drift/adopt/plan.ts";
 import type { Drift } from "../../core/drift/drift.ts";
-import { explainFailedRequests } from "../../core/messages/errors.ts";
-import { objectKey, parseObjectId } from "../../core/object/object-id.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import type {
+  AdoptionDocument,
+  StackAdoption,
+} from "../../core/report/documents/adoption-document.ts";
 import { describeAdoption } from "../../core/report/entries/adoption.ts";
+import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { CommandContext } from "../context/outside.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";

@@ -1,18 +1,18 @@
 import { type BlameResult, blameObject } from "../../agent/operations/blame.ts";
-import { countText, shortCommit } from "../../core/base/text.ts";
+import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type {
   Blame,
   FieldBlame,
   OwnerBlame,
   SubresourceBlame,
   UnownedBlame,
-} from "../../core/documents/blame.ts";
-import { isSetByAgent } from "../../core/documents/drift-entries.ts";
-import { valueText } from "../../core/messages/drift.ts";
-import { parseObjectId } from "../../core/object/object-id.ts";
+} from "../../core/report/documents/blame.ts";
+import { isSetByAgent } from "../../core/report/documents/drift-entries.ts";
+import { valueText } from "../../core/report/messages/drift.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showApiError, showValidationErrors } from "../output/errors.ts";

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import type { CommandContext } from "../context/outside.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";

@@ -1,14 +1,14 @@
 import { findConsumers } from "../../agent/operations/consumers.ts";
-import { countText } from "../../core/base/text.ts";
+import { countText } from "../../core/model/base/text.ts";
 import type {
   Consumer,
   ConsumersDocument,
   StackConsumers,
-} from "../../core/documents/consumers.ts";
+} from "../../core/report/documents/consumers.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSourceId } from "../context/object-ids.ts";
-import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showApiError, showValidationErrors } from "../output/errors.ts";

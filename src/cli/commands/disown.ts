@@ -1,11 +1,11 @@
 import { removeWaveOwners } from "../../agent/operations/disown.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/presence.ts";
-import type { DisownDocument, StackDisown } from "../../core/documents/disown-document.ts";
-import { WAVE_FINALIZER } from "../../core/restart/disown.ts";
+import type { DisownDocument, StackDisown } from "../../core/report/documents/disown-document.ts";
+import { WAVE_FINALIZER } from "../../core/rollout/restart/wave-owners.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSourceId } from "../context/object-ids.ts";
-import type { CommandContext } from "../context/outside.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";

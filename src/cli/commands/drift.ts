@@ -1,20 +1,20 @@
 import { findDifferences } from "../../agent/operations/preview.ts";
-import { countText, shortCommit } from "../../core/base/text.ts";
+import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type {
   Difference,
   DifferencesDocument,
   StackDifferences,
-} from "../../core/documents/difference.ts";
-import { isTipRejected } from "../../core/documents/status-predicates.ts";
-import { explainFailedRequests } from "../../core/messages/errors.ts";
+} from "../../core/report/documents/difference.ts";
+import { isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { whenText } from "../status/descriptions.ts";
-import { moreText } from "../status/remarks.ts";
+import { moreText } from "../status/findings.ts";
 import { listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { View } from "../terminal/palette.ts";

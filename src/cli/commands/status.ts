@@ -1,10 +1,10 @@
 import { readStatusWithLiveness } from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import { isRemoteUrl } from "../../core/source/address.ts";
+import { isRemoteUrl } from "../../core/config/git/address.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { CommandOptions } from "../arguments/command.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { CommandContext } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";

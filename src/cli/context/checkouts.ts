@@ -1,16 +1,16 @@
-import { openSourceCache } from "../../agent/render/source-cache.ts";
 import { type CheckOut, type CheckOutOptions, checkOut } from "../../agent/source/checkout.ts";
+import { openSourceCache } from "../../agent/source/render/source-cache.ts";
 import { configuredVariables, VariableSources } from "../../agent/source/variable-sources.ts";
-import { AccessPolicy } from "../../core/access/policy.ts";
-import type { Mode } from "../../core/base/mode.ts";
+import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import type { Manifest } from "../../core/manifest/manifest.ts";
-import { kindKey } from "../../core/object/object-id.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import type { Mode } from "../../core/model/base/mode.ts";
+import { kindKey } from "../../core/model/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
-import { compileTemplates } from "../../core/restart/rules.ts";
-import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
+import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { CommandContext } from "./outside.ts";
+import type { CommandContext } from "./command-context.ts";
 
 /**
  * Checks out each stack's tip without a cluster. The scope of a kind is inferred from the

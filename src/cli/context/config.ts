@@ -1,11 +1,11 @@
 import { resolve } from "node:path";
-import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { configFileError, parseConfig } from "../../core/config/parsing/parser.ts";
-import { explainMissing } from "../../core/messages/errors.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { explainMissing } from "../../core/report/messages/errors.ts";
 import type { CommandOptions, PreviewSource } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
-import type { CommandContext } from "./outside.ts";
+import type { CommandContext } from "./command-context.ts";
 
 export interface LoadedConfig {
   readonly config: AgentConfig;

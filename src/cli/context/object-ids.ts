@@ -1,10 +1,10 @@
-import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { type ObjectId, objectKey, parseObjectId } from "../../core/object/object-id.ts";
-import { findResource, parseTypedId } from "../../core/object/resource-names.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { type ObjectId, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import { findResource, parseTypedId } from "../../core/model/object/resource-names.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
-import type { CommandContext } from "./outside.ts";
+import type { CommandContext } from "./command-context.ts";
 
 export type ObjectCommand = CommandOf<"blame" | "consumers" | "disown" | "release" | "adopt">;
 

@@ -1,6 +1,6 @@
 import type { LogPort } from "../../ports/log-port.ts";
 import { choosePalette, PLAIN } from "../terminal/palette.ts";
-import type { Screen } from "./outside.ts";
+import type { Screen } from "./command-context.ts";
 
 /** Wraps an output stream, which may be a terminal. */
 export function openScreen(

@@ -1,8 +1,8 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { describeRef } from "../../core/source/ref.ts";
+import { describeRef } from "../../core/config/git/ref.ts";
 import type { PreviewSource } from "../arguments/command.ts";
+import type { CommandContext, OpenedStack, OpenStackOptions } from "./command-context.ts";
 import type { LoadedConfig } from "./config.ts";
-import type { CommandContext, OpenedStack, OpenStackOptions } from "./outside.ts";
 
 /** Opens the command's stacks concurrently, calls `use` for each, and always closes them. */
 export async function withStacks<Result>(

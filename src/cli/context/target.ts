@@ -1,7 +1,7 @@
-import { maskCredentials } from "../../core/base/masking.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { maskCredentials } from "../../core/model/base/masking.ts";
 import { paintLines } from "../terminal/line.ts";
-import type { CommandContext } from "./outside.ts";
+import type { CommandContext } from "./command-context.ts";
 
 /** Prints on stderr which kubeconfig context a command is about to write to. @throws {ClusterError} */
 export async function printContext(

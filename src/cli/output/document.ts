@@ -1,5 +1,5 @@
 import type { CommandOptions } from "../arguments/command.ts";
-import type { CommandContext } from "../context/outside.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import type { View } from "../terminal/palette.ts";
 
 /** Prints the result of a command as JSON, or as text with `render`. */

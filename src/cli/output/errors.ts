@@ -1,8 +1,8 @@
-import type { Problem } from "../../core/base/problem.ts";
-import type { ErrorStatus } from "../../core/documents/status-document.ts";
-import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
-import type { CommandContext } from "../context/outside.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import { paintLines } from "../terminal/line.ts";
 import type { Palette } from "../terminal/palette.ts";
 import { renderJson } from "./document.ts";

@@ -1,5 +1,5 @@
-import type { StackStatus, StatusDocument } from "../../core/documents/status-document.ts";
-import { isTipRejected } from "../../core/documents/status-predicates.ts";
+import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
+import { isTipRejected } from "../../core/report/documents/status-predicates.ts";
 
 /** The exit codes, for scripts. */
 export const EXIT_CODES = {

@@ -1,6 +1,6 @@
-import { maskCredentials } from "../../core/base/masking.ts";
+import { maskCredentials } from "../../core/model/base/masking.ts";
 import type { CommandOptions } from "../arguments/command.ts";
-import type { CommandContext } from "../context/outside.ts";
+import type { CommandContext } from "../context/command-context.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 
 /** A warning about the configuration or the manifests, as a line of a command's text. */

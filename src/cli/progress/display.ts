@@ -1,8 +1,8 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
-import type { StackStatus } from "../../core/documents/status-document.ts";
-import { explainStandby } from "../../core/messages/stack-state.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import type { CommandContext, Screen } from "../context/outside.ts";
+import type { CommandContext, Screen } from "../context/command-context.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";
 import { type Line, paintLine, paintLines } from "../terminal/line.ts";

@@ -1,8 +1,8 @@
-import { countText } from "../../core/base/text.ts";
-import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
-import { isOff, isSettled } from "../../core/documents/status-predicates.ts";
-import { groupByTier, nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
-import { explainStandby } from "../../core/messages/stack-state.ts";
+import { countText } from "../../core/model/base/text.ts";
+import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { isOff, isSettled } from "../../core/report/documents/status-predicates.ts";
+import { groupByTier, nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";
 import {
   findingLine,

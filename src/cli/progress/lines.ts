@@ -1,21 +1,21 @@
-import { groupBy } from "../../core/base/group-by.ts";
-import { shortCommit } from "../../core/base/text.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
 import type {
   DriftStatus,
   ObjectStatus,
   OrphanStatus,
   Phase,
   StackStatus,
-} from "../../core/documents/status-document.ts";
+} from "../../core/report/documents/status-document.ts";
 import {
   findChangedObjects,
   isOff,
   isSettled,
   withoutReady,
-} from "../../core/documents/status-predicates.ts";
-import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
-import { explainSkip } from "../../core/messages/outcomes.ts";
-import { findNewActions } from "../../core/status/required-actions.ts";
+} from "../../core/report/documents/status-predicates.ts";
+import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";
+import { explainSkip } from "../../core/report/messages/outcomes.ts";
+import { findNewActions } from "../../core/report/status/required-actions.ts";
 import {
   describeBlocker,
   describeChange,

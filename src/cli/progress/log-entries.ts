@@ -1,11 +1,11 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
-import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
-import { findChangedObjects } from "../../core/documents/status-predicates.ts";
-import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
-import { explainEdit } from "../../core/messages/drift.ts";
-import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
-import { explainDataLoss } from "../../core/messages/outcomes.ts";
-import { findNewActions } from "../../core/status/required-actions.ts";
+import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { findChangedObjects } from "../../core/report/documents/status-predicates.ts";
+import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
+import { explainEdit } from "../../core/report/messages/drift.ts";
+import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { explainDataLoss } from "../../core/report/messages/outcomes.ts";
+import { findNewActions } from "../../core/report/status/required-actions.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { findNew } from "../status/descriptions.ts";
 import { findNewDrift, type ProgressTimes } from "./lines.ts";

@@ -1,16 +1,20 @@
-import { durationText } from "../../core/base/text.ts";
-import { findDriftTime } from "../../core/documents/drift-entries.ts";
+import { durationText } from "../../core/model/base/text.ts";
+import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
 import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
   OrphanStatus,
-} from "../../core/documents/status-document.ts";
-import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
-import { explainAction, explainChange, explainUnmanagedPaths } from "../../core/messages/drift.ts";
-import type { ObjectNamer } from "../../core/messages/objects.ts";
-import { explainOrphan } from "../../core/messages/outcomes.ts";
-import { explainMode } from "../../core/messages/stack-state.ts";
+} from "../../core/report/documents/status-document.ts";
+import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
+import {
+  explainAction,
+  explainChange,
+  explainUnmanagedPaths,
+} from "../../core/report/messages/drift.ts";
+import type { ObjectNamer } from "../../core/report/messages/objects.ts";
+import { explainOrphan } from "../../core/report/messages/outcomes.ts";
+import { explainMode } from "../../core/report/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 
 /** How objects are named, and the time that ages are relative to. */

@@ -1,17 +1,17 @@
-import { countText, shortCommit } from "../../core/base/text.ts";
-import { diffLines } from "../../core/diff/lines.ts";
+import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { diffLines } from "../../core/report/diff/lines.ts";
 import type {
   ObjectStatus,
   StackStatus,
   StatusDocument,
-} from "../../core/documents/status-document.ts";
-import { isOff, isTipRejected } from "../../core/documents/status-predicates.ts";
-import { explainFailedRequests, explainLeftOut } from "../../core/messages/errors.ts";
-import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
+} from "../../core/report/documents/status-document.ts";
+import { isOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import { explainFailedRequests, explainLeftOut } from "../../core/report/messages/errors.ts";
+import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { describeBlocker, listDetails, type TextOptions } from "./descriptions.ts";
-import { listFindings } from "./remarks.ts";
+import { listFindings } from "./findings.ts";
 import { listErrorsAndCycles, withoutRepeatedErrors } from "./summary.ts";
 
 /** The verbs for what a sync would do with an object. An unchanged object has none. */

@@ -3,19 +3,19 @@ import type {
   Phase,
   StackStatus,
   StatusDocument,
-} from "../../core/documents/status-document.ts";
-import { isSettled } from "../../core/documents/status-predicates.ts";
+} from "../../core/report/documents/status-document.ts";
+import { isSettled } from "../../core/report/documents/status-predicates.ts";
 import {
   describeVersion,
   groupByTier,
   nameObjects,
   PHASE_NAMES,
-} from "../../core/messages/objects.ts";
+} from "../../core/report/messages/objects.ts";
 import { padText, widest } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { ageText, listDetails, type TextOptions } from "./descriptions.ts";
-import { listFindings } from "./remarks.ts";
+import { listFindings } from "./findings.ts";
 import {
   findingLine,
   listErrorsAndCycles,

@@ -1,7 +1,7 @@
-import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
-import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
-import { nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
-import { describeState } from "../../core/messages/stack-state.ts";
+import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { describeState } from "../../core/report/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import { haveSameItems } from "../../core/base/memoize.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { textWidth } from "./fit.ts";
 
 interface Terminal {

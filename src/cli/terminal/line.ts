@@ -1,4 +1,4 @@
-import { visibleText } from "../../core/base/text.ts";
+import { visibleText } from "../../core/model/base/text.ts";
 import type { Palette, Tone } from "./palette.ts";
 
 export type Span = string | { readonly text: string; readonly tone: Tone };

@@ -1,6 +1,6 @@
-import type { JsonObject } from "../object/json.ts";
-import { idOf } from "../object/live-object.ts";
-import { kindKey } from "../object/object-id.ts";
+import type { JsonObject } from "../model/object/json.ts";
+import { idOf } from "../model/object/live-object.ts";
+import { kindKey } from "../model/object/object-id.ts";
 
 /** Facts about an operator's rollouts that owner references and its status do not reveal. */
 interface RolloutFacts {

@@ -2,12 +2,12 @@
 // no line here unless `parsing/parser.ts` renames or computes it.
 
 import type { FightRules } from "../drift/fights/fight.ts";
-import type { Association } from "../graph/associations/catalogue.ts";
-import type { AllowRule } from "../ownership/rules/allow-rules.ts";
-import { compilePattern } from "../ownership/rules/field-managers.ts";
-import type { HelmSettings, RemoteHost, RemoteSettings } from "../render/settings.ts";
-import type { RestartSettings } from "../restart/rules.ts";
-import type { SourceRef } from "../source/ref.ts";
+import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
+import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
+import type { HelmSettings, RemoteHost, RemoteSettings } from "../manifests/render/settings.ts";
+import type { Association } from "../rollout/graph/associations/association-index.ts";
+import type { RestartSettings } from "../rollout/restart/rules.ts";
+import type { SourceRef } from "./git/ref.ts";
 import type { WrittenConfig, WrittenStack } from "./schema/schema.ts";
 
 export type { Listen } from "./values/network.ts";

@@ -1,4 +1,4 @@
-import { LAST_APPLIED } from "../base/control-keys.ts";
+import { LAST_APPLIED } from "../model/base/control-keys.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -7,7 +7,15 @@ import {
   parseJsonText,
   textAt,
   valueAt,
-} from "../object/json.ts";
+} from "../model/object/json.ts";
+import {
+  type DriftAnalysis,
+  type FoundDrift,
+  isAllowedOwner,
+  isExemptPath,
+  ownersOf,
+} from "./analysis.ts";
+import { attributeValue } from "./attribution.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -19,21 +27,13 @@ import {
   nodeAt,
   sortedNodes,
   unionAll,
-} from "../ownership/fields/field-set.ts";
-import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { type FieldPath, formatPath, type PathElement } from "../ownership/fields/path.ts";
-import { matchesPattern } from "../ownership/fields/pattern.ts";
-import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
-import { managerRoleOf } from "../ownership/rules/allow-rules.ts";
-import { type Move, rebasePaths } from "../ownership/transfer.ts";
-import { attributeValue } from "./attribution.ts";
-import {
-  type DriftAnalysis,
-  type FoundDrift,
-  isAllowedOwner,
-  isExemptPath,
-  ownersOf,
-} from "./context.ts";
+} from "./ownership/fields/field-set.ts";
+import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { type FieldPath, formatPath, type PathElement } from "./ownership/fields/path.ts";
+import { matchesPattern } from "./ownership/fields/pattern.ts";
+import { resolvePath, setsPath, valueIn } from "./ownership/fields/resolution.ts";
+import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
+import { type Move, rebasePaths } from "./ownership/transfer.ts";
 
 /**
  * Finds fields that only foreign managers own and that Git does not set. Each addition is reported

@@ -1,11 +1,12 @@
-import type { Json } from "../object/json.ts";
-import { isBuiltInKind } from "../object/kind-family.ts";
-import type { ObjectId } from "../object/object-id.ts";
-import { parseQuantity } from "../object/quantity.ts";
-import { findMismatches, type Mismatch } from "../ownership/fields/atomic-values.ts";
-import { EMPTY_SET } from "../ownership/fields/field-set.ts";
-import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { formatPath } from "../ownership/fields/path.ts";
+import type { Json } from "../model/object/json.ts";
+import { isBuiltInKind } from "../model/object/kind-family.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
+import { parseQuantity } from "../model/object/quantity.ts";
+import type { AtomicEdit } from "./atomic-edits.ts";
+import { findMismatches, type Mismatch } from "./ownership/fields/atomic-values.ts";
+import { EMPTY_SET } from "./ownership/fields/field-set.ts";
+import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { formatPath } from "./ownership/fields/path.ts";
 import {
   type AllowRule,
   findAllowRule,
@@ -13,13 +14,12 @@ import {
   mayInfer,
   nameAllowRule,
   type OwnershipRules,
-} from "../ownership/rules/allow-rules.ts";
+} from "./ownership/rules/allow-rules.ts";
 import {
   findControllerRole,
   isEmpty,
   type ManagedObject,
-} from "../ownership/rules/controller-fields.ts";
-import type { AtomicEdit } from "./atomic-edits.ts";
+} from "./ownership/rules/controller-fields.ts";
 
 /** Why a manager may hold a value that differs from Git's. */
 export interface Allowance {

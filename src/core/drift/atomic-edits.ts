@@ -1,11 +1,11 @@
-import { uniqueBy } from "../base/collections.ts";
-import type { JsonObject } from "../object/json.ts";
-import { findMismatches } from "../ownership/fields/atomic-values.ts";
-import type { Difference } from "../ownership/fields/diff.ts";
-import { hasPath } from "../ownership/fields/field-set.ts";
-import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath } from "../ownership/fields/resolution.ts";
+import { uniqueBy } from "../model/base/collections.ts";
+import type { JsonObject } from "../model/object/json.ts";
+import { findMismatches } from "./ownership/fields/atomic-values.ts";
+import type { Difference } from "./ownership/fields/diff.ts";
+import { hasPath } from "./ownership/fields/field-set.ts";
+import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
+import { resolvePath } from "./ownership/fields/resolution.ts";
 
 /** What one manager wrote inside an atomic value. `managedFields` forgets this as soon as another manager changes the value. */
 export interface AtomicEdit {

@@ -1,10 +1,10 @@
-import { compareUtf16 } from "../base/text.ts";
-import { isEmptySet } from "../ownership/fields/field-set.ts";
-import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { isAtOrBelow } from "../ownership/fields/pattern.ts";
-import { isAttributable } from "../ownership/rules/field-managers.ts";
-import type { FoundDrift } from "./context.ts";
+import { compareUtf16 } from "../model/base/text.ts";
+import type { FoundDrift } from "./analysis.ts";
 import type { Drift } from "./drift.ts";
+import { isEmptySet } from "./ownership/fields/field-set.ts";
+import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { isAtOrBelow } from "./ownership/fields/pattern.ts";
+import { isAttributable } from "./ownership/rules/field-managers.ts";
 
 type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | "sharedWith">;
 

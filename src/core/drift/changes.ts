@@ -1,15 +1,15 @@
-import { isJsonList, isJsonObject, type Json, type JsonObject } from "../object/json.ts";
-import type { Mismatch } from "../ownership/fields/atomic-values.ts";
-import { type Difference, diffJson, itemsByKey } from "../ownership/fields/diff.ts";
-import { EMPTY_SET, leavesOf, ownsPath } from "../ownership/fields/field-set.ts";
-import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { type MergeShape, shapeBelow, shapeOf } from "../ownership/fields/merge-shape.ts";
-import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
+import { isJsonList, isJsonObject, type Json, type JsonObject } from "../model/object/json.ts";
 import { type Allowance, allowChange, findHiddenWriters } from "./allowed-changes.ts";
+import { type DriftAnalysis, type FoundDrift, isUnmanaged, ownersOf } from "./analysis.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
-import { type DriftAnalysis, type FoundDrift, isUnmanaged, ownersOf } from "./context.ts";
 import type { Drift } from "./drift.ts";
+import type { Mismatch } from "./ownership/fields/atomic-values.ts";
+import { type Difference, diffJson, itemsByKey } from "./ownership/fields/diff.ts";
+import { EMPTY_SET, leavesOf, ownsPath } from "./ownership/fields/field-set.ts";
+import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { type MergeShape, shapeBelow, shapeOf } from "./ownership/fields/merge-shape.ts";
+import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
+import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
 
 /** Where the cluster differs from what Git sets. */
 export interface ChangedValues {

@@ -1,5 +1,5 @@
-import type { Json } from "../object/json.ts";
-import type { ObjectId } from "../object/object-id.ts";
+import type { Json } from "../model/object/json.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
 
 export type DriftClass = "changed" | "added" | "removed" | "missing" | "coowned" | "legacy";
 

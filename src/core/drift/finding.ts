@@ -1,11 +1,11 @@
-import { compareText } from "../base/text.ts";
-import { isAtOrBelow } from "../ownership/fields/pattern.ts";
+import { compareText } from "../model/base/text.ts";
 import { findAdded } from "./additions.ts";
+import { type DriftInput, type FoundDrift, startAnalysis } from "./analysis.ts";
 import { type AllowedChange, findChanged } from "./changes.ts";
-import { type DriftInput, type FoundDrift, startAnalysis } from "./context.ts";
 import type { Drift } from "./drift.ts";
 import { findIgnoredDrift } from "./ignored.ts";
-import { findOwnershipDrift, findUnowned, isOwnEntryLost } from "./ownership-faults.ts";
+import { isAtOrBelow } from "./ownership/fields/pattern.ts";
+import { findOwnershipDrift, findUnowned, isOwnEntryLost } from "./ownership-drift.ts";
 
 /** The result of checking one live object for drift. */
 export interface DriftFinding {

@@ -1,16 +1,16 @@
-import type { Json } from "../object/json.ts";
-import { diffJson } from "../ownership/fields/diff.ts";
-import { leavesOf } from "../ownership/fields/field-set.ts";
-import { type MergeShape, shapeBelow, shapeOf } from "../ownership/fields/merge-shape.ts";
-import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
-import { managerRoleOf } from "../ownership/rules/allow-rules.ts";
-import { findUnmanaged } from "../released/released-path.ts";
-import { replaceUnmanaged } from "../released/replacement.ts";
+import type { Json } from "../model/object/json.ts";
+import { type DriftAnalysis, ownersOf } from "./analysis.ts";
 import { attributeValue } from "./attribution.ts";
 import { isEmptyValue } from "./changes.ts";
-import { type DriftAnalysis, ownersOf } from "./context.ts";
 import type { Drift } from "./drift.ts";
+import { diffJson } from "./ownership/fields/diff.ts";
+import { leavesOf } from "./ownership/fields/field-set.ts";
+import { type MergeShape, shapeBelow, shapeOf } from "./ownership/fields/merge-shape.ts";
+import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
+import { resolvePath, setsPath } from "./ownership/fields/resolution.ts";
+import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
+import { replaceUnmanaged } from "./unmanaged/replacement.ts";
+import { findUnmanaged } from "./unmanaged/unmanaged-path.ts";
 
 /** The most differences reported for one object. A rule can cover a whole spec. */
 const DIFFERENCES_MAX = 100;

@@ -1,6 +1,6 @@
-import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
-import { isJsonObject } from "../object/json.ts";
-import { pointerSegments } from "../object/pointer.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../model/base/control-keys.ts";
+import { isJsonObject } from "../model/object/json.ts";
+import { pointerSegments } from "../model/object/pointer.ts";
 import type { Drift } from "./drift.ts";
 
 const KEYS: ReadonlySet<string> = new Set([

@@ -1,13 +1,13 @@
-import { canonicalText, isJsonList, type Json, type JsonObject } from "../object/json.ts";
+import { canonicalText, isJsonList, type Json, type JsonObject } from "../model/object/json.ts";
 import {
   type FieldNode,
   type FieldSet,
   isLeaf,
   sortedNodes,
-} from "../ownership/fields/field-set.ts";
-import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { formatPath } from "../ownership/fields/path.ts";
-import { resolvePath, valueIn } from "../ownership/fields/resolution.ts";
+} from "./ownership/fields/field-set.ts";
+import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { formatPath } from "./ownership/fields/path.ts";
+import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
 
 /**
  * The canonical text of the values that Lockstep's entry owns, for the caller to hash. A different

@@ -1,20 +1,20 @@
-import type { Warning } from "../manifest/manifest.ts";
-import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { warnOfUnlistedAutoscalers } from "../released/lints.ts";
+import { warnOfUnlistedAutoscalers } from "../drift/unmanaged/warnings.ts";
+import type { Warning } from "../manifests/manifest.ts";
+import { type ObjectKey, objectKey } from "../model/object/object-id.ts";
 import {
   warnOfOtherAgents,
   warnOfSourceLimit,
   warnOfUnwatchedSources,
-} from "../restart/source-report.ts";
-import { type PlanContext, requestQueries, selectOrphan } from "./context/world.ts";
+} from "../rollout/restart/warnings.ts";
+import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-context.ts";
 import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
 import { PlanState } from "./incremental/state.ts";
-import { findLive, type Snapshot } from "./model/look.ts";
 import { earliest, type ObjectPlan, type OrphanPlan, type Plan, type Query } from "./model/plan.ts";
+import { findLive, type Snapshot } from "./model/snapshot.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
-import { findUnmatchedRules } from "./result/idle-rules.ts";
+import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 
 /** One rule can produce a lint for every object. */
 const WARNINGS_MAX = 200;

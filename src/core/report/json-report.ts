@@ -1,6 +1,6 @@
-import { takeFitting } from "../base/encoding.ts";
-import { type DriftReport, driftReportSchema } from "../documents/drift-report.ts";
-import { isJsonList, isJsonObject } from "../object/json.ts";
+import { takeFitting } from "../model/base/encoding.ts";
+import { isJsonList, isJsonObject } from "../model/object/json.ts";
+import { type DriftReport, driftReportSchema } from "./documents/drift-report.ts";
 
 /**
  * Renders the JSON report. Equal reports give equal bytes. Invisible and bidirectional characters

@@ -1,11 +1,12 @@
-import { utf8Size } from "../base/encoding.ts";
-import { groupBy } from "../base/group-by.ts";
-import { countText } from "../base/text.ts";
-import { compareNewest, findDriftTime, isSetByAgent } from "../documents/drift-entries.ts";
-import type { DriftReport, HeldObject, ReportEntry } from "../documents/drift-report.ts";
-import type { DriftStatus, FightStatus, RestartStatus } from "../documents/status-document.ts";
-import { explainUnadopted } from "../messages/adoption.ts";
-import { ALLOW_HINT, explainFightState } from "../messages/drift.ts";
+import { utf8Size } from "../model/base/encoding.ts";
+import { groupBy } from "../model/base/group-by.ts";
+import { countText } from "../model/base/text.ts";
+import { readablePath } from "../model/object/pointer.ts";
+import { compareNewest, findDriftTime, isSetByAgent } from "./documents/drift-entries.ts";
+import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
+import type { DriftStatus, FightStatus, RestartStatus } from "./documents/status-document.ts";
+import { explainUnadopted } from "./messages/adoption.ts";
+import { ALLOW_HINT, explainFightState } from "./messages/drift.ts";
 import {
   codeOfValue,
   codeOrUnknown,
@@ -15,8 +16,7 @@ import {
   markdownSection,
   markdownSentence,
   markdownTable,
-} from "../messages/markdown.ts";
-import { readablePath } from "../object/pointer.ts";
+} from "./messages/markdown.ts";
 
 /** Forges render longer tables and lists slowly. */
 const ROWS_MAX = 200;

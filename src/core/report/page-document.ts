@@ -1,7 +1,7 @@
-import type { Mode } from "../base/mode.ts";
-import type { StackStatus } from "../documents/status-document.ts";
-import type { GraphDocument } from "../graph/document.ts";
-import type { SourceRef } from "../source/ref.ts";
+import type { SourceRef } from "../config/git/ref.ts";
+import type { Mode } from "../model/base/mode.ts";
+import type { GraphDocument } from "../rollout/graph/document.ts";
+import type { StackStatus } from "./documents/status-document.ts";
 
 /**
  * The data of the web page: the status, and what only a running agent knows. It is already

@@ -1,21 +1,21 @@
-import { takeFitting } from "../base/encoding.ts";
-import { maskCredentials } from "../base/masking.ts";
+import { takeFitting } from "../model/base/encoding.ts";
+import { maskCredentials } from "../model/base/masking.ts";
+import { readablePath } from "../model/object/pointer.ts";
+import { renderGraph } from "../rollout/graph/diagram.ts";
+import { describeGraph } from "../rollout/graph/document.ts";
+import type { Graph } from "../rollout/graph/model/edge.ts";
 import {
   compareDrift,
   compareNewest,
   driftIdentity,
   withoutRevertTime,
-} from "../documents/drift-entries.ts";
-import type { DriftReport, HeldObject, ReportEntry } from "../documents/drift-report.ts";
-import { maskBlocker } from "../documents/redaction.ts";
-import type { DriftStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { renderGraph } from "../graph/diagram.ts";
-import { describeGraph } from "../graph/document.ts";
-import type { Graph } from "../graph/model/edge.ts";
-import { commitText } from "../messages/markdown.ts";
-import { readablePath } from "../object/pointer.ts";
+} from "./documents/drift-entries.ts";
+import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
+import { maskBlocker } from "./documents/redaction.ts";
+import type { DriftStatus, ObjectStatus, StackStatus } from "./documents/status-document.ts";
 import { fitReport, renderReportItem, renderReportJson } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
+import { commitText } from "./messages/markdown.ts";
 import { enqueueDrift, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
 
 interface ReportInput {

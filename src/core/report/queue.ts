@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { driftIdentity } from "../documents/drift-entries.ts";
-import { redactEntry } from "../documents/redaction.ts";
-import { type DriftStatus, driftSchema } from "../documents/status-document.ts";
-import { parseJsonText } from "../object/json.ts";
+import { parseJsonText } from "../model/object/json.ts";
+import { driftIdentity } from "./documents/drift-entries.ts";
+import { redactEntry } from "./documents/redaction.ts";
+import { type DriftStatus, driftSchema } from "./documents/status-document.ts";
 
 /** The drift seen since the last report commit. This is plain data, so that it can be stored. */
 export interface ReportQueue {

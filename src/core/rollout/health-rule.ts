@@ -1,12 +1,12 @@
-import { once } from "../base/memoize.ts";
 import { CATALOGUE } from "../catalogue/catalogue.ts";
+import type { Expression } from "../catalogue/expression/expression.ts";
 import { compileExpression, kindPatternsOf } from "../catalogue/schema/entries.ts";
 import type { HealthEntry } from "../catalogue/schema/integration.ts";
-import type { Expression } from "../expression/expression.ts";
-import type { JsonObject } from "../object/json.ts";
-import { isBuiltInKind } from "../object/kind-family.ts";
-import { idOf } from "../object/live-object.ts";
-import { kindKey } from "../object/object-id.ts";
+import { once } from "../model/base/memoize.ts";
+import type { JsonObject } from "../model/object/json.ts";
+import { isBuiltInKind } from "../model/object/kind-family.ts";
+import { idOf } from "../model/object/live-object.ts";
+import { kindKey } from "../model/object/object-id.ts";
 
 /** The health rule of one kind, from the configuration or the catalogue. */
 export interface HealthRule {

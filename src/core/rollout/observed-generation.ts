@@ -1,11 +1,11 @@
 import { rolloutFactsOf } from "../catalogue/rollouts.ts";
-import { type Json, type JsonObject, listAt, textAt, valueAt } from "../object/json.ts";
-import { isBuiltInKind, workloadFamilyOf } from "../object/kind-family.ts";
-import { generationOf, idOf } from "../object/live-object.ts";
-import { kindKey } from "../object/object-id.ts";
+import { type Json, type JsonObject, listAt, textAt, valueAt } from "../model/object/json.ts";
+import { isBuiltInKind, workloadFamilyOf } from "../model/object/kind-family.ts";
+import { generationOf, idOf } from "../model/object/live-object.ts";
+import { kindKey } from "../model/object/object-id.ts";
 import { findCatalogueRule } from "./health-rule.ts";
-import type { RolloutStatus } from "./reading.ts";
-import { conditionOf } from "./status.ts";
+import type { RolloutStatus } from "./rollout-status.ts";
+import { conditionOf } from "./status-fields.ts";
 import { findWriteTime } from "./write-times.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { ANY_VERSION, REPORTS_NO_VERSION } from "../base/stored-phrases.ts";
+import { ANY_VERSION, REPORTS_NO_VERSION } from "../model/base/stored-phrases.ts";
 
 /** Describes a closed gate from what it requires and what was observed. */
 type Message = (gate: { readonly want: string; readonly have: string }) => string;

@@ -1,4 +1,4 @@
-import type { ObjectId } from "../object/object-id.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
 import { type REASONS } from "./reasons.ts";
 
 /** Why a gate is closed. These codes are stable: logs, metrics and the JSON output use them. */

@@ -1,5 +1,5 @@
-import { parseTime } from "../base/time.ts";
-import { type JsonObject, listAt, textAt, valueAt } from "../object/json.ts";
+import { parseTime } from "../model/base/time.ts";
+import { type JsonObject, listAt, textAt, valueAt } from "../model/object/json.ts";
 
 /**
  * When a part of an object last changed, according to `managedFields`. The result is in epoch

@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { once } from "../../core/base/memoize.ts";
+import { once } from "../../core/model/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
 import { type Frame, type FrameSeries, shrinkFrame } from "./frames.ts";
 

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { shortCommit } from "../../core/base/text.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
 import { type IconName, icon } from "./icon.ts";
 import { type Content, element, type PageNode, spaced } from "./node.ts";
 

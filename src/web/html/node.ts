@@ -1,4 +1,4 @@
-import { visibleText } from "../../core/base/text.ts";
+import { visibleText } from "../../core/model/base/text.ts";
 
 /**
  * A virtual DOM element. The server renders it as HTML, and the browser patches its DOM to match.

@@ -1,4 +1,4 @@
-import { durationText } from "../../core/base/text.ts";
+import { durationText } from "../../core/model/base/text.ts";
 import type { PageChild, PageNode } from "./node.ts";
 
 /** Elements without content and end tag. @see https://html.spec.whatwg.org/multipage/syntax.html#void-elements */

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { ListenError, type ListenErrorCode } from "../../core/base/errors.ts";
 import type { Listen } from "../../core/config/agent-config.ts";
+import { ListenError, type ListenErrorCode } from "../../core/model/base/errors.ts";
 
 export interface ListenerOptions {
   readonly listen: Listen;

@@ -1,4 +1,4 @@
-import { durationText } from "../../core/base/text.ts";
+import { durationText } from "../../core/model/base/text.ts";
 
 /** Ages are in whole seconds. */
 const TICK_MS = 1000;

@@ -1,5 +1,5 @@
-import type { ObjectStatus, Phase } from "../../core/documents/status-document.ts";
-import { PHASE_NAMES } from "../../core/messages/objects.ts";
+import type { ObjectStatus, Phase } from "../../core/report/documents/status-document.ts";
+import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
 import type { IconName } from "../html/icon.ts";
 
 /** The groups of phases by which the page colours and filters objects. */

@@ -1,7 +1,7 @@
-import { groupBy } from "../../core/base/group-by.ts";
-import { countText } from "../../core/base/text.ts";
-import type { ObjectStatus } from "../../core/documents/status-document.ts";
-import { groupByTier } from "../../core/messages/objects.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { countText } from "../../core/model/base/text.ts";
+import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import { groupByTier } from "../../core/report/messages/objects.ts";
 import { anchor, statusLink } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, type PageNode, spaced } from "../html/node.ts";

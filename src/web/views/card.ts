@@ -1,14 +1,14 @@
-import { diffLines } from "../../core/diff/lines.ts";
+import { parseObjectId } from "../../core/model/object/object-id.ts";
+import { diffLines } from "../../core/report/diff/lines.ts";
 import type {
   BlockerStatus,
   ConditionStatus,
   ObjectStatus,
-} from "../../core/documents/status-document.ts";
-import { explainCause, heldSentence } from "../../core/messages/blockers.ts";
-import { explainUnmanagedPaths } from "../../core/messages/drift.ts";
-import { describeVersion } from "../../core/messages/objects.ts";
-import { explainMode } from "../../core/messages/stack-state.ts";
-import { parseObjectId } from "../../core/object/object-id.ts";
+} from "../../core/report/documents/status-document.ts";
+import { explainCause, heldSentence } from "../../core/report/messages/blockers.ts";
+import { explainUnmanagedPaths } from "../../core/report/messages/drift.ts";
+import { describeVersion } from "../../core/report/messages/objects.ts";
+import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";

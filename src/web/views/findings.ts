@@ -1,5 +1,6 @@
-import { countText } from "../../core/base/text.ts";
-import { findDriftTime } from "../../core/documents/drift-entries.ts";
+import { countText } from "../../core/model/base/text.ts";
+import { readablePath } from "../../core/model/object/pointer.ts";
+import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
 import {
   DRIFTS_KEPT_MAX,
   type DriftStatus,
@@ -7,18 +8,17 @@ import {
   type OrphanStatus,
   type RestartStatus,
   type StackStatus,
-} from "../../core/documents/status-document.ts";
-import { isOpen } from "../../core/documents/status-predicates.ts";
-import { explainDeclined, explainPullRequest } from "../../core/messages/adoption.ts";
+} from "../../core/report/documents/status-document.ts";
+import { isOpen } from "../../core/report/documents/status-predicates.ts";
+import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
 import {
   ALLOW_HINT,
   explainAction,
   explainChange,
   explainFightState,
-} from "../../core/messages/drift.ts";
-import { explainOrphan, explainRestart } from "../../core/messages/outcomes.ts";
-import { explainPromotion } from "../../core/messages/promotion.ts";
-import { readablePath } from "../../core/object/pointer.ts";
+} from "../../core/report/messages/drift.ts";
+import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
+import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import { anchor, entryElement, entryFacts, statusLink, timeElement } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
 import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";

@@ -1,4 +1,4 @@
-import { countText } from "../../core/base/text.ts";
+import { countText } from "../../core/model/base/text.ts";
 import type { PageDocument } from "../../core/report/page-document.ts";
 import { anchor } from "../html/elements.ts";
 import { type Content, element, type PageNode, spaced } from "../html/node.ts";

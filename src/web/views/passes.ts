@@ -1,4 +1,4 @@
-import { countText } from "../../core/base/text.ts";
+import { countText } from "../../core/model/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../../core/report/page-document.ts";
 import { anchor, commitElement, entryElement, entryFacts, timeElement } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";

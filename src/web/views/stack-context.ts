@@ -1,6 +1,6 @@
-import { addTo } from "../../core/base/group-by.ts";
-import type { ObjectStatus } from "../../core/documents/status-document.ts";
-import { nameObjects, type ObjectNamer } from "../../core/messages/objects.ts";
+import { addTo } from "../../core/model/base/group-by.ts";
+import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { anchor } from "../html/elements.ts";
 import { type Content, element, separated } from "../html/node.ts";

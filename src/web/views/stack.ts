@@ -1,8 +1,8 @@
-import { countText, shortCommit } from "../../core/base/text.ts";
-import { describeApiError, describeValidationError } from "../../core/messages/errors.ts";
-import { describeState, type StateSummary } from "../../core/messages/stack-state.ts";
+import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
+import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { describeRef, followsBranch } from "../../core/source/ref.ts";
 import { anchor, commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";

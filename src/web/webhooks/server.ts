@@ -1,10 +1,10 @@
 import { createHmac } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { AgentError } from "../../core/base/errors.ts";
-import { maskCredentials } from "../../core/base/masking.ts";
-import { visibleText } from "../../core/base/text.ts";
 import type { Listen } from "../../core/config/agent-config.ts";
-import { isJsonObject, parseJson } from "../../core/object/json.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
+import { maskCredentials } from "../../core/model/base/masking.ts";
+import { visibleText } from "../../core/model/base/text.ts";
+import { isJsonObject, parseJson } from "../../core/model/object/json.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 import type { WebhookMetrics, WebhookOutcome } from "../../ports/metrics-port.ts";
 import { type RunningServer, startListener } from "../http/listener.ts";

@@ -1,7 +1,12 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";

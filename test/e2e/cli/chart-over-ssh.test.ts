@@ -1,10 +1,10 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { numberAt, textAt } from "../../../src/core/object/json.ts";
+import { numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import { findLeaks, needlesOf } from "../../support/cli/leaks.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";

@@ -1,6 +1,6 @@
 import { type TestContext, test } from "vitest";
 import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { versionedDeployment } from "../../support/manifests/versioned-deployment.ts";
 import { eventually } from "../../support/runner/eventually.ts";

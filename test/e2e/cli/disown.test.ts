@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { objectAt } from "../../../src/core/object/json.ts";
-import { uidOf } from "../../../src/core/object/live-object.ts";
+import { objectAt } from "../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../support/plan/restart-scene.ts";
+import { reader, secret } from "../../support/plan/restart-fixture.ts";
 
 const WEB = reader("web", "db");
 const DB = secret("db", { a: "one" });

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import {
   type EmbeddedWorkspace,
   openEmbeddedWorkspace,
-} from "../../support/cli/embedded-workplace.ts";
+} from "../../support/cli/embedded-workspace.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { pathWith } from "../../support/real/programs.ts";

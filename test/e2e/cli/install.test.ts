@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { manifestFiles, service, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../support/plan/restart-scene.ts";
+import { reader, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const TOKEN = "git-t0ken-of-the-test";

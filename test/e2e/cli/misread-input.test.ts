@@ -2,11 +2,11 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { parseYaml } from "../../../src/core/manifest/yaml/parser.ts";
-import { objectAt } from "../../../src/core/object/json.ts";
+import { parseYaml } from "../../../src/core/manifests/yaml/parser.ts";
+import { objectAt } from "../../../src/core/model/object/json.ts";
 import { configMapText } from "../../support/agent/fake-stack.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { freshGroup, serveKind } from "../../support/cluster/custom-kinds.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";

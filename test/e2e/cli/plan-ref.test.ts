@@ -7,9 +7,9 @@ import {
   listAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, type Files, git } from "../../support/git/git-repository.ts";

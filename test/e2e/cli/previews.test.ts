@@ -2,7 +2,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "vitest";
 import { stringify } from "yaml";
-import { type JsonObject } from "../../../src/core/object/json.ts";
+import { type JsonObject } from "../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { openPreviewedStack } from "../../support/forge/previewed-stack.ts";

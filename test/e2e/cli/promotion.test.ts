@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type TestContext, test } from "vitest";
-import { type JsonObject, listAt, numberAt, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, listAt, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace } from "../../support/cli/workplace.ts";
+import { openWorkspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { versionedDeployment } from "../../support/manifests/versioned-deployment.ts";

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { stringify } from "yaml";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/object/json.ts";
-import { uidOf } from "../../../src/core/object/live-object.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";

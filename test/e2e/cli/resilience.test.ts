@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, type TestContext, test } from "vitest";
-import { textAt } from "../../../src/core/object/json.ts";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { openReplicaSet, type Replica } from "../../support/cli/replica-set.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import {

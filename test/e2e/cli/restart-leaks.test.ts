@@ -8,16 +8,16 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { digestNeedles, findLeaks, needlesOf } from "../../support/cli/leaks.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { manifestFiles } from "../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../support/plan/restart-scene.ts";
+import { reader, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const WEB = reader("web", "live", "own");

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-scene.ts";
+import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const NEVER = { "test.lockstep.dev/ready": "never" };

@@ -5,9 +5,9 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -21,7 +21,7 @@ import {
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
-import { podWithEnv, reader, secret, WATCHED } from "../../support/plan/restart-scene.ts";
+import { podWithEnv, reader, secret, WATCHED } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const SKY = settings("sky", { colour: "blue" });

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import {
   admin,
   describeReal,
@@ -18,7 +18,7 @@ import {
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../support/plan/restart-scene.ts";
+import { reader, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const RBAC = "rbac.authorization.k8s.io";

@@ -1,10 +1,10 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";

@@ -4,15 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
-import { openEmbeddedWorkspace } from "../../support/cli/embedded-workplace.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
+import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
 import { lockstep, MAIN, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace, type Workspace } from "../../support/cli/workplace.ts";
+import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import type { Files } from "../../support/git/git-repository.ts";
-import { briefEntries, readBranch } from "../../support/git/read-ledger.ts";
+import { briefEntries, readBranch } from "../../support/git/report-branch-content.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
   deployment,
@@ -21,7 +21,7 @@ import {
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { workload } from "../../support/manifests/workload-manifests.ts";
-import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-scene.ts";
+import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixture.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 

@@ -1,11 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { listAt, textAt } from "../../../src/core/object/json.ts";
+import { listAt, textAt } from "../../../src/core/model/object/json.ts";
 import {
   type EmbeddedWorkspace,
   openEmbeddedWorkspace,
-} from "../../support/cli/embedded-workplace.ts";
+} from "../../support/cli/embedded-workspace.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { ForgePort } from "../../../src/ports/forge-port.ts";
-import type { GiteaFixture } from "../../support/forge/forge-world.ts";
+import type { GiteaFixture } from "../../support/forge/forge-fixture.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
-import { makeFolderFixture } from "../../support/git/git-world.ts";
-import { BRANCH, change, hurriedClock } from "../../support/git/ledger-branch.ts";
+import { makeFolderFixture } from "../../support/git/git-fixture.ts";
+import { BRANCH, change, hurriedClock } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";

@@ -5,7 +5,7 @@ import {
   makeGiteaFixture,
   makeGitHubFixture,
   makeGitLabFixture,
-} from "../../support/forge/forge-world.ts";
+} from "../../support/forge/forge-fixture.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";

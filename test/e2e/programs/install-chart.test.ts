@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { helmValuesOf, installManifests } from "../../../src/core/install/manifests.ts";
+import { helmValuesOf, installManifests } from "../../../src/core/config/install/manifests.ts";
 import { programPath } from "../../support/real/programs.ts";
 
 const CHART = join(import.meta.dirname, "../../../charts/lockstep");

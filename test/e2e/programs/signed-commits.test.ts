@@ -8,10 +8,10 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openProposalBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
 import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
 import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
-import { BRANCH, change, hurriedClock } from "../../support/git/ledger-branch.ts";
 import { makeSshKey, verifyCommit } from "../../support/git/make-ssh-key.ts";
+import { BRANCH, change, hurriedClock } from "../../support/git/report-branch.ts";
 
 const run = promisify(execFile);
 const COMMITTER = { name: "Bot of Zoë", email: "lockstep@demo" };

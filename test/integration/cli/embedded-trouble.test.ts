@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
 import { encodeStateLine } from "../../../simulator/src/store/state-format.ts";
-import { isJsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
-import { openEmbeddedWorkspace } from "../../support/cli/embedded-workplace.ts";
+import { isJsonObject, listAt, textAt } from "../../../src/core/model/object/json.ts";
+import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { readAddress } from "../../support/cluster/read-address.ts";
-import { requestCluster } from "../../support/embedded/ask-cluster.ts";
+import { requestCluster } from "../../support/embedded/raw-request.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const COMMANDS = ["cluster", "run"] as const;

@@ -2,7 +2,7 @@ import { access, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { openEmbeddedWorkspace } from "../../support/cli/embedded-workplace.ts";
+import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";

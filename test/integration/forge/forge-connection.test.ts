@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { ForgePort } from "../../../src/ports/forge-port.ts";
-import { forgeErrorOf } from "../../support/forge/forge-refusal.ts";
+import { forgeErrorOf } from "../../support/forge/forge-error.ts";
 import {
   type MockForgeFixture,
   makeGitHubFixture,
   makeGitLabFixture,
-} from "../../support/forge/forge-world.ts";
+} from "../../support/forge/forge-fixture.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";

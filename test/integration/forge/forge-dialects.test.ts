@@ -1,6 +1,6 @@
 import { json } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
-import { makeGitHubFixture, makeGitLabFixture } from "../../support/forge/forge-world.ts";
+import { makeGitHubFixture, makeGitLabFixture } from "../../support/forge/forge-fixture.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";

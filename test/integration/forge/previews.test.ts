@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { openForge } from "../../../src/adapters/forge/connection.ts";
-import { GITHUB } from "../../support/forge/play-github.ts";
-import { GITLAB } from "../../support/forge/play-gitlab.ts";
-import { startMockForge } from "../../support/forge/played-forge.ts";
+import { startMockForge } from "../../support/forge/mock-forge.ts";
+import { GITHUB } from "../../support/forge/mock-github.ts";
+import { GITLAB } from "../../support/forge/mock-gitlab.ts";
 
 const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
 

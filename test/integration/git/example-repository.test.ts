@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { createSystemClock } from "../../../src/adapters/clock/system-clock.ts";
-import { EXAMPLE_MANIFESTS } from "../../../src/adapters/git/example/demo-stage.ts";
+import { EXAMPLE_MANIFESTS } from "../../../src/adapters/git/example/demo-environment.ts";
 import { commitEdit, seedRepository } from "../../../src/adapters/git/example/repository.ts";
 import { LocalRepository } from "../../../src/adapters/git/local/repository.ts";
 import { seedExample } from "../../../src/adapters/git/source.ts";

@@ -1,9 +1,9 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
-import { BRANCH, change, contents, PATH } from "../../support/git/ledger-branch.ts";
+import { BRANCH, change, contents, PATH } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 let fixture: ServedFixture;

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 describe("a source over HTTPS that requires credentials", { timeout: 60_000 }, () => {

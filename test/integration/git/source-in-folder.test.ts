@@ -2,8 +2,8 @@ import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
+import { type GitFixture, makeFolderFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { type GitFixture, makeFolderFixture } from "../../support/git/git-world.ts";
 import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 import { realClock } from "../../support/time/real-clock.ts";
 

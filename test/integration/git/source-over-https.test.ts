@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { appendFile, chmod, readdir, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 
 describe("a source over HTTPS", { timeout: 60_000 }, () => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const token = "s3cret";

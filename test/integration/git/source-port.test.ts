@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { commitFiles, git } from "../../support/git/git-repository.ts";
 import {
   type GitFixture,
   makeFolderFixture,
   makeServedFixture,
-} from "../../support/git/git-world.ts";
+} from "../../support/git/git-fixture.ts";
+import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 
 const NOWHERE = "0123456789abcdef0123456789abcdef01234567";

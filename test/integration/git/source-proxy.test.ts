@@ -2,8 +2,8 @@ import { createServer, type Server } from "node:http";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { makeServedFixture, type ServedFixture } from "../../support/git/git-world.ts";
 
 let fixture: ServedFixture;
 let proxy: {

@@ -1,12 +1,12 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { commitFiles, git } from "../../support/git/git-repository.ts";
 import {
   type GitFixture,
   makeFolderFixture,
   makeServedFixture,
-} from "../../support/git/git-world.ts";
+} from "../../support/git/git-fixture.ts";
+import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { errorOf, textAt } from "../../support/git/source-texts.ts";
 
 async function release(folder: string, tag: string, ...options: string[]): Promise<string> {

@@ -1,11 +1,11 @@
 import { connect, type Socket } from "node:net";
 import { beforeEach, describe, expect, test } from "vitest";
+import { githubHeaders, sendHook } from "../../support/web/send-hook.ts";
 import {
   HOOK_SECRET,
   openWebhookFixture,
   type WebhookFixture,
-} from "../../support/web/hook-bench.ts";
-import { githubHeaders, sendHook } from "../../support/web/send-hook.ts";
+} from "../../support/web/webhook-fixture.ts";
 
 const MIB = 1024 * 1024;
 

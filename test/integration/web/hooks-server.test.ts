@@ -5,11 +5,6 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import {
-  HOOK_SECRET,
-  openWebhookFixture,
-  type WebhookFixture,
-} from "../../support/web/hook-bench.ts";
-import {
   forgejoHeaders,
   giteaHeaders,
   githubHeaders,
@@ -17,6 +12,11 @@ import {
   hmacOf,
   sendHook,
 } from "../../support/web/send-hook.ts";
+import {
+  HOOK_SECRET,
+  openWebhookFixture,
+  type WebhookFixture,
+} from "../../support/web/webhook-fixture.ts";
 
 const GITHUB_PUSH = JSON.stringify({
   ref: "refs/heads/main",

@@ -4,8 +4,8 @@ import type { HubTiming } from "../../../src/web/events/hub.ts";
 import { startPageServer } from "../../../src/web/page-server.ts";
 import { type FakeView, fakeView } from "../../support/agent/fake-view.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
-import { httpRequest } from "../../support/web/ask.ts";
 import { type EventStream, openEventStream } from "../../support/web/event-stream.ts";
+import { httpRequest } from "../../support/web/http-request.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 
 const closing: (() => Promise<void> | void)[] = [];

@@ -8,7 +8,7 @@ import { startProbesServer } from "../../../src/web/servers.ts";
 import { fakeView } from "../../support/agent/fake-view.ts";
 import { driftStatus, NOW_MS, stackStatus } from "../../support/documents/status-builder.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
-import { httpRequest } from "../../support/web/ask.ts";
+import { httpRequest } from "../../support/web/http-request.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };

@@ -1,15 +1,15 @@
 import { deepStrictEqual } from "node:assert";
 import { dequal } from "dequal";
-import type { Manifest } from "../../../src/core/manifest/manifest.ts";
-import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
-import type { Snapshot } from "../../../src/core/plan/model/look.ts";
+import type { Manifest } from "../../../src/core/manifests/manifest.ts";
+import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { Plan } from "../../../src/core/plan/model/plan.ts";
+import type { Snapshot } from "../../../src/core/plan/model/snapshot.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import {
   type PassResult,
   type PassSummary,
   StatusSummarizer,
-} from "../../../src/core/status/summary.ts";
+} from "../../../src/core/report/status/summary.ts";
 import { planPass, summarizePass } from "../../support/plan/full-pass.ts";
 import type { Commit } from "./commit.ts";
 

@@ -1,11 +1,10 @@
 import { hash } from "node:crypto";
-import type { Association } from "../../../src/core/graph/associations/catalogue.ts";
-import { buildGraph } from "../../../src/core/graph/graph.ts";
-import type { Manifest } from "../../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { objectKey } from "../../../src/core/object/object-id.ts";
-import type { DesiredState } from "../../../src/core/plan/model/look.ts";
-import type { Random } from "./dice.ts";
+import type { Manifest } from "../../../src/core/manifests/manifest.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { objectKey } from "../../../src/core/model/object/object-id.ts";
+import type { DesiredState } from "../../../src/core/plan/model/snapshot.ts";
+import type { Association } from "../../../src/core/rollout/graph/associations/association-index.ts";
+import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
 import {
   type DesiredSpec,
   isHidden,
@@ -14,7 +13,8 @@ import {
   type SimEdge,
   type SimKind,
   versionText,
-} from "./wish.ts";
+} from "./desired-spec.ts";
+import type { Random } from "./random.ts";
 
 /** What Git says at one commit. */
 export interface Commit {

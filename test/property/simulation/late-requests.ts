@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
 
 /** Requests that a killed process had begun. They arrive before the next process writes. */
 export class LateRequests {

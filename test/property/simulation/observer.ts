@@ -1,7 +1,7 @@
-import { textAt } from "../../../src/core/object/json.ts";
-import { isTerminating } from "../../../src/core/object/live-object.ts";
+import { textAt } from "../../../src/core/model/object/json.ts";
+import { isTerminating } from "../../../src/core/model/object/live-object.ts";
+import { readSpec, type SimEdge } from "./desired-spec.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
-import { readSpec, type SimEdge } from "./wish.ts";
 
 /** How an object was at one moment. */
 export interface Moment {

@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { editObject } from "../../support/agent/server-side-apply.ts";
 import { short } from "../../support/plan/graph-builders.ts";
-import { keyFrom } from "../../support/plan/look-builder.ts";
+import { keyFrom } from "../../support/plan/snapshot-builder.ts";
 import { runs } from "../../support/runner/property-runs.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"] as const;

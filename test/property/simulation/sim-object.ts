@@ -1,6 +1,6 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { isTerminating, uidOf } from "../../../src/core/object/live-object.ts";
-import { type LiveSpec, type Role, readSpec } from "./wish.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { isTerminating, uidOf } from "../../../src/core/model/object/live-object.ts";
+import { type LiveSpec, type Role, readSpec } from "./desired-spec.ts";
 
 /** One pod as it is; the API shows those of kinds whose pods can be seen. */
 export interface SimPod {

@@ -1,9 +1,9 @@
-import { type JsonObject, objectAt, valueAt } from "../../../src/core/object/json.ts";
-import { isTerminating, uidOf } from "../../../src/core/object/live-object.ts";
-import type { Random } from "./dice.ts";
+import { type JsonObject, objectAt, valueAt } from "../../../src/core/model/object/json.ts";
+import { isTerminating, uidOf } from "../../../src/core/model/object/live-object.ts";
+import { type LiveSpec, readSpec } from "./desired-spec.ts";
+import type { Random } from "./random.ts";
 import { podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 import { writeStatus } from "./sim-status.ts";
-import { type LiveSpec, readSpec } from "./wish.ts";
 
 /** One move of its operator. @returns whether anything changed. */
 export function operate(object: SimObject, dice: Random): boolean {

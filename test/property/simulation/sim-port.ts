@@ -1,8 +1,12 @@
-import { ClusterError } from "../../../src/core/base/errors.ts";
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { resourceVersionOf } from "../../../src/core/object/live-object.ts";
-import { type ObjectKey, type ObjectRef, objectKey } from "../../../src/core/object/object-id.ts";
-import type { Observation } from "../../../src/core/object/sighting.ts";
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
+import {
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../../src/core/model/object/object-id.ts";
+import type { Observation } from "../../../src/core/model/object/observation.ts";
 import type {
   ApplyRequest,
   ApplyResult,

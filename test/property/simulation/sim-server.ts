@@ -1,13 +1,13 @@
-import { ClusterError } from "../../../src/core/base/errors.ts";
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import {
   idOf,
   isTerminating,
   labelOf,
   resourceVersionOf,
   uidOf,
-} from "../../../src/core/object/live-object.ts";
-import { kindKey, type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
+} from "../../../src/core/model/object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { Selection } from "../../../src/ports/cluster-port.ts";
 import {
   applyObject,
@@ -15,8 +15,8 @@ import {
   isOutdated,
   replaceObject,
 } from "../../support/agent/server-side-apply.ts";
+import { idOfRole, isHidden, type Role, versionText } from "./desired-spec.ts";
 import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
-import { idOfRole, isHidden, type Role, versionText } from "./wish.ts";
 
 /** The API server with the whole truth behind it. */
 export class SimServer {

@@ -1,8 +1,13 @@
-import { isJsonEqual, type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
-import { generationOf } from "../../../src/core/object/live-object.ts";
+import {
+  isJsonEqual,
+  type JsonObject,
+  objectAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
+import { generationOf } from "../../../src/core/model/object/live-object.ts";
 import { withStatus } from "../../support/agent/server-side-apply.ts";
+import { isHidden, type LiveSpec, readSpec, versionText } from "./desired-spec.ts";
 import { isRunning, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
-import { isHidden, type LiveSpec, readSpec, versionText } from "./wish.ts";
 
 /**
  * What the operator says now: true at this moment of what it has seen, and stale soon after. A hasty one says of another version

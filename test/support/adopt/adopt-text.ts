@@ -1,8 +1,8 @@
-import type { AdoptableDrift } from "../../../src/core/adopt/adoption.ts";
-import { planAdoption } from "../../../src/core/adopt/plan.ts";
-import type { Manifest } from "../../../src/core/manifest/manifest.ts";
-import { parseFile } from "../../../src/core/manifest/parsing/file.ts";
-import type { Json } from "../../../src/core/object/json.ts";
+import type { AdoptableDrift } from "../../../src/core/drift/adopt/adoption.ts";
+import { planAdoption } from "../../../src/core/drift/adopt/plan.ts";
+import type { Manifest } from "../../../src/core/manifests/manifest.ts";
+import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
+import type { Json } from "../../../src/core/model/object/json.ts";
 
 export const FILE = "shop/all.yaml";
 /** An object without anything but its name. */

@@ -1,5 +1,5 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from "yaml";
-import type { Step } from "../../../src/core/object/json.ts";
+import type { Step } from "../../../src/core/model/object/json.ts";
 import type { LiveEdit } from "./draw-live-edit.ts";
 
 /** Lines of a text, from 0. */

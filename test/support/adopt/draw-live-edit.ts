@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
+import type { FieldPath, PathElement } from "../../../src/core/drift/ownership/fields/path.ts";
 import {
   isJsonList,
   isJsonObject,
   type Json,
   type Step,
   valueAt,
-} from "../../../src/core/object/json.ts";
-import type { FieldPath, PathElement } from "../../../src/core/ownership/fields/path.ts";
+} from "../../../src/core/model/object/json.ts";
 import type { Draw } from "./draw-yaml.ts";
 
 const TEXTS: readonly string[] =

@@ -1,6 +1,10 @@
-import { ClusterError } from "../../../src/core/base/errors.ts";
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { type ObjectKey, type ObjectRef, objectKey } from "../../../src/core/object/object-id.ts";
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import {
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../../src/core/model/object/object-id.ts";
 import { applyObject } from "./server-side-apply.ts";
 
 /** What a POST makes: nothing where the object is there already, or its namespace is not. */

@@ -1,4 +1,4 @@
-import { textAt } from "../../../src/core/object/json.ts";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import type { ExternalResult } from "../../../src/core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuery } from "../../../src/ports/external-port.ts";
 

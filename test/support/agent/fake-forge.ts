@@ -1,5 +1,5 @@
 import { choosePullRequest } from "../../../src/adapters/forge/pull-request.ts";
-import type { ForgeError } from "../../../src/core/base/errors.ts";
+import type { ForgeError } from "../../../src/core/model/base/errors.ts";
 import type {
   BranchFile,
   CommitStatus,
@@ -13,7 +13,7 @@ import type {
   ProposalChange,
   ProposalTip,
   RebuildResult,
-} from "../../../src/ports/offer-branch-port.ts";
+} from "../../../src/ports/proposal-branch-port.ts";
 import type { FakeSource } from "./fake-source.ts";
 
 /** A forge and the branch of its pull request in memory. */

@@ -1,6 +1,6 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { idOf, labelOf } from "../../../src/core/object/live-object.ts";
-import { kindKey, parseKind } from "../../../src/core/object/object-id.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { idOf, labelOf } from "../../../src/core/model/object/live-object.ts";
+import { kindKey, parseKind } from "../../../src/core/model/object/object-id.ts";
 import type { ClusterPort, KindSearchResult, ServedKind } from "../../../src/ports/cluster-port.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 

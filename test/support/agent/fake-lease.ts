@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import type { LeasePort, LeaseState } from "../../../src/ports/lease-port.ts";
 
 /** A Lease whose state the test sets; `undefined`: the server does not answer. */

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { SourceError } from "../../../src/core/base/errors.ts";
-import type { TreeEntry } from "../../../src/core/manifest/files/source-tree.ts";
+import type { TreeEntry } from "../../../src/core/manifests/files/source-tree.ts";
+import { SourceError } from "../../../src/core/model/base/errors.ts";
 import type { CommitRelation, SourcePort } from "../../../src/ports/source-port.ts";
 
 /** A file's content, a symlink's target, or a submodule's commit. */

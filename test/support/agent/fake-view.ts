@@ -1,4 +1,4 @@
-import type { LiveView } from "../../../src/agent/reconcile/live-view.ts";
+import type { LiveView } from "../../../src/agent/manager/live-view.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 
 /** A live view that a test changes by hand. */

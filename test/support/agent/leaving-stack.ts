@@ -1,5 +1,5 @@
-import { ScopedCluster } from "../../../src/agent/access/scoped-cluster.ts";
 import type { StackToRelease } from "../../../src/agent/operations/release/state.ts";
+import { ScopedCluster } from "../../../src/agent/runtime/access/scoped-cluster.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 

@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
-import { runStack } from "../../../src/agent/reconcile/loop.ts";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
+import { runStack } from "../../../src/agent/manager/loop.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { FakeStack } from "./fake-stack.ts";
 

@@ -8,8 +8,12 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
-import { generationOf, resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
+} from "../../../src/core/model/object/json.ts";
+import {
+  generationOf,
+  resourceVersionOf,
+  uidOf,
+} from "../../../src/core/model/object/live-object.ts";
 import { applyAs, updateAs } from "../ownership/ownership-model.ts";
 
 /** What a small API server makes of a forced apply: ownership, uid, and a newer resourceVersion when anything changed. */

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
+import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { openTestStack, type TestStack } from "../stack/test-stack.ts";
 

@@ -1,12 +1,12 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "vitest";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { admin, takeUser } from "../cluster/real-cluster.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
-import { openWorkspace, type Workspace } from "./workplace.ts";
+import { openWorkspace, type Workspace } from "./workspace.ts";
 
 export interface Replica extends RunningLockstep {
   /** Its name in the audit log. */

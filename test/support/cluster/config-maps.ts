@@ -1,7 +1,7 @@
-import { ClusterError } from "../../../src/core/base/errors.ts";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/object/json.ts";
-import { resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
-import type { ObjectRef } from "../../../src/core/object/object-id.ts";
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../../src/core/model/object/live-object.ts";
+import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import type { ResourceWatch, Selection } from "../../../src/ports/cluster-port.ts";
 
 /** All ConfigMaps; tests narrow it by spread. */

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, listAt, textAt } from "../../../src/core/model/object/json.ts";
 import { eventually } from "../runner/eventually.ts";
 import { type Target } from "./kube-client.ts";
 import { admin } from "./real-cluster.ts";

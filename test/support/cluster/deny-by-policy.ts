@@ -1,5 +1,5 @@
 import { onTestFinished } from "vitest";
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { settings } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import { KubeRefusal, type Target } from "./kube-client.ts";

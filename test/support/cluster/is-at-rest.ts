@@ -4,7 +4,7 @@ import {
   listAt,
   numberAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { admin } from "./real-cluster.ts";
 
 /** Whether nothing that runs in a namespace moves any more by itself: pods that never get ready are at rest, too. */

@@ -6,7 +6,7 @@ import {
   type JsonObject,
   listAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 
 /** Where an API server is and as whom to speak to it. */
 export interface KubeAddress {

@@ -11,7 +11,7 @@ import {
   type JsonObject,
   objectAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { settings } from "../manifests/kube-manifests.ts";
 import { makeCertificate } from "../network/make-certificate.ts";
 import { eventually } from "../runner/eventually.ts";

@@ -1,4 +1,4 @@
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { admin } from "./real-cluster.ts";
 
 /** The pods with the label `app` of one value, as they are now. */

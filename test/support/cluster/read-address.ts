@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
-import { isJsonObject, textAt } from "../../../src/core/object/json.ts";
+import { isJsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import type { KubeAddress } from "./kube-client.ts";
 
 /** How the first user of a kubeconfig reaches its first cluster. */

@@ -6,7 +6,7 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 
 /** One request that the API server answered, as it logged it. */
 export interface AuditEntry {

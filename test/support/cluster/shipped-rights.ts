@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Workspace } from "../cli/workplace.ts";
+import type { Workspace } from "../cli/workspace.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { admin, makeNamespace, realCluster } from "./real-cluster.ts";

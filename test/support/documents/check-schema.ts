@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { isJsonObject, type JsonObject } from "../../../src/core/object/json.ts";
+import { isJsonObject, type JsonObject } from "../../../src/core/model/object/json.ts";
 
 const FOLDER = join(import.meta.dirname, "../../../src/core/report");
 

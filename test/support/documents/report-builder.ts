@@ -1,6 +1,6 @@
-import type { DriftReport, ReportEntry } from "../../../src/core/documents/drift-report.ts";
-import type { Graph } from "../../../src/core/graph/model/edge.ts";
-import { objectKey, parseObjectId } from "../../../src/core/object/object-id.ts";
+import { objectKey, parseObjectId } from "../../../src/core/model/object/object-id.ts";
+import type { DriftReport, ReportEntry } from "../../../src/core/report/documents/drift-report.ts";
+import type { Graph } from "../../../src/core/rollout/graph/model/edge.ts";
 import { driftStatus } from "./status-builder.ts";
 
 /** One reverted drift of the stack `shop` on the cluster `demo`. */

@@ -1,11 +1,11 @@
-import { redactStored } from "../../../src/core/documents/redaction.ts";
+import type { Json } from "../../../src/core/model/object/json.ts";
+import { redactStored } from "../../../src/core/report/documents/redaction.ts";
 import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
   StackStatus,
-} from "../../../src/core/documents/status-document.ts";
-import type { Json } from "../../../src/core/object/json.ts";
+} from "../../../src/core/report/documents/status-document.ts";
 
 /** The time that ages in tests are relative to. */
 export const NOW_MS = Date.parse("2026-03-01T12:00:00Z");

@@ -1,9 +1,12 @@
-import type { DriftInput, FoundDrift } from "../../../src/core/drift/context.ts";
+import type { DriftInput, FoundDrift } from "../../../src/core/drift/analysis.ts";
 import { type DriftFinding, findDrift } from "../../../src/core/drift/finding.ts";
-import type { Json } from "../../../src/core/object/json.ts";
-import { isEmptySet, pathsOf } from "../../../src/core/ownership/fields/field-set.ts";
-import { formatPath } from "../../../src/core/ownership/fields/path.ts";
-import type { AllowRule, OwnershipRules } from "../../../src/core/ownership/rules/allow-rules.ts";
+import { isEmptySet, pathsOf } from "../../../src/core/drift/ownership/fields/field-set.ts";
+import { formatPath } from "../../../src/core/drift/ownership/fields/path.ts";
+import type {
+  AllowRule,
+  OwnershipRules,
+} from "../../../src/core/drift/ownership/rules/allow-rules.ts";
+import type { Json } from "../../../src/core/model/object/json.ts";
 
 export type GivenDrift = Partial<DriftInput> & Pick<DriftInput, "live" | "desired">;
 

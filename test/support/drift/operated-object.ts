@@ -1,7 +1,7 @@
 import { blameObject } from "../../../src/agent/operations/blame.ts";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import { idOf } from "../../../src/core/object/live-object.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import { idOf } from "../../../src/core/model/object/live-object.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { manifestFiles, targetIn } from "../manifests/kube-manifests.ts";

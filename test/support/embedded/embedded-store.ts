@@ -8,7 +8,7 @@ import type {
   ObjectLocation,
   ObjectStore,
 } from "../../../simulator/src/store/object-store.ts";
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 
 export const CONFIG_MAPS = { group: "", plural: "configmaps" };
 

@@ -1,6 +1,6 @@
 import { get } from "node:https";
 import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
-import { isJsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
+import { isJsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 
 /** A watch that runs. */
 export interface WatchedLines {

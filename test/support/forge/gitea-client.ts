@@ -6,7 +6,7 @@ import {
   type JsonObject,
   numberAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 
 /** Of the users that tests make. */
 const PASSWORD = "a-long-enough-password";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { commitFiles, type Files, git } from "../git/git-repository.ts";
-import type { GiteaFixture } from "./forge-world.ts";
+import type { GiteaFixture } from "./forge-fixture.ts";
 
 /** A person's bare clone of a repository at Gitea, with every branch. */
 export interface GiteaClone {

@@ -1,10 +1,10 @@
-import { type JsonObject, numberAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, numberAt } from "../../../src/core/model/object/json.ts";
 import { lockstep, spawnLockstep } from "../cli/run-lockstep.ts";
-import { openWorkspace } from "../cli/workplace.ts";
+import { openWorkspace } from "../cli/workspace.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { pathWith } from "../real/programs.ts";
 import { eventually } from "../runner/eventually.ts";
-import { type GiteaFixture } from "./forge-world.ts";
+import { type GiteaFixture } from "./forge-fixture.ts";
 
 /** The built agent with previews on, for a new repository at Gitea that sends it webhooks. */
 export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObject = {}) {

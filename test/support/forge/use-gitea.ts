@@ -1,5 +1,5 @@
 import { afterAll, beforeAll } from "vitest";
-import { type GiteaFixture, makeGiteaFixture } from "./forge-world.ts";
+import { type GiteaFixture, makeGiteaFixture } from "./forge-fixture.ts";
 
 /** A real Gitea for the tests of one `describe`: started before them, ended after them. @returns what gives it. */
 export function useGitea(options: Parameters<typeof makeGiteaFixture>[0] = {}): () => GiteaFixture {

@@ -1,5 +1,5 @@
-import { AgentError } from "../../../src/core/base/errors.ts";
-import type { TreeEntry } from "../../../src/core/manifest/files/source-tree.ts";
+import type { TreeEntry } from "../../../src/core/manifests/files/source-tree.ts";
+import { AgentError } from "../../../src/core/model/base/errors.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 
 /** `file shop/web.yaml`, sorted. */

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";

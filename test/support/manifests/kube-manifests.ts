@@ -1,5 +1,5 @@
 import { stringify } from "yaml";
-import { type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { type Target, targetOf } from "../cluster/kube-client.ts";
 import type { Files } from "../git/git-repository.ts";
 

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 /** A CRD with defaults, an int32, an int64, a float, a quantity, a set, a keyed list and a place for anything. */
 export function gadgetCrd(group: string): JsonObject {

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Files } from "../git/git-repository.ts";
 import { manifestFiles, settings } from "./kube-manifests.ts";
 

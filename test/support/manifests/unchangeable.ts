@@ -1,4 +1,4 @@
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { auditSince } from "../cluster/audit-log.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { deployment } from "./kube-manifests.ts";

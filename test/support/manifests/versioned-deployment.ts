@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { template, workload } from "./workload-manifests.ts";
 
 /** The text of a Deployment without a namespace, whose image tag and version label are `version`. */

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 /** A webhook configuration that is asked about nothing that exists. */
 export function mutatingWebhook(name: string): JsonObject {

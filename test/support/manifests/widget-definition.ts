@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 /** An established CRD with one namespaced kind, `Widget` of `example.com/v1`. */
 export function widgetDefinition(): JsonObject {

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 /** A pod template whose one container has the image `<app>:<tag>`. */
 export function template(app: string, tag: string, spec: JsonObject = {}): JsonObject {

@@ -4,7 +4,7 @@ import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
 /** Answers one request; one that does nothing leaves it waiting. */

@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from "../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
 import { deployment, service, settings } from "../manifests/kube-manifests.ts";
 
 /** One write that a foreign manager tries. */

@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import { idOf } from "../../../src/core/object/live-object.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
 import { marked } from "../manifests/kube-manifests.ts";

@@ -1,11 +1,11 @@
-import type { DriftStatus } from "../../../src/core/documents/status-document.ts";
 import {
   canonicalText,
   isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
+import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
 
 /** A test's own record of who wrote what, made of the answers to its own writes and of nothing else. */
 export interface FieldRecord {

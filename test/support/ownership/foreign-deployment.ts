@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isJsonObject, type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { isJsonObject, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 
 /**
  * A Deployment as kube-apiserver 1.34 returned it after our apply of `intent`; an edit by `kubectl-edit` (a note, two

@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 
 /** The entries of an object in the server's order: `lockstep Apply`, `kube-controller-manager Update status`. */
 export function entriesOf(object: JsonObject): readonly string[] {

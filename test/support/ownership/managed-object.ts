@@ -1,8 +1,8 @@
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
 import {
   type ManagerEntry,
   readManagerEntries,
-} from "../../../src/core/ownership/fields/manager-entry.ts";
+} from "../../../src/core/drift/ownership/fields/manager-entry.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 
 /** One raw entry of `managedFields` as kube-apiserver 1.34 writes it. */
 export function rawEntry(who: string, fieldsV1: JsonObject, more: JsonObject = {}): JsonObject {

@@ -1,7 +1,7 @@
 import { StatusError } from "../../../simulator/src/base/status-error.ts";
 import type { TrackedResource } from "../../../simulator/src/ownership/tracked-resource.ts";
 import { trackApply, trackUpdate } from "../../../simulator/src/ownership/tracking.ts";
-import { type JsonObject, listAt, objectAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, listAt, objectAt } from "../../../src/core/model/object/json.ts";
 
 /** One write of a history. Its time in seconds is its place in it, from 1. */
 export interface Write {

@@ -1,15 +1,4 @@
 import {
-  isJsonEqual,
-  isJsonList,
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  listAt,
-  objectAt,
-  textAt,
-  valueAt,
-} from "../../../src/core/object/json.ts";
-import {
   differenceSets,
   EMPTY_SET,
   type FieldNode,
@@ -21,14 +10,25 @@ import {
   nodeAt,
   pathsOf,
   unionSets,
-} from "../../../src/core/ownership/fields/field-set.ts";
-import { formatFieldSet } from "../../../src/core/ownership/fields/fields-v1.ts";
-import { readManagerEntries } from "../../../src/core/ownership/fields/manager-entry.ts";
+} from "../../../src/core/drift/ownership/fields/field-set.ts";
+import { formatFieldSet } from "../../../src/core/drift/ownership/fields/fields-v1.ts";
+import { readManagerEntries } from "../../../src/core/drift/ownership/fields/manager-entry.ts";
 import {
   elementText,
   type FieldPath,
   type PathElement,
-} from "../../../src/core/ownership/fields/path.ts";
+} from "../../../src/core/drift/ownership/fields/path.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../src/core/model/object/json.ts";
 
 /**
  * A small model of how the API server tracks ownership, for objects in which a list whose items have a `name` is keyed by

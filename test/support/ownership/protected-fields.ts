@@ -6,8 +6,8 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
-import { uidOf } from "../../../src/core/object/live-object.ts";
+} from "../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type Target, targetOf } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { deployment, service, settings } from "../manifests/kube-manifests.ts";

@@ -1,4 +1,4 @@
-import { type JsonObject, valueAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { guestObject, serveGuest } from "../manifests/guest-kinds.ts";

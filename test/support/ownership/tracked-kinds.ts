@@ -3,15 +3,15 @@ import { fieldPathText } from "../../../simulator/src/ownership/values/field-set
 import { schemaOfCrd } from "../../../simulator/src/schema/crd-schema.ts";
 import { loadKubernetesTypes } from "../../../simulator/src/schema/kubernetes-types.ts";
 import { makeSchema } from "../../../simulator/src/schema/schema.ts";
+import { type FieldSet, pathsOf } from "../../../src/core/drift/ownership/fields/field-set.ts";
+import { parseFieldSet } from "../../../src/core/drift/ownership/fields/fields-v1.ts";
 import {
   type Json,
   type JsonObject,
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
-import { type FieldSet, pathsOf } from "../../../src/core/ownership/fields/field-set.ts";
-import { parseFieldSet } from "../../../src/core/ownership/fields/fields-v1.ts";
+} from "../../../src/core/model/object/json.ts";
 
 /** A built-in kind as ownership sees it. */
 export function builtInKind(

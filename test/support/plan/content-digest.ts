@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { type JsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 

@@ -1,24 +1,24 @@
 import { deepStrictEqual } from "node:assert";
 import { dequal } from "dequal";
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
-import type { Observation } from "../../../src/core/object/sighting.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
+import type { Observation } from "../../../src/core/model/object/observation.ts";
 import { PlanState } from "../../../src/core/plan/incremental/state.ts";
+import type { Plan, Query } from "../../../src/core/plan/model/plan.ts";
 import type {
   DryRunResult,
   FoundDependents,
   ListedPods,
   ProbeResult,
   Snapshot,
-} from "../../../src/core/plan/model/look.ts";
-import type { Plan, Query } from "../../../src/core/plan/model/plan.ts";
+} from "../../../src/core/plan/model/snapshot.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import { type ExternalStatus, externalKey } from "../../../src/core/rollout/versions/external.ts";
 import { applyObject } from "../agent/server-side-apply.ts";
 import { planPass, planWith } from "./full-pass.ts";
-import { keyOf, readingOf } from "./look-builder.ts";
-import { findChangedKeys } from "./look-changes.ts";
 import { briefQuery, planLines } from "./plan-lines.ts";
+import { keyOf, readingOf } from "./snapshot-builder.ts";
+import { findChangedKeys } from "./snapshot-changes.ts";
 
 /** What a cluster answers; without a word for it: as a server without webhooks does. */
 export interface QueryResults {

@@ -1,4 +1,4 @@
-import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import type { Scenario } from "../random-states/draw-member.ts";
 
 /** The ids of a dependent and its target. */

@@ -1,15 +1,15 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import type { ObjectKey } from "../../../src/core/object/object-id.ts";
-import { findHistoryUpdates } from "../../../src/core/plan/memory.ts";
-import type { ObjectHistory, Snapshot } from "../../../src/core/plan/model/look.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import type { ObjectKey } from "../../../src/core/model/object/object-id.ts";
+import { findHistoryUpdates } from "../../../src/core/plan/history.ts";
 import type { Plan } from "../../../src/core/plan/model/plan.ts";
+import type { ObjectHistory, Snapshot } from "../../../src/core/plan/model/snapshot.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import {
   type PassResult,
   type PassSummary,
   StatusSummarizer,
   type StepResult,
-} from "../../../src/core/status/summary.ts";
+} from "../../../src/core/report/status/summary.ts";
 
 /** Plans every object from scratch. Equal input gives an equal plan. */
 export function planPass(snapshot: Snapshot): Plan {

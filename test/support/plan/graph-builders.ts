@@ -1,11 +1,15 @@
 import { parse } from "yaml";
-import { buildGraph } from "../../../src/core/graph/graph.ts";
-import type { GraphInput } from "../../../src/core/graph/input.ts";
-import { type Edge, type Graph, gateText } from "../../../src/core/graph/model/edge.ts";
-import type { GraphObject } from "../../../src/core/graph/model/object-set.ts";
-import type { Manifest } from "../../../src/core/manifest/manifest.ts";
-import { isJsonObject, type Json, type JsonObject } from "../../../src/core/object/json.ts";
-import { type ObjectId, objectKey, parseObjectId } from "../../../src/core/object/object-id.ts";
+import type { Manifest } from "../../../src/core/manifests/manifest.ts";
+import { isJsonObject, type Json, type JsonObject } from "../../../src/core/model/object/json.ts";
+import {
+  type ObjectId,
+  objectKey,
+  parseObjectId,
+} from "../../../src/core/model/object/object-id.ts";
+import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
+import type { GraphInput } from "../../../src/core/rollout/graph/input.ts";
+import { type Edge, type Graph, gateText } from "../../../src/core/rollout/graph/model/edge.ts";
+import type { GraphObject } from "../../../src/core/rollout/graph/model/object-set.ts";
 
 /** `Deployment.apps/shop/db` as an id. */
 export function idFrom(text: string): ObjectId {

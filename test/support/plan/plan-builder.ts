@@ -1,12 +1,12 @@
 import type { Drift } from "../../../src/core/drift/drift.ts";
-import type { ObjectKey } from "../../../src/core/object/object-id.ts";
-import { NO_HISTORY } from "../../../src/core/plan/model/look.ts";
+import type { ObjectKey } from "../../../src/core/model/object/object-id.ts";
 import type { ObjectPlan, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
+import { NO_HISTORY } from "../../../src/core/plan/model/snapshot.ts";
+import { emptyStatus } from "../../../src/core/report/status/empty-status.ts";
+import type { PassResult, StepResult } from "../../../src/core/report/status/summary.ts";
 import type { Blocker } from "../../../src/core/rollout/verdict.ts";
-import { emptyStatus } from "../../../src/core/status/empty-status.ts";
-import type { PassResult, StepResult } from "../../../src/core/status/summary.ts";
 import { idFrom } from "./graph-builders.ts";
-import { keyFrom, NEW } from "./look-builder.ts";
+import { keyFrom, NEW } from "./snapshot-builder.ts";
 
 /** A plan of the commit `NEW` that asks nothing. */
 export function planOf(...objects: readonly ObjectPlan[]): Plan {

@@ -1,4 +1,4 @@
-import { objectKey } from "../../../src/core/object/object-id.ts";
+import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { ObjectPlan, Plan, Query } from "../../../src/core/plan/model/plan.ts";
 import { short } from "./graph-builders.ts";
 

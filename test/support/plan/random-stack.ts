@@ -1,21 +1,22 @@
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
-import { CONTROL_KEYS } from "../../../src/core/base/control-keys.ts";
-import { readHooks } from "../../../src/core/manifest/hook-annotations.ts";
-import type { Manifest } from "../../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { valueAt } from "../../../src/core/object/json.ts";
-import { generationOf } from "../../../src/core/object/live-object.ts";
-import type { ObjectKey } from "../../../src/core/object/object-id.ts";
-import { objectKey } from "../../../src/core/object/object-id.ts";
-import type { DesiredState, Snapshot, StackRules } from "../../../src/core/plan/model/look.ts";
-import { manifestAtKey } from "../../../src/core/plan/model/look.ts";
+import { readHooks } from "../../../src/core/manifests/hook-annotations.ts";
+import type { Manifest } from "../../../src/core/manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../../src/core/model/base/control-keys.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { valueAt } from "../../../src/core/model/object/json.ts";
+import { generationOf } from "../../../src/core/model/object/live-object.ts";
+import type { ObjectKey } from "../../../src/core/model/object/object-id.ts";
+import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { DeleteStep, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
-import type { RolloutStatus } from "../../../src/core/rollout/reading.ts";
-import type { StepResult } from "../../../src/core/status/summary.ts";
-import type { Random } from "../../property/simulation/dice.ts";
+import type { DesiredState, Snapshot, StackRules } from "../../../src/core/plan/model/snapshot.ts";
+import { manifestAtKey } from "../../../src/core/plan/model/snapshot.ts";
+import type { StepResult } from "../../../src/core/report/status/summary.ts";
+import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
+import type { Random } from "../../property/simulation/random.ts";
 import { applyObject, editObject, patchOwners, withStatus } from "../agent/server-side-apply.ts";
 import { learnOutcomes } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
+import { billing } from "./sibling-builder.ts";
 import {
   appliedAt,
   desiredOf,
@@ -27,8 +28,7 @@ import {
   readingOf,
   rulesOf,
   snapshotOf,
-} from "./look-builder.ts";
-import { billing } from "./sibling-builder.ts";
+} from "./snapshot-builder.ts";
 
 const IDS = [
   "ConfigMap/shop/settings",

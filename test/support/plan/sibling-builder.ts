@@ -1,4 +1,4 @@
-import type { OtherStack } from "../../../src/core/plan/model/look.ts";
+import type { OtherStack } from "../../../src/core/plan/model/snapshot.ts";
 
 /** The stack `billing` of the same config, which was `invoices` before: not open, with nothing in Git. */
 export function billing(of: Partial<OtherStack> = {}): OtherStack {

@@ -1,5 +1,5 @@
 import { mergePatch } from "../../../simulator/src/requests/patch/patch-formats.ts";
-import { isJsonObject, type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { isJsonObject, type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { type Target, targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { marked } from "../manifests/kube-manifests.ts";

@@ -1,6 +1,6 @@
 import { mergePatch } from "../../../simulator/src/requests/patch/patch-formats.ts";
-import { isJsonObject, type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import type { Random } from "../../property/simulation/dice.ts";
+import { isJsonObject, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import type { Random } from "../../property/simulation/random.ts";
 import { marked } from "../manifests/kube-manifests.ts";
 import type { DrawnObject } from "./drawn-kinds.ts";
 

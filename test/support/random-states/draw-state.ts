@@ -1,9 +1,9 @@
-import { type Random, seededRandom } from "../../property/simulation/dice.ts";
+import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import { idIn, settings } from "../manifests/kube-manifests.ts";
 import { type DrawnEdge, drawAfter, edgesOf } from "../plan/draw-edges.ts";
 import { drawMember, drawWeighted, type Member, type Scenario } from "./draw-member.ts";
 import { DRAWN_KINDS, type DrawnBefore, type DrawnKind, type DrawnObject } from "./drawn-kinds.ts";
-import { admissionPolicy, namespaceObject, ownKind } from "./drawn-surroundings.ts";
+import { admissionPolicy, namespaceObject, ownKind } from "./drawn-prerequisites.ts";
 
 /** A repository with two commits, and what the cluster holds when the second one comes. */
 export interface DrawnState {

@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 
 /** One line of the type table; its keys are those that `kubernetes-types.ts` reads. */
 export type TypeRow = JsonObject;

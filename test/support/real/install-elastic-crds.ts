@@ -1,7 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
 import { type KubeClient, targetOf } from "../cluster/kube-client.ts";
 import { eventually } from "../runner/eventually.ts";
 

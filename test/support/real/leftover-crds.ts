@@ -4,7 +4,7 @@ import {
   listAt,
   textAt,
   valueAt,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 import { type KubeClient, targetOf } from "../cluster/kube-client.ts";
 import { eventually } from "../runner/eventually.ts";
 import { readElasticCrds } from "./install-elastic-crds.ts";

@@ -2,7 +2,12 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { isJsonObject, type JsonObject, listAt, objectAt } from "../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+} from "../../../src/core/model/object/json.ts";
 import { describeType, namesIn, type TypeRow } from "./describe-type.ts";
 
 // Writes `simulator/src/schema/kubernetes-types.json`: what a running API server's OpenAPI documents say of the types of its

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadKubernetesTypes } from "../../../simulator/src/schema/kubernetes-types.ts";
-import { isJsonObject, textAt } from "../../../src/core/object/json.ts";
+import { isJsonObject, textAt } from "../../../src/core/model/object/json.ts";
 
 // Writes `simulator/src/api/protobuf/wire-fields.json`: the field numbers that the types of the served kinds have in Protocol Buffers.
 

@@ -1,10 +1,10 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { readAddress } from "../cluster/read-address.ts";
-import { runSession } from "../kubectl/hold-talk.ts";
 import { findKubectls } from "../kubectl/kubectl-programs.ts";
-import { joinOutputs, parseTranscript, renderTranscript } from "../kubectl/kubectl-talk.ts";
-import { type TranscriptFile, transcriptsAbout } from "../kubectl/talk-file.ts";
+import { runSession } from "../kubectl/session.ts";
+import { joinOutputs, parseTranscript, renderTranscript } from "../kubectl/transcript.ts";
+import { type TranscriptFile, transcriptsAbout } from "../kubectl/transcript-file.ts";
 
 // Holds talks of `simulator/test/fixtures/kubectl-transcripts` with a real cluster (`npm run testbed`) and writes down what it printed.
 

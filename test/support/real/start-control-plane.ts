@@ -1,6 +1,11 @@
 import { join } from "node:path";
 import { request } from "undici";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
 import { KubeClient } from "../cluster/kube-client.ts";
 import { ApiServer } from "./api-server.ts";
 import { type ChildProgram, ChildPrograms } from "./child-programs.ts";

@@ -1,8 +1,8 @@
 import { parseArgs } from "node:util";
 import { KubeClient } from "../cluster/kube-client.ts";
 import type { ClusterAddress } from "./cluster-address.ts";
+import { runFakeElasticOperator } from "./fake-elastic-operator.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
-import { runFakeElasticOperator } from "./play-elastic-operator.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 
 const OPERATOR_TAKES_MS = 3_000;

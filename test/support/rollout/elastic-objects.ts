@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 
 /** The API versions at which the test CRDs of the Elastic kinds serve. */

@@ -1,7 +1,7 @@
-import type { Manifest } from "../../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { Manifest } from "../../../src/core/manifests/manifest.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { manifest, type WrittenBody } from "../plan/graph-builders.ts";
-import { OLD, runningAt } from "../plan/look-builder.ts";
+import { OLD, runningAt } from "../plan/snapshot-builder.ts";
 
 /** Elasticsearch `es` at a version. */
 export function es(version: string, more: WrittenBody = {}): Manifest {

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
 import { liveObject, readingOf } from "./rollout-builders.ts";
 

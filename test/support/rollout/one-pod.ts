@@ -4,8 +4,8 @@ import {
   listAt,
   numberAt,
   textAt,
-} from "../../../src/core/object/json.ts";
-import type { ControllerFixture } from "../embedded/controller-world.ts";
+} from "../../../src/core/model/object/json.ts";
+import type { ControllerFixture } from "../embedded/controller-fixture.ts";
 
 /** The pod that such a test is about. */
 export const ONE = { apiVersion: "v1", kind: "Pod", name: "one" };

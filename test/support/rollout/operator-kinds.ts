@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import { parseKind } from "../../../src/core/object/object-id.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import { parseKind } from "../../../src/core/model/object/object-id.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { marked, settings, targetIn } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";

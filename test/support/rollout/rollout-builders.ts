@@ -1,10 +1,10 @@
-import { Memos } from "../../../src/core/base/memoize.ts";
-import { type Edge, type Gate, makeEdge } from "../../../src/core/graph/model/edge.ts";
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import { idOf } from "../../../src/core/object/live-object.ts";
-import type { GateResult } from "../../../src/core/rollout/gates/finding.ts";
-import type { EdgeEndpoint } from "../../../src/core/rollout/party.ts";
-import type { KindFacts, RolloutStatus } from "../../../src/core/rollout/reading.ts";
+import { Memos } from "../../../src/core/model/base/memoize.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import { idOf } from "../../../src/core/model/object/live-object.ts";
+import type { EdgeEndpoint } from "../../../src/core/rollout/edge-endpoint.ts";
+import type { GateResult } from "../../../src/core/rollout/gates/result.ts";
+import { type Edge, type Gate, makeEdge } from "../../../src/core/rollout/graph/model/edge.ts";
+import type { KindFacts, RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import type { Blocker, Verdict } from "../../../src/core/rollout/verdict.ts";
 import { idFrom, yaml } from "../plan/graph-builders.ts";
 

@@ -1,4 +1,4 @@
-import { type JsonObject, numberAt, textAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import type { KubeClient, Target } from "../cluster/kube-client.ts";
 
 /** What an operator of the Elastic kinds says about one object. */

@@ -1,8 +1,8 @@
-import type { Edge } from "../../../src/core/graph/model/edge.ts";
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import type { ResolvedEdge } from "../../../src/core/rollout/gates/edge-end.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import type { EdgeEndpoint } from "../../../src/core/rollout/edge-endpoint.ts";
+import type { ResolvedEdge } from "../../../src/core/rollout/gates/resolved-edge.ts";
 import { checkSkew } from "../../../src/core/rollout/gates/skew.ts";
-import type { EdgeEndpoint } from "../../../src/core/rollout/party.ts";
+import type { Edge } from "../../../src/core/rollout/graph/model/edge.ts";
 import {
   absentEndpoint,
   briefFinding,

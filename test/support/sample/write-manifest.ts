@@ -1,7 +1,7 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { workload } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
-import type { DesiredState, Part } from "./draw-story.ts";
+import type { DesiredState, Part } from "./scenario-generator.ts";
 
 const GROUPS = {
   Deployment: "apps",

@@ -1,5 +1,5 @@
-import { type JsonObject, type Step, valueAt } from "../../../src/core/object/json.ts";
-import type { Random } from "../../property/simulation/dice.ts";
+import { type JsonObject, type Step, valueAt } from "../../../src/core/model/object/json.ts";
+import type { Random } from "../../property/simulation/random.ts";
 import type { Target } from "../cluster/kube-client.ts";
 
 /** A value that somebody edits live, and where; `null` removes the key. */

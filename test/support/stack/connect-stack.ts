@@ -10,11 +10,11 @@ import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.t
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../../src/agent/runtime/setup.ts";
-import type { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import { checkOut } from "../../../src/agent/source/checkout.ts";
-import { Memos } from "../../../src/core/base/memoize.ts";
+import type { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import { Memos } from "../../../src/core/model/base/memoize.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";

@@ -2,7 +2,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -10,8 +9,9 @@ import {
   type JsonObject,
   numberAt,
   textAt,
-} from "../../../src/core/object/json.ts";
-import type { GiteaFixture } from "../forge/forge-world.ts";
+} from "../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { GiteaFixture } from "../forge/forge-fixture.ts";
 import type { GiteaClient } from "../forge/gitea-client.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 

@@ -1,5 +1,5 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { idOf, resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import type { ResourceWatch } from "../../../src/ports/cluster-port.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { TestStack } from "./test-stack.ts";

@@ -1,6 +1,6 @@
 import { assert, type TestContext } from "vitest";
 import { stringify } from "yaml";
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { auditMark } from "../cluster/audit-log.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { targetIn } from "../manifests/kube-manifests.ts";

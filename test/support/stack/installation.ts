@@ -2,18 +2,21 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { sha256 } from "../../../src/adapters/digest/digests.ts";
 import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
-import { findOrphans } from "../../../src/agent/install/orphans.ts";
-import { permissionsOf, type StackContent } from "../../../src/agent/install/permissions.ts";
+import { findOrphans } from "../../../src/agent/operations/install/orphans.ts";
+import {
+  permissionsOf,
+  type StackContent,
+} from "../../../src/agent/operations/install/permissions.ts";
 import { findResources } from "../../../src/cli/commands/setup/survey.ts";
 import type { AgentConfig, StackConfig } from "../../../src/core/config/agent-config.ts";
-import { installManifests } from "../../../src/core/install/manifests.ts";
+import { installManifests } from "../../../src/core/config/install/manifests.ts";
 import {
   minimalPermissions,
   type Permission,
   RBAC_GROUP,
   rulesByNamespace,
-} from "../../../src/core/install/rbac.ts";
-import { type JsonObject, textAt, valueAt } from "../../../src/core/object/json.ts";
+} from "../../../src/core/config/install/rbac.ts";
+import { type JsonObject, textAt, valueAt } from "../../../src/core/model/object/json.ts";
 import type { ClusterInspector } from "../../../src/ports/inspector.ts";
 import { KubeRefusal } from "../cluster/kube-client.ts";
 import { admin, realCluster, type TestUser } from "../cluster/real-cluster.ts";

@@ -1,4 +1,4 @@
-import type { ObjectRef } from "../../../src/core/object/object-id.ts";
+import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import type { ApplyRequest, ClusterPort } from "../../../src/ports/cluster-port.ts";
 
 /** What a test does just before the agent sends a request, or just after its apply. */

@@ -6,12 +6,19 @@ import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { parseAllDocuments, stringify } from "yaml";
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
-import { selectSource } from "../../../src/agent/render/files.ts";
-import { renderFiles } from "../../../src/agent/render/outputs.ts";
-import { openSourceCache } from "../../../src/agent/render/source-cache.ts";
+import { selectSource } from "../../../src/agent/source/render/files.ts";
+import { renderFiles } from "../../../src/agent/source/render/outputs.ts";
+import { openSourceCache } from "../../../src/agent/source/render/source-cache.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
-import { canonicalText, isJsonObject, type JsonObject } from "../../../src/core/object/json.ts";
-import type { Capabilities, RenderedFile } from "../../../src/core/render/rendered-file.ts";
+import type {
+  Capabilities,
+  RenderedFile,
+} from "../../../src/core/manifests/render/rendered-file.ts";
+import {
+  canonicalText,
+  isJsonObject,
+  type JsonObject,
+} from "../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
 import { type FakeEntry, FakeSource } from "../agent/fake-source.ts";
 import { pathWith, programPath } from "../real/programs.ts";

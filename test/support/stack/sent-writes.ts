@@ -1,6 +1,6 @@
 import { renderJson } from "../../../src/cli/output/document.ts";
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
-import { isJsonObject, listAt, textAt, textsAt } from "../../../src/core/object/json.ts";
+import { isJsonObject, listAt, textAt, textsAt } from "../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { AuditEntry } from "../cluster/audit-log.ts";
 
 /** The kinds that a drawn state may hold, by resource. */

@@ -1,4 +1,4 @@
-import { textAt } from "../../../src/core/object/json.ts";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditSince, briefEntry } from "../cluster/audit-log.ts";
 import type { TestStack } from "./test-stack.ts";
 

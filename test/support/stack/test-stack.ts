@@ -4,12 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { cronSchedule } from "../../../src/adapters/clock/cron-schedule.ts";
+import { runStack } from "../../../src/agent/manager/loop.ts";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { syncStack } from "../../../src/agent/operations/sync.ts";
-import { runStack } from "../../../src/agent/reconcile/loop.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
-import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
-import type { ObjectStatus, StackStatus } from "../../../src/core/documents/status-document.ts";
+import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
+import type {
+  ObjectStatus,
+  StackStatus,
+} from "../../../src/core/report/documents/status-document.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";

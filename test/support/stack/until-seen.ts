@@ -1,4 +1,4 @@
-import { resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
+import { resourceVersionOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { settings, targetIn } from "../manifests/kube-manifests.ts";
 import type { TestStack } from "./test-stack.ts";

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 const TEXTS: JsonObject = { type: "object", additionalProperties: { type: "string" } };
 const LIST_OF_TEXT = { type: "array", items: { type: "string" } } as const;

@@ -1,5 +1,5 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { type Random, seededRandom } from "../../property/simulation/dice.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import { FUZZ_KINDS, type FuzzKind, type Part } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 

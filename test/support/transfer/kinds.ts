@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 /** Something that Git may set and later drop. Its values are never what the server fills in by itself. */
 export interface Part {

@@ -4,7 +4,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../src/core/object/json.ts";
+} from "../../../src/core/model/object/json.ts";
 
 /** The fields by which the items of lists are told apart, of the kinds in use here. */
 const ITEM_NAMES = ["name", "mountPath", "containerPort", "port"];

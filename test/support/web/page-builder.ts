@@ -1,4 +1,4 @@
-import type { StackStatus } from "../../../src/core/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type {
   PageDocument,
   PageStack,

@@ -1,4 +1,4 @@
-import type { ObjectStatus } from "../../../src/core/documents/status-document.ts";
+import type { ObjectStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import { ago, blockerStatus, driftStatus } from "../documents/status-builder.ts";
 import {

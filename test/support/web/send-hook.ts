@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import { request } from "node:http";
-import type { HttpResult } from "./ask.ts";
+import type { HttpResult } from "./http-request.ts";
 
 /** Headers as the forges send them. */
 type Headers = Readonly<Record<string, string>>;

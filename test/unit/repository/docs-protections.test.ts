@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { PROTECTIONS } from "../../../src/core/catalogue/marks/protections.ts";
+import { PROTECTIONS } from "../../../src/core/catalogue/protections/protections.ts";
 import { read, tableRows } from "./manual.ts";
 
 const EFFECTS = {

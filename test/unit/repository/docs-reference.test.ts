@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { createMetrics } from "../../../src/adapters/metrics/metrics.ts";
 import { buildProgram } from "../../../src/cli/arguments/program.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
-import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../../src/core/base/control-keys.ts";
-import { unadoptedReason } from "../../../src/core/documents/published-schemas.ts";
-import { stackSchema } from "../../../src/core/documents/status-document.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../../src/core/model/base/control-keys.ts";
+import { unadoptedReason } from "../../../src/core/report/documents/published-schemas.ts";
+import { stackSchema } from "../../../src/core/report/documents/status-document.ts";
 import { REASONS } from "../../../src/core/rollout/reasons.ts";
 import { captures, listFiles, ROOT, read, tableRows } from "./manual.ts";
 

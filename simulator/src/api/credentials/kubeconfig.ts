@@ -1,5 +1,5 @@
 import { parseDocument } from "yaml";
-import { isJsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { isJsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { readPrivateFile, writePrivateFile } from "./private-file.ts";
 
 /** Name of the context, the cluster and the user. */

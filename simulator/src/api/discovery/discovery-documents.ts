@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { methodNotAllowed } from "../../base/status-error.ts";
 import type { Resource, Subresource } from "../../kinds/model/resource.ts";
 import type { ApiRequest } from "../http/api-request.ts";

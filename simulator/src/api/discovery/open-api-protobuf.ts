@@ -8,7 +8,7 @@ import {
   textAt,
   textsAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 
 /** Field numbers of the messages. @see https://github.com/google/gnostic-models/blob/main/openapiv2/OpenAPIv2.proto */
 const DOCUMENT = { swagger: 1, info: 2, paths: 8, definitions: 9 } as const;

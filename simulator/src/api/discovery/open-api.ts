@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { haveSameItems } from "../../../../src/core/base/memoize.ts";
+import { haveSameItems } from "../../../../src/core/model/base/memoize.ts";
 import {
   isJsonObject,
   type Json,
@@ -7,7 +7,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { groupResource } from "../../base/status-error.ts";
 import { CRDS } from "../../kinds/model/collections.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";

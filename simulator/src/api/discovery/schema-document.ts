@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 
 /** The versions differ in where types are stored, and in how int-or-string is described. */

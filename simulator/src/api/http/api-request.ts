@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { StatusError } from "../../base/status-error.ts";
-import type { Backlog } from "./outlet.ts";
+import type { Backlog } from "./response-writer.ts";
 
 /** The parts of a request that handlers use. */
 export interface ApiRequest {

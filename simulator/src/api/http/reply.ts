@@ -1,11 +1,11 @@
 import type { ServerResponse } from "node:http";
 import { stringify } from "yaml";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { type StatusError, statusOf } from "../../base/status-error.ts";
 import { escapeHtmlInJson } from "../../schema/scalars/go-text.ts";
 import type { ApiRequest } from "./api-request.ts";
 import { chooseSyntax, type ResponseFormat } from "./negotiation.ts";
-import type { ResponseWriter } from "./outlet.ts";
+import type { ResponseWriter } from "./response-writer.ts";
 
 /** A complete response. */
 export interface Reply {

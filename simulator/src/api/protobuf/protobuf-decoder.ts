@@ -1,7 +1,11 @@
 import { readFileSync } from "node:fs";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { groupBy } from "../../../../src/core/base/group-by.ts";
-import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
+import { groupBy } from "../../../../src/core/model/base/group-by.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
 import { parseJsonBody } from "../../requests/body/parsed-body.ts";
 import type { KubernetesTypes } from "../../schema/kubernetes-types.ts";
 import type { Schema } from "../../schema/schema.ts";

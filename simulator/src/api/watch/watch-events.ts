@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { type Change, withRevision } from "../../store/object-store.ts";
 
 /** A watch event, before its object is converted to the requested format. */

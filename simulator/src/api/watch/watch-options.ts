@@ -1,4 +1,4 @@
-import { type FieldError, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
+import { type FieldError, forbidden, invalidObject, notSupported } from "../../base/field-error.ts";
 import { isTrue, parseInteger } from "../../requests/call/options.ts";
 import { readVersion } from "../../requests/call/resource-version.ts";
 

@@ -1,12 +1,12 @@
 import type { ServerResponse } from "node:http";
-import { isJsonEqual, type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import { isJsonEqual, type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { StatusError, statusOf } from "../../base/status-error.ts";
 import { CRDS } from "../../kinds/model/collections.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { futureVersion } from "../../requests/call/resource-version.ts";
 import type { Change } from "../../store/object-store.ts";
-import type { ResponseWriter } from "../http/outlet.ts";
+import type { ResponseWriter } from "../http/response-writer.ts";
 import { eventOf, type WatchEvent, type Watched, type WatchLineCache } from "./watch-events.ts";
 import type { WatchOptions } from "./watch-options.ts";
 

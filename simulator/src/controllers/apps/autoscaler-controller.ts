@@ -5,9 +5,9 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
-import { groupOf } from "../../../../src/core/object/object-id.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
+import { groupOf } from "../../../../src/core/model/object/object-id.ts";
 import { type ConditionUpdate, conditionsWith } from "../../base/conditions.ts";
 import { timeText } from "../../base/time-text.ts";
 import { AUTOSCALERS, isOf } from "../../kinds/model/collections.ts";

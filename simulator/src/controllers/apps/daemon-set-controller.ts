@@ -5,20 +5,20 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   annotationOf,
   idOf,
   isTerminating,
   labelOf,
   podTemplateOf,
-} from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { TEMPLATE_GENERATION } from "../../kinds/defaults/object-defaults.ts";
 import { DAEMON_SETS, isOf, locationIn, NODES } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, deletePod, podFromTemplate } from "../pods/pod-control.ts";
-import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-facts.ts";
+import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-state.ts";
 import { hashOf, readHistory, trimHistory } from "../pods/revision-history.ts";
 import { matchesNode, NODE_TERMS } from "../pods/scheduler.ts";
 import {

@@ -3,19 +3,19 @@ import {
   type JsonObject,
   numberAt,
   objectAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   annotationOf,
   idOf,
   isTerminating,
   uidOf,
-} from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly, withAnnotations } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { DEPLOYMENTS, isOf, PODS, REPLICA_SETS } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects } from "../pods/pod-control.ts";
-import { isFinished } from "../pods/pod-facts.ts";
+import { isFinished } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,

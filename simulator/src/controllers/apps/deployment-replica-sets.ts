@@ -6,8 +6,12 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { annotationOf, idOf, podTemplateOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  annotationOf,
+  idOf,
+  podTemplateOf,
+} from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly, withMetadata } from "../../base/fields.ts";
 import { omitEmpty } from "../pods/pod-control.ts";
 import { templateHash } from "../pods/revision-history.ts";

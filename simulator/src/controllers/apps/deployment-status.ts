@@ -1,5 +1,10 @@
-import { type JsonObject, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { idOf } from "../../../../src/core/object/live-object.ts";
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, keepTransition } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";

@@ -5,8 +5,8 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf, setCondition } from "../../base/conditions.ts";
 import { timeText } from "../../base/time-text.ts";
 import {
@@ -20,7 +20,7 @@ import {
 } from "../../kinds/model/collections.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
-import { isFinished, isReady } from "../pods/pod-facts.ts";
+import { isFinished, isReady } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,

@@ -1,6 +1,11 @@
-import { compareUtf16 } from "../../../../src/core/base/text.ts";
-import { type JsonObject, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { annotationOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+import { compareUtf16 } from "../../../../src/core/model/base/text.ts";
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { annotationOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
@@ -15,7 +20,7 @@ import {
   nodeOf,
   restartsOf,
   untilAvailable,
-} from "../pods/pod-facts.ts";
+} from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,

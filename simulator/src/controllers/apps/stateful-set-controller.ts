@@ -5,20 +5,20 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   idOf,
   isTerminating,
   labelOf,
   podTemplateOf,
-} from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { locationIn, STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import type { ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, omitEmpty, podFromTemplate } from "../pods/pod-control.ts";
-import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-facts.ts";
+import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-state.ts";
 import {
   type RevisionHistory,
   readHistory,

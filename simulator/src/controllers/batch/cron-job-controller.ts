@@ -4,13 +4,13 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   idOf,
   isTerminating,
   resourceVersionOf,
   uidOf,
-} from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/live-object.ts";
 import { isConditionTrue } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
@@ -23,7 +23,7 @@ import {
 } from "../runtime/controller.ts";
 import { controlledBy, controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { create, normalEvent, remove, type Write, writeStatus } from "../runtime/writes.ts";
-import { isJobFinished } from "./job-facts.ts";
+import { isJobFinished } from "./job-state.ts";
 
 const MINUTE_MS = 60_000;
 /** How far back to search for a missed schedule. */

@@ -1,5 +1,10 @@
-import { type JsonObject, listAt, numberAt, textAt } from "../../../../src/core/object/json.ts";
-import { isTerminating, resourceVersionOf } from "../../../../src/core/object/live-object.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { isTerminating, resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   conditionOf,
   conditionsOf,
@@ -43,7 +48,7 @@ import {
   phaseOf,
   successesOf,
   TRACKING,
-} from "./job-facts.ts";
+} from "./job-state.ts";
 
 /** The most pods created or deleted in one reconcile. */
 const BURST = 50;

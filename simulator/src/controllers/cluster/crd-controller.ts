@@ -4,8 +4,8 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { isTerminating, uidOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
 import { definedOnly, withMetadata } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";

@@ -5,13 +5,13 @@ import {
   listAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   idOf,
   isTerminating,
   resourceVersionOf,
   uidOf,
-} from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/live-object.ts";
 import { typeMetaOf } from "../../kinds/model/resource.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {

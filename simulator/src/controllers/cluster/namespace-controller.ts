@@ -1,6 +1,6 @@
-import { uniqueBy } from "../../../../src/core/base/collections.ts";
-import { type JsonObject, listAt, objectAt } from "../../../../src/core/object/json.ts";
-import { idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+import { uniqueBy } from "../../../../src/core/model/base/collections.ts";
+import { type JsonObject, listAt, objectAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { type ConditionUpdate, conditionsWith } from "../../base/conditions.ts";
 import { CONFIG_MAPS, isOf, NAMESPACES, SERVICE_ACCOUNTS } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";

@@ -5,7 +5,7 @@ import {
   listAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { conditionsOf, isConditionTrue } from "../../base/conditions.ts";
 import { timeText } from "../../base/time-text.ts";
 import { isOf, NODES } from "../../kinds/model/collections.ts";

@@ -5,8 +5,13 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf, isTerminating, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  idOf,
+  isTerminating,
+  labelOf,
+  uidOf,
+} from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import {
   DEPLOYMENTS,
@@ -17,7 +22,7 @@ import {
   STATEFUL_SETS,
 } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
-import { hasLabels, isReady } from "../pods/pod-facts.ts";
+import { hasLabels, isReady } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,

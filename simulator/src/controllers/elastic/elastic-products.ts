@@ -4,8 +4,8 @@ import {
   listAt,
   numberAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { Collection } from "../../store/object-store.ts";
 
 /** A product whose objects the operator runs. */

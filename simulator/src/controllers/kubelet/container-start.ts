@@ -4,8 +4,8 @@ import {
   listAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { CONFIG_MAPS, SECRETS } from "../../kinds/model/collections.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { backOffAfter } from "../runtime/pace.ts";

@@ -1,5 +1,5 @@
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import type { Pace } from "../runtime/pace.ts";

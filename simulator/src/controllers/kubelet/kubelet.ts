@@ -1,8 +1,8 @@
-import { type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
-import { idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { CONFIG_MAPS, isOf, NODES, PODS, SECRETS } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
-import { isFinished, nodeOf } from "../pods/pod-facts.ts";
+import { isFinished, nodeOf } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,

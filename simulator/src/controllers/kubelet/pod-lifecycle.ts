@@ -4,10 +4,10 @@ import {
   numberAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { timeOf } from "../../base/time-text.ts";
 import { PODS } from "../../kinds/model/collections.ts";
-import { isFinished, nodeOf } from "../pods/pod-facts.ts";
+import { isFinished, nodeOf } from "../pods/pod-state.ts";
 import { type ClusterView, type Decision, NO_WRITES } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import { backOffAfter } from "../runtime/pace.ts";

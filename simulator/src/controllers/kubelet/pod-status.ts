@@ -8,8 +8,8 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { generationOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { generationOf } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf, findCondition, keepTransition } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";

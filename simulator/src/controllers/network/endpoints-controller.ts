@@ -1,4 +1,4 @@
-import { groupBy } from "../../../../src/core/base/group-by.ts";
+import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import {
   canonicalText,
   isJsonEqual,
@@ -9,14 +9,19 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf, isTerminating, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  idOf,
+  isTerminating,
+  labelOf,
+  uidOf,
+} from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { ENDPOINT_SLICES, ENDPOINTS, isOf, PODS, SERVICES } from "../../kinds/model/collections.ts";
 import { isHeadless } from "../../kinds/network/service-fields.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
-import { hasLabels, isFinished, isReady, nodeOf } from "../pods/pod-facts.ts";
+import { hasLabels, isFinished, isReady, nodeOf } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,

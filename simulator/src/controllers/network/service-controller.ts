@@ -1,5 +1,10 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { isTerminating } from "../../../../src/core/object/live-object.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { timeOf } from "../../base/time-text.ts";
 import { isOf, SERVICES } from "../../kinds/model/collections.ts";
 import {

@@ -1,10 +1,15 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import {
   idOf,
   isTerminating,
   podTemplateOf,
   uidOf,
-} from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import { type ClusterView, generatedName } from "../runtime/controller.ts";

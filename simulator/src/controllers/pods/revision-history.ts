@@ -5,8 +5,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf, podTemplateOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { idOf, podTemplateOf } from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controlledBy, controlledObjects } from "../runtime/ownership.ts";

@@ -5,8 +5,12 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { generationOf, idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  generationOf,
+  idOf,
+  isTerminating,
+} from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, setCondition } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
@@ -20,7 +24,7 @@ import {
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { normalEvent, warningEvent, writeStatus } from "../runtime/writes.ts";
-import { claimNamesOf, hasLabels, isFinished, nodeOf } from "./pod-facts.ts";
+import { claimNamesOf, hasLabels, isFinished, nodeOf } from "./pod-state.ts";
 
 /**
  * Binds pending pods to nodes.

@@ -1,5 +1,5 @@
-import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
-import { idOf, resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { StatusError } from "../../base/status-error.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";

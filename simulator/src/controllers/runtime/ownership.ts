@@ -1,13 +1,13 @@
-import { uniqueBy } from "../../../../src/core/base/collections.ts";
+import { uniqueBy } from "../../../../src/core/model/base/collections.ts";
 import {
   type Json,
   type JsonObject,
   listAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
-import { groupOf } from "../../../../src/core/object/object-id.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { groupOf } from "../../../../src/core/model/object/object-id.ts";
 import { isOf } from "../../kinds/model/collections.ts";
 import type { Change, Collection, ObjectLocation, ObjectStore } from "../../store/object-store.ts";
 import type { ClusterView } from "./controller.ts";

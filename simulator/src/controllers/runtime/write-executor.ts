@@ -1,6 +1,6 @@
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
-import { groupOf } from "../../../../src/core/object/object-id.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { groupOf } from "../../../../src/core/model/object/object-id.ts";
 import { noSuchResource } from "../../base/status-error.ts";
 import {
   type Catalogue,

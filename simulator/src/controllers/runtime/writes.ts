@@ -4,7 +4,7 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { definedOnly } from "../../base/fields.ts";
 
 export interface EventText {

@@ -1,10 +1,15 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import {
   annotationOf,
   idOf,
   isTerminating,
   uidOf,
-} from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeOf } from "../../base/time-text.ts";
 import {
@@ -17,7 +22,7 @@ import {
 } from "../../kinds/model/collections.ts";
 import { quantityNanos } from "../../kinds/model/quantity.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
-import { claimNamesOf, isFinished } from "../pods/pod-facts.ts";
+import { claimNamesOf, isFinished } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,

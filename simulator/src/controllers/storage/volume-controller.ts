@@ -1,5 +1,10 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { isTerminating, uidOf } from "../../../../src/core/object/live-object.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { timeText } from "../../base/time-text.ts";
 import { isOf, VOLUME_CLAIMS, VOLUMES } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";

@@ -4,7 +4,7 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { labelName } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import type { Strategy } from "../model/resource.ts";

@@ -6,7 +6,7 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { withoutStatus } from "../../base/fields.ts";
 import { forbidden } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";

@@ -5,7 +5,7 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { quantityNanos } from "../model/quantity.ts";
 
 /** Deprecated node labels and their warnings. */

@@ -1,5 +1,16 @@
-import { type JsonObject, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+} from "../../base/field-error.ts";
 import { pathSegment } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { enumErrors, itemErrors, objectErrors, requiredErrors } from "../syntax/field-checks.ts";

@@ -1,5 +1,16 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+} from "../../base/field-error.ts";
 import { labelName } from "../../base/name-syntax.ts";
 import {
   longRunningPodErrors,

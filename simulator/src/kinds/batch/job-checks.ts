@@ -5,8 +5,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
 import { selectorMismatchErrors, templateErrors } from "../pods/pod-spec-checks.ts";
 import {
   enumErrors,

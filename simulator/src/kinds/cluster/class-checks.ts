@@ -4,8 +4,14 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid, required, tooManyBytes } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  required,
+  tooManyBytes,
+} from "../../base/field-error.ts";
 import { labelKeyErrors, labelName } from "../../base/name-syntax.ts";
 import { enumErrors, itemErrors, requiredErrors } from "../syntax/field-checks.ts";
 

@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, required, tooManyBytes } from "../../base/fault.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, required, tooManyBytes } from "../../base/field-error.ts";
 import { configKey } from "../../base/name-syntax.ts";
 
 /** The total size of a ConfigMap's or Secret's values, in bytes. */

@@ -1,5 +1,10 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
 import { pathSegment, subdomainName } from "../../base/name-syntax.ts";
 import { itemErrors, optionalErrors, requiredErrors } from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";

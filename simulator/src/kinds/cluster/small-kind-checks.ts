@@ -1,5 +1,16 @@
-import { type JsonObject, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { duplicate, type FieldError, forbidden, invalid, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import {
+  duplicate,
+  type FieldError,
+  forbidden,
+  invalid,
+  required,
+} from "../../base/field-error.ts";
 import { addressRange, labelKeyErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import {

@@ -4,8 +4,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid } from "../../base/field-error.ts";
 import { negativeErrors } from "../syntax/field-checks.ts";
 
 /** The counters in a workload's status. */

@@ -6,7 +6,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { withMetadata } from "../../base/fields.ts";
 import { WITH_ADDRESS } from "../network/service-fields.ts";
 

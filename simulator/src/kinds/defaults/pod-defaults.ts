@@ -6,7 +6,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { quantityNanos, quantityText } from "../model/quantity.ts";
 
 /** The pull policy defaults by image tag. */

@@ -1,4 +1,9 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import {
   type FieldError,
   forbidden,
@@ -6,7 +11,7 @@ import {
   invalidOrAbsent,
   notSupported,
   required,
-} from "../../base/fault.ts";
+} from "../../base/field-error.ts";
 
 const SCALARS = ["string", "integer", "number", "boolean"];
 

@@ -4,8 +4,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
 import { subdomainName } from "../../base/name-syntax.ts";
 import {
   enumErrors,

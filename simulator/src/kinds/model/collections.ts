@@ -1,5 +1,5 @@
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { idOf } from "../../../../src/core/object/live-object.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { Collection, ObjectLocation } from "../../store/object-store.ts";
 
 export const CONFIG_MAPS: Collection = { group: "", plural: "configmaps" };

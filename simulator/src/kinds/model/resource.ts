@@ -1,5 +1,5 @@
-import { type Json, type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import type { FieldError } from "../../base/fault.ts";
+import { type Json, type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import type { FieldError } from "../../base/field-error.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectStore } from "../../store/object-store.ts";
 import type { Column } from "../../tables/cells/column.ts";

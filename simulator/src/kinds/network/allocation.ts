@@ -6,8 +6,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid } from "../../base/field-error.ts";
 import { definedOnly, withoutStatus } from "../../base/fields.ts";
 import { internalError, StatusError } from "../../base/status-error.ts";
 import { SERVICES } from "../model/collections.ts";

@@ -1,6 +1,17 @@
 import { isIPv4, isIPv6 } from "node:net";
-import { type JsonObject, listAt, numberAt, textAt } from "../../../../src/core/object/json.ts";
-import { duplicate, type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import {
+  duplicate,
+  type FieldError,
+  invalid,
+  notSupported,
+  required,
+} from "../../base/field-error.ts";
 import { address, labelName, subdomainName } from "../../base/name-syntax.ts";
 import {
   enumErrors,

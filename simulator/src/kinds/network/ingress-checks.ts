@@ -6,8 +6,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, invalidOrAbsent, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, invalidOrAbsent, required } from "../../base/field-error.ts";
 import { dns1035LabelName, portName, subdomainName, wildcardName } from "../../base/name-syntax.ts";
 import {
   enumErrors,

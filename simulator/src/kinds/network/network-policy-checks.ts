@@ -1,6 +1,17 @@
 import { BlockList, isIP } from "node:net";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+} from "../../base/field-error.ts";
 import { addressRange } from "../../base/name-syntax.ts";
 import { enumErrors, itemErrors, objectErrors, portErrors } from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";

@@ -6,8 +6,14 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { duplicate, type FieldError, forbidden, invalid, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  duplicate,
+  type FieldError,
+  forbidden,
+  invalid,
+  required,
+} from "../../base/field-error.ts";
 import {
   address,
   addressRange,

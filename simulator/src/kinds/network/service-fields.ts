@@ -4,7 +4,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 
 /** The Service types that have a cluster IP. */
 export const WITH_ADDRESS = new Set(["ClusterIP", "NodePort", "LoadBalancer"]);

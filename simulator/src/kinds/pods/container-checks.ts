@@ -5,7 +5,7 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   duplicate,
   type FieldError,
@@ -13,7 +13,7 @@ import {
   invalid,
   missing,
   required,
-} from "../../base/fault.ts";
+} from "../../base/field-error.ts";
 import { labelName, portName, relativePath } from "../../base/name-syntax.ts";
 import {
   enumErrors,

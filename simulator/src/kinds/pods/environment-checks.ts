@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
 import {
   configKey,
   environmentName,

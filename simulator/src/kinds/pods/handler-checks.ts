@@ -4,8 +4,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, required } from "../../base/field-error.ts";
 import { headerName } from "../../base/name-syntax.ts";
 import {
   enumErrors,

@@ -4,7 +4,7 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   type FieldError,
   forbidden,
@@ -12,7 +12,7 @@ import {
   invalidOrAbsent,
   notSupported,
   required,
-} from "../../base/fault.ts";
+} from "../../base/field-error.ts";
 import {
   address,
   labelKeyErrors,

@@ -7,8 +7,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, forbidden, invalid } from "../../base/field-error.ts";
 import { requiredErrors } from "../syntax/field-checks.ts";
 
 const ALLOWED =

@@ -1,5 +1,11 @@
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+} from "../../base/field-error.ts";
 import { labelKeyErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { itemErrors } from "../syntax/field-checks.ts";

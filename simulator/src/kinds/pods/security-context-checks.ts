@@ -1,5 +1,10 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, required } from "../../base/field-error.ts";
 import { enumErrors, itemErrors } from "../syntax/field-checks.ts";
 
 const ID_MAX = 2_147_483_647;

@@ -4,8 +4,14 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+} from "../../base/field-error.ts";
 import { subdomainName } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import {

@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   type FieldError,
   forbidden,
@@ -15,7 +15,7 @@ import {
   invalidOrAbsent,
   notSupported,
   required,
-} from "../../base/fault.ts";
+} from "../../base/field-error.ts";
 import { portName } from "../../base/name-syntax.ts";
 import type { Strategy } from "../model/resource.ts";
 

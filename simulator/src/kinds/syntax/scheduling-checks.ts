@@ -4,8 +4,14 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { duplicate, type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  duplicate,
+  type FieldError,
+  invalid,
+  notSupported,
+  required,
+} from "../../base/field-error.ts";
 import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
 import { enumErrors, itemErrors, objectErrors, optionalErrors } from "./field-checks.ts";
 import { operatorErrors, selectorErrors } from "./selector.ts";

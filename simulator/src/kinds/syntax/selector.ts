@@ -1,5 +1,10 @@
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden, invalid, required } from "../../base/fault.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, forbidden, invalid, required } from "../../base/field-error.ts";
 import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
 import { itemErrors, textErrors } from "./field-checks.ts";
 

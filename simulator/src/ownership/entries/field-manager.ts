@@ -1,4 +1,3 @@
-import { compareText } from "../../../../src/core/base/text.ts";
 import {
   differenceSets,
   type FieldSet,
@@ -6,8 +5,9 @@ import {
   isEmptySet,
   sortedNodes,
   unionSets,
-} from "../../../../src/core/ownership/fields/field-set.ts";
-import type { FieldPath } from "../../../../src/core/ownership/fields/path.ts";
+} from "../../../../src/core/drift/ownership/fields/field-set.ts";
+import type { FieldPath } from "../../../../src/core/drift/ownership/fields/path.ts";
+import { compareText } from "../../../../src/core/model/base/text.ts";
 import { StatusError } from "../../base/status-error.ts";
 import type { Comparison } from "../values/comparison.ts";
 import { fieldPathText } from "../values/field-sets.ts";

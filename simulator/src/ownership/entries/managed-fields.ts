@@ -1,4 +1,9 @@
-import { compareText } from "../../../../src/core/base/text.ts";
+import { EMPTY_SET, type FieldSet } from "../../../../src/core/drift/ownership/fields/field-set.ts";
+import {
+  formatFieldSet,
+  parseFieldSet,
+} from "../../../../src/core/drift/ownership/fields/fields-v1.ts";
+import { compareText } from "../../../../src/core/model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -7,9 +12,7 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { EMPTY_SET, type FieldSet } from "../../../../src/core/ownership/fields/field-set.ts";
-import { formatFieldSet, parseFieldSet } from "../../../../src/core/ownership/fields/fields-v1.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { type Manager, type Managers, managerIdentity, NO_MANAGERS } from "./field-manager.ts";
 

@@ -1,15 +1,15 @@
 import {
+  EMPTY_SET,
+  type FieldNode,
+  type FieldSet,
+} from "../../../../src/core/drift/ownership/fields/field-set.ts";
+import type { PathElement } from "../../../../src/core/drift/ownership/fields/path.ts";
+import {
   isJsonEqual,
   type Json,
   type JsonObject,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import {
-  EMPTY_SET,
-  type FieldNode,
-  type FieldSet,
-} from "../../../../src/core/ownership/fields/field-set.ts";
-import type { PathElement } from "../../../../src/core/ownership/fields/path.ts";
+} from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-value.ts";
 

@@ -1,15 +1,19 @@
-import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
 import {
   EMPTY_SET,
   type FieldNode,
   type FieldSet,
   isEmptySet,
-} from "../../../../src/core/ownership/fields/field-set.ts";
+} from "../../../../src/core/drift/ownership/fields/field-set.ts";
 import {
   type FieldPath,
   type PathElement,
   sortedKeys,
-} from "../../../../src/core/ownership/fields/path.ts";
+} from "../../../../src/core/drift/ownership/fields/path.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { fieldTypeOf, isDeduced, itemElement, typeValue } from "./typed-value.ts";
 

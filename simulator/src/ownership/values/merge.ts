@@ -1,10 +1,10 @@
-import { groupBy } from "../../../../src/core/base/group-by.ts";
+import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import {
   isJsonObject,
   type Json,
   type JsonObject,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-value.ts";
 

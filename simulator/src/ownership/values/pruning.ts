@@ -1,4 +1,3 @@
-import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -7,8 +6,13 @@ import {
   intersectSets,
   isEmptySet,
   unionSets,
-} from "../../../../src/core/ownership/fields/field-set.ts";
-import type { PathElement } from "../../../../src/core/ownership/fields/path.ts";
+} from "../../../../src/core/drift/ownership/fields/field-set.ts";
+import type { PathElement } from "../../../../src/core/drift/ownership/fields/path.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { ownedSet } from "./field-sets.ts";
 import { fieldTypeOf, itemElement, typeValue } from "./typed-value.ts";

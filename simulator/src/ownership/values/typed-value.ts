@@ -1,11 +1,11 @@
-import { compareText } from "../../../../src/core/base/text.ts";
+import { elementText, type PathElement } from "../../../../src/core/drift/ownership/fields/path.ts";
+import { compareText } from "../../../../src/core/model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
-import { elementText, type PathElement } from "../../../../src/core/ownership/fields/path.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { makeSchema, type Schema } from "../../schema/schema.ts";
 
 /**

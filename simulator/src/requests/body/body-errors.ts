@@ -3,9 +3,9 @@ import {
   type Json,
   type JsonObject,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
-import { invalid, invalidObject } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
+import { invalid, invalidObject } from "../../base/field-error.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";

@@ -1,4 +1,4 @@
-import type { Step } from "../../../../src/core/object/json.ts";
+import type { Step } from "../../../../src/core/model/object/json.ts";
 
 /** What `JSON.parse` does not report. */
 interface JsonScan {

@@ -5,8 +5,8 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { badRequest, type StatusError, unknownFormat } from "../../base/status-error.ts";
 import { type Catalogue, type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";

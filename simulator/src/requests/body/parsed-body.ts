@@ -1,11 +1,11 @@
-import { quoted } from "../../../../src/core/base/text.ts";
-import { parseYaml } from "../../../../src/core/manifest/yaml/parser.ts";
+import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
+import { quoted } from "../../../../src/core/model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { tooLargeToStore } from "../../base/status-error.ts";
 import { scanJson } from "./json-scan.ts";
 

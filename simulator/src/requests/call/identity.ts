@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import {
   badRequest,
   conflict,

@@ -1,4 +1,4 @@
-import { utf8Size } from "../../../../src/core/base/encoding.ts";
+import { utf8Size } from "../../../../src/core/model/base/encoding.ts";
 import {
   type FieldError,
   forbidden,
@@ -7,7 +7,7 @@ import {
   notSupported,
   required,
   tooManyBytes,
-} from "../../base/fault.ts";
+} from "../../base/field-error.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { badRequest } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";

@@ -5,8 +5,8 @@ import {
   objectAt,
   textAt,
   textsAt,
-} from "../../../../src/core/object/json.ts";
-import { isTerminating } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf } from "../../base/conditions.ts";
 import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";

@@ -4,8 +4,8 @@ import {
   listAt,
   numberAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, invalidObject, notSupported } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, invalidObject, notSupported } from "../../base/field-error.ts";
 import {
   conflict,
   detailsOf,

@@ -5,8 +5,8 @@ import {
   objectAt,
   textAt,
   textsAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, required, tooManyBytes } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, required, tooManyBytes } from "../../base/field-error.ts";
 import { onlyFields } from "../../base/fields.ts";
 import {
   dns1035LabelName,

@@ -4,8 +4,8 @@ import {
   type JsonObject,
   objectAt,
   textsAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, forbidden } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, forbidden } from "../../base/field-error.ts";
 import { pathSegment } from "../../base/name-syntax.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { groupKind } from "../../base/status-error.ts";

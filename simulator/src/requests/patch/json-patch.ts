@@ -3,7 +3,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { badRequest, StatusError } from "../../base/status-error.ts";
 import { strictErrors } from "../body/body-errors.ts";
 import { nonObjectType, parseJsonBody } from "../body/parsed-body.ts";

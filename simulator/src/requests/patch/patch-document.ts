@@ -1,4 +1,4 @@
-import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
+import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/object/json.ts";
 
 /** A failed operation. It has no details, because the response reports none. */
 export class PatchFailure extends Error {

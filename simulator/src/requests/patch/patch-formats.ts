@@ -4,9 +4,9 @@ import {
   type JsonObject,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
-import { invalid, invalidObject } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
+import { invalid, invalidObject } from "../../base/field-error.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 import { type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
 import { goText } from "../../schema/scalars/go-text.ts";

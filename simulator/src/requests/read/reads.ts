@@ -1,6 +1,6 @@
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
-import { type FieldError, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
+import { type FieldError, forbidden, invalidObject, notSupported } from "../../base/field-error.ts";
 import { badRequest, StatusError } from "../../base/status-error.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import {

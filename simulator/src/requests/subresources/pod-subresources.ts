@@ -4,8 +4,12 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { generationOf, idOf, isTerminating } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import {
+  generationOf,
+  idOf,
+  isTerminating,
+} from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf } from "../../base/conditions.ts";
 import { badRequest, conflict, internalError, StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";

@@ -4,9 +4,9 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { apiVersionOf } from "../../../../src/core/object/object-id.ts";
-import { invalid, invalidObject } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
+import { invalid, invalidObject } from "../../base/field-error.ts";
 import { onlyFields, withMetadata } from "../../base/fields.ts";
 import { internalError, internalServerError, methodNotAllowed } from "../../base/status-error.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";

@@ -4,8 +4,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { invalid, invalidObject } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { invalid, invalidObject } from "../../base/field-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { bodyTypeOf, readWrite } from "../body/object-body.ts";

@@ -1,6 +1,6 @@
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { isTerminating } from "../../../../src/core/object/live-object.ts";
-import { invalidObject } from "../../base/fault.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
+import { invalidObject } from "../../base/field-error.ts";
 import { withMetadata } from "../../base/fields.ts";
 import { alreadyExists, forbidden, internalError, notFound } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";

@@ -8,9 +8,9 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { isTerminating } from "../../../../src/core/object/live-object.ts";
-import { type FieldError, invalid, invalidObject } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
+import { type FieldError, invalid, invalidObject } from "../../base/field-error.ts";
 import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
 import { groupKind, internalError, outdated } from "../../base/status-error.ts";
 import type { Resource, Strategy } from "../../kinds/model/resource.ts";

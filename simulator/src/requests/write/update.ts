@@ -1,4 +1,4 @@
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { notFound } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";

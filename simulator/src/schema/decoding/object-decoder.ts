@@ -3,11 +3,11 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
 import { isPrunableNull } from "../default-values.ts";
 import { childPath, type Schema } from "../schema.ts";
-import { cannotUnmarshal, kindOf } from "./decoding-fault.ts";
+import { cannotUnmarshal, kindOf } from "./decode-error.ts";
 import { decodeTyped } from "./typed-decoder.ts";
 
 export interface DecodedObject {

@@ -1,4 +1,4 @@
-import { isJsonList, type Json } from "../../../../src/core/object/json.ts";
+import { isJsonList, type Json } from "../../../../src/core/model/object/json.ts";
 import { parseQuantity } from "../scalars/quantity.ts";
 import { parseTime } from "../scalars/time.ts";
 import type { Schema } from "../schema.ts";
@@ -9,7 +9,7 @@ import {
   fatalError,
   kindOf,
   typeError,
-} from "./decoding-fault.ts";
+} from "./decode-error.ts";
 
 type Scalar =
   | { readonly kind: "read"; readonly value: Json | undefined }

@@ -3,12 +3,12 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
 import { loadKubernetesTypes } from "../kubernetes-types.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { keepField, zeroOf } from "../zero-value.ts";
-import { type DecodeError, type DecodePosition, fatalError, typeError } from "./decoding-fault.ts";
+import { type DecodeError, type DecodePosition, fatalError, typeError } from "./decode-error.ts";
 import type { DecodedObject } from "./object-decoder.ts";
 import { decodeScalar } from "./scalar-decoder.ts";
 

@@ -1,10 +1,10 @@
-import { compareText } from "../../../../src/core/base/text.ts";
+import { compareText } from "../../../../src/core/model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 
 /** From this power of ten, Go prints a float with an exponent. */
 const EXPONENT_MIN = 6;

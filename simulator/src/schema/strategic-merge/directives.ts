@@ -3,7 +3,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
 import { badRequest, internalError, type StatusError } from "../../base/status-error.ts";
 import { goText, goTypeName } from "../scalars/go-text.ts";

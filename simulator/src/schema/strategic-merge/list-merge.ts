@@ -1,4 +1,4 @@
-import { addTo } from "../../../../src/core/base/group-by.ts";
+import { addTo } from "../../../../src/core/model/base/group-by.ts";
 import {
   canonicalText,
   isJsonEqual,
@@ -6,7 +6,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { goText } from "../scalars/go-text.ts";
 import { badType, noMergeKey, PATCH_DIRECTIVE, patchError } from "./directives.ts";
 

@@ -4,7 +4,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { goText } from "../scalars/go-text.ts";
 import type { Schema } from "../schema.ts";
 import {

@@ -6,8 +6,8 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, required } from "../../base/field-error.ts";
 import { onlyFields } from "../../base/fields.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { checkValue } from "./value-checks.ts";

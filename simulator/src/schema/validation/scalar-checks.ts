@@ -5,8 +5,8 @@ import {
   type JsonObject,
   numberAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, tooManyBytes } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, tooManyBytes } from "../../base/field-error.ts";
 import { goText, isInteger } from "../scalars/go-text.ts";
 import { compilePattern, isCheckedFormat, isOfFormat } from "../scalars/text-format.ts";
 import type { Schema } from "../schema.ts";

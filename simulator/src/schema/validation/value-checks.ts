@@ -7,8 +7,8 @@ import {
   listAt,
   numberAt,
   objectAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, invalid, notSupported, required } from "../../base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
 import { schemaOfValue } from "../crd-schema.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { checkNumber, checkText, checkType } from "./scalar-checks.ts";

@@ -4,7 +4,7 @@ import {
   listAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { badRequest, groupKind } from "../../base/status-error.ts";
 
 /** One term of a field selector. */

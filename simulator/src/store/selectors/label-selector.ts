@@ -1,5 +1,5 @@
-import { compareText } from "../../../../src/core/base/text.ts";
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { compareText } from "../../../../src/core/model/base/text.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 

@@ -1,4 +1,9 @@
-import { type Json, type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type Json,
+  type JsonObject,
+  numberAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import { ageSince } from "./human-duration.ts";
 
 /** One column of `kubectl get`. */

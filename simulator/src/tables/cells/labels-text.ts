@@ -1,11 +1,11 @@
-import { compareText } from "../../../../src/core/base/text.ts";
+import { compareText } from "../../../../src/core/model/base/text.ts";
 import {
   isJsonObject,
   type Json,
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 
 const NONE = "<none>";
 

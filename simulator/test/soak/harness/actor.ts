@@ -7,7 +7,7 @@ import {
   type Json,
   type JsonObject,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import type { KubeAddress } from "../../../../test/support/cluster/kube-client.ts";
 
 /** One request and its response in a transcript. */

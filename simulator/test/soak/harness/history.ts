@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { resourceVersionOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
 import { only } from "../objects/objects.ts";
 import type { Actor } from "./actor.ts";
 

@@ -6,7 +6,7 @@ import {
   type Json,
   type JsonObject,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import type { Exchange } from "./actor.ts";
 import { ChosenNames } from "./chosen-names.ts";
 import { compareTexts, sortCauses } from "./sort-causes.ts";

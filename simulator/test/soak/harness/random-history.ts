@@ -1,5 +1,5 @@
 import * as fc from "fast-check";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { KindContent } from "../objects/kind-content.ts";
 import type { Verb, Write } from "./history.ts";
 

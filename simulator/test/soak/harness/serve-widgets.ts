@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Actor } from "./actor.ts";
 
 export const WIDGETS = "/apis/$ns.example.com/v1/namespaces/$ns/widgets";

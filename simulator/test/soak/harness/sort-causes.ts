@@ -3,7 +3,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 
 /** Matches before each manager of a conflict, and before each error of a list. */
 const NEXT_CAUSE =

@@ -1,3 +1,3 @@
-import { testTranscripts } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
+import { testTranscripts } from "../../../../test/support/kubectl/transcript-tests.ts";
 
 testTranscripts("apply");

@@ -1,4 +1,4 @@
-import { testTranscripts } from "../../../../test/support/kubectl/talk-with-kubectl.ts";
+import { testTranscripts } from "../../../../test/support/kubectl/transcript-tests.ts";
 
 testTranscripts("workloads");
 // It drains the node, so it needs its own cluster.

@@ -1,5 +1,5 @@
 import * as fc from "fast-check";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 
 /** One of two, so that managers often agree. */
 export const VALUE: fc.Arbitrary<string> = fc.constantFrom("1", "2");

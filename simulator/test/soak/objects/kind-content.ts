@@ -1,5 +1,5 @@
 import type * as fc from "fast-check";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 
 /** What is written to objects of one kind in the histories. */
 export interface KindContent {

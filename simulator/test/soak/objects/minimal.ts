@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { type Scenario, scenario } from "../harness/scenario.ts";
 
 /**

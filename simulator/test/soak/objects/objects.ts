@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 
 /** Like all objects of the scenarios, it is named `x` by default. */
 export function configMap(data: JsonObject, metadata: JsonObject = {}): JsonObject {

@@ -1,4 +1,4 @@
-import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
+import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/object/json.ts";
 
 /**
  * Descriptions, Go's zero values, and keys that the embedded cluster omits; see

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 
 export const TEXT = { type: "string" };
 const LIST_OF_TEXT = { type: "array", items: TEXT };

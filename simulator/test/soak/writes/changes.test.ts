@@ -1,4 +1,4 @@
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { compareScenarios } from "../harness/compare-servers.ts";
 import { inTurn } from "../harness/in-turn.ts";
 import { type Scenario, scenario } from "../harness/scenario.ts";

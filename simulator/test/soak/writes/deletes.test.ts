@@ -1,4 +1,4 @@
-import { resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, workload } from "../objects/objects.ts";

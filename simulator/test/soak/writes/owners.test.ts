@@ -1,5 +1,5 @@
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "../harness/compare-servers.ts";
 import { inTurn } from "../harness/in-turn.ts";
 import { scenario } from "../harness/scenario.ts";

@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { type Backlog, openBacklog, type SlowResponse } from "../../../src/api/http/outlet.ts";
+import {
+  type Backlog,
+  openBacklog,
+  type SlowResponse,
+} from "../../../src/api/http/response-writer.ts";
 
 const MIB = 1024 * 1024;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { canonicalText, listAt, textAt, valueAt } from "../../../../src/core/object/json.ts";
+import { canonicalText, listAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { widgetDefinition } from "../../../../test/support/manifests/widget-definition.ts";
 import {
   renderAggregated,

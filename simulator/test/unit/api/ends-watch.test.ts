@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { endsWatch } from "../../../src/api/watch/watch-stream.ts";
 import { CRDS } from "../../../src/kinds/model/collections.ts";
 import type { Resource } from "../../../src/kinds/model/resource.ts";
 import type { Change } from "../../../src/store/object-store.ts";
-import { openWorld } from "../requests/open-world.ts";
+import { openWorld } from "../requests/cluster-context.ts";
 
 const SERVED = { versions: [{ name: "v1", served: true }] };
 const NAMES = { plural: "widgets", kind: "Widget" };

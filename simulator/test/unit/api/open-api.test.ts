@@ -5,7 +5,7 @@ import {
   type JsonObject,
   listAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { widgetDefinition } from "../../../../test/support/manifests/widget-definition.ts";
 import { OpenApi } from "../../../src/api/discovery/open-api.ts";
 import { encodeOpenApi } from "../../../src/api/discovery/open-api-protobuf.ts";

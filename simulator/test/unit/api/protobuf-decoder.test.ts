@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { canonicalText, isJsonObject, type JsonObject } from "../../../../src/core/object/json.ts";
+import {
+  canonicalText,
+  isJsonObject,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
 import { proto } from "../../../src/api/discovery/open-api-protobuf.ts";
 import { ProtobufDecoder } from "../../../src/api/protobuf/protobuf-decoder.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { eventOf } from "../../../src/api/watch/watch-events.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { numberAt } from "../../../../src/core/object/json.ts";
+import { numberAt } from "../../../../src/core/model/object/json.ts";
 import {
   briefConditions,
   openControllerFixture,
-} from "../../../../test/support/embedded/controller-world.ts";
+} from "../../../../test/support/embedded/controller-fixture.ts";
 import { workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS } from "../../../src/kinds/model/collections.ts";
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import {
   briefConditions,
   briefPods,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
-} from "../../../../test/support/embedded/controller-world.ts";
+} from "../../../../test/support/embedded/controller-fixture.ts";
 import {
   template,
   withTag,

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { numberAt, textAt } from "../../../../src/core/object/json.ts";
-import { annotationOf } from "../../../../src/core/object/live-object.ts";
+import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   briefConditions,
   briefPods,
   type ControllerFixture,
   openControllerFixture,
-} from "../../../../test/support/embedded/controller-world.ts";
+} from "../../../../test/support/embedded/controller-fixture.ts";
 import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections.ts";
 

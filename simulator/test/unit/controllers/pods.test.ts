@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import {
   type ControllerFixture,
   openControllerFixture,
-} from "../../../../test/support/embedded/controller-world.ts";
+} from "../../../../test/support/embedded/controller-fixture.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { briefPod, containers, ONE, setImage } from "../../../../test/support/rollout/one-pod.ts";
 import { EVENTS } from "../../../src/kinds/model/collections.ts";

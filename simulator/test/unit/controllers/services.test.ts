@@ -5,11 +5,11 @@ import {
   numberAt,
   textAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import {
   type ControllerFixture,
   openControllerFixture,
-} from "../../../../test/support/embedded/controller-world.ts";
+} from "../../../../test/support/embedded/controller-fixture.ts";
 import { pod, template, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { ENDPOINT_SLICES, ENDPOINTS } from "../../../src/kinds/model/collections.ts";
 

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import {
   briefPods,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
-} from "../../../../test/support/embedded/controller-world.ts";
+} from "../../../../test/support/embedded/controller-fixture.ts";
 import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS, VOLUME_CLAIMS } from "../../../src/kinds/model/collections.ts";
 

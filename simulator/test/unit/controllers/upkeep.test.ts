@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   briefConditions,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
   type Target,
-} from "../../../../test/support/embedded/controller-world.ts";
+} from "../../../../test/support/embedded/controller-fixture.ts";
 import { pod, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { CONFIG_MAPS, CRDS, NAMESPACES, PODS } from "../../../src/kinds/model/collections.ts";
 

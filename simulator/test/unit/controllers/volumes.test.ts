@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { openControllerFixture } from "../../../../test/support/embedded/controller-world.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { openControllerFixture } from "../../../../test/support/embedded/controller-fixture.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { VOLUMES } from "../../../src/kinds/model/collections.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { objectAt, textAt, valueAt } from "../../../../src/core/object/json.ts";
+import { objectAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { changed, openWorld, prepared, storeNew, validationErrorsOf, write } from "./kind-bench.ts";
 
 describe("a Service", () => {

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { customStrategy } from "../../../src/kinds/custom-resources.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
-import { openWorld } from "../requests/open-world.ts";
+import { openWorld } from "../requests/cluster-context.ts";
 
 /** A short time limit, for the cases that run into it. */
 const SHORT_MS = 100;

@@ -4,8 +4,8 @@ import {
   type JsonObject,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
-import { type FieldError, fieldErrorText } from "../../../src/base/fault.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { type FieldError, fieldErrorText } from "../../../src/base/field-error.ts";
 import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import type { ClusterContext, Resource } from "../../../src/kinds/model/resource.ts";
 import { checkMetadata } from "../../../src/requests/metadata/metadata-checks.ts";

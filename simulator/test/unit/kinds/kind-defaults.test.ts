@@ -4,7 +4,7 @@ import {
   type JsonObject,
   type Step,
   valueAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { defaulted, write } from "./kind-bench.ts";
 
 /** The kind, the input, a field path, and the expected value there. */

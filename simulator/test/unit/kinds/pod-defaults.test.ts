@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, textAt, valueAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { defaulted, write } from "./kind-bench.ts";
 
 const CONTAINER = { name: "c", image: "a:1" };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { updateErrorsOf, write } from "./kind-bench.ts";
 
 const POD = write("v1 Pod", {

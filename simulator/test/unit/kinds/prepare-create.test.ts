@@ -1,5 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, objectAt, textAt, valueAt } from "../../../../src/core/object/json.ts";
+import {
+  type JsonObject,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/model/object/json.ts";
 import { changed, openWorld, prepared, storeNew, write } from "./kind-bench.ts";
 
 const COUNT = "deprecated.daemonset.template.generation";

@@ -6,7 +6,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { updateErrorsOf, validationErrorsOf, write } from "./kind-bench.ts";
 
 /**

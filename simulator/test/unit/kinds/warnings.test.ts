@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { podWarnings } from "../../../src/kinds/admission/pod-warnings.ts";
 import { prepared, warningsOfWrite, write } from "./kind-bench.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { setText, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { compareValues } from "../../../src/ownership/values/comparison.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Json } from "../../../../src/core/object/json.ts";
+import type { Json } from "../../../../src/core/model/object/json.ts";
 import {
   causesOf,
   runWrites,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import { WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { mergeValues } from "../../../src/ownership/values/merge.ts";
 

@@ -4,7 +4,7 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-} from "../../../../src/core/object/json.ts";
+} from "../../../../src/core/model/object/json.ts";
 import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { trackUpdate } from "../../../src/ownership/tracking.ts";

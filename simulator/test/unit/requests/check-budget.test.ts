@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { StatusError, statusOf } from "../../../src/base/status-error.ts";
 import { checkBudget } from "../../../src/requests/subresources/pod-subresources.ts";
-import { openWorld } from "./open-world.ts";
+import { openWorld } from "./cluster-context.ts";
 
 interface Pod {
   readonly phase?: string;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
-import { sendCall } from "./ask-world.ts";
-import { openWorld } from "./open-world.ts";
+import { sendCall } from "./calls.ts";
+import { openWorld } from "./cluster-context.ts";
 
 /** A cluster context with one scheduled pod. */
 function worldWithPod(spec: JsonObject): ClusterContext {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { numberAt } from "../../../../src/core/object/json.ts";
-import { sendCall } from "./ask-world.ts";
-import { openWorld } from "./open-world.ts";
+import { numberAt } from "../../../../src/core/model/object/json.ts";
+import { sendCall } from "./calls.ts";
+import { openWorld } from "./cluster-context.ts";
 
 test.each([
   ["limit=1", 1],

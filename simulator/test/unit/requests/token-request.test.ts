@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { sendCall } from "./ask-world.ts";
-import { openWorld } from "./open-world.ts";
+import { sendCall } from "./calls.ts";
+import { openWorld } from "./cluster-context.ts";
 
 test.each([
   [599, "may not specify a duration less than 10 minutes"],

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Json } from "../../../../src/core/object/json.ts";
+import type { Json } from "../../../../src/core/model/object/json.ts";
 import { goSyntax, goText, goTypeName } from "../../../src/schema/scalars/go-text.ts";
 
 // The output of Go's fmt for values from the Kubernetes JSON decoder.

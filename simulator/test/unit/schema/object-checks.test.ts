@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
-import { fieldErrorText } from "../../../src/base/fault.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
+import { fieldErrorText } from "../../../src/base/field-error.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { checkValues } from "../../../src/schema/validation/object-checks.ts";
 

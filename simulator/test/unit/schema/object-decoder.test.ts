@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { fillDefaults } from "../../../src/schema/default-values.ts";

@@ -1,5 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { type Json, type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
 import { makeSchema } from "../../../src/schema/schema.ts";

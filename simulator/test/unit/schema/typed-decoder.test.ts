@@ -1,5 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
 import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
 import { makeSchema, type Schema } from "../../../src/schema/schema.ts";

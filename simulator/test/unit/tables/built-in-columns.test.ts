@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import { builtInColumns } from "../../../src/tables/built-in-columns.ts";
 import { renderTable } from "../../../src/tables/table.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import { columnsOfCrd } from "../../../src/tables/crd-columns.ts";
 
 const NOW = Date.parse("2026-11-30T03:10:00Z");

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
-import { shortCommit } from "../../../core/base/text.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";

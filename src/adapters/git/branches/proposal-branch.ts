@@ -1,13 +1,13 @@
 import { join } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type {
   ProposalBranchPort,
   ProposalChange,
   ProposalTip,
   RebuildResult,
-} from "../../../ports/offer-branch-port.ts";
+} from "../../../ports/proposal-branch-port.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";

@@ -1,9 +1,9 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { ReportBranchChange, ReportBranchPort } from "../../../ports/ledger-port.ts";
+import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
 import { errorCode } from "../../files/errors.ts";
 import { findGitdir } from "../local/gitdir.ts";
 import { readRef, readTextFile, updateRef } from "../local/ref-files.ts";

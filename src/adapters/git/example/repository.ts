@@ -2,7 +2,7 @@ import fs, { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { add, commit, init, setConfig } from "isomorphic-git";
-import type { CommittedEdit, WorkTreeEdit } from "../../../ports/demo-stage.ts";
+import type { CommittedEdit, WorkTreeEdit } from "../../../ports/demo-environment.ts";
 import { translateFileError } from "../../files/errors.ts";
 
 /**

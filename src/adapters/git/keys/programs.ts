@@ -1,6 +1,6 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { translateFileError } from "../../files/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
 import { removeAbandoned } from "../store/clone-folder.ts";

@@ -1,5 +1,5 @@
 import { join, resolve } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { isFolder, readTextFile } from "./ref-files.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { type FSWatcher, watch } from "node:fs";
 import { dirname, join } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
-import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
+import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import { errorCode } from "../../files/errors.ts";
 import { findRef, HEADS, TAGS } from "../store/refs.ts";

@@ -1,7 +1,7 @@
 import { basename } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
-import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
-import type { SourceRef } from "../../../core/source/ref.ts";
+import type { SourceRef } from "../../../core/config/git/ref.ts";
+import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import { needsSeeding } from "../example/repository.ts";

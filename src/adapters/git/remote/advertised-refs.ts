@@ -1,5 +1,5 @@
 import { type HttpClient, listServerRefs } from "isomorphic-git";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { type GitRef, HEADS } from "../store/refs.ts";
 import { bodyFrom, bytesOf, libraryUrl } from "../transport/transport.ts";
 

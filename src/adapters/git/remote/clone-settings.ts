@@ -1,7 +1,7 @@
 import { join, resolve } from "node:path";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { parseSshAddress } from "../../../core/source/address.ts";
-import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
+import { parseSshAddress } from "../../../core/config/git/address.ts";
+import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { TokenFile } from "../../files/secrets.ts";
 import type { NetworkSettings } from "../../http/connections.ts";

@@ -2,8 +2,8 @@ import { randomUUID } from "node:crypto";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { addRemote, init } from "isomorphic-git";
 import pLimit from "p-limit";
-import { SourceError } from "../../../core/base/errors.ts";
-import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
+import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { translateFileError } from "../../files/errors.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import {

@@ -1,5 +1,5 @@
 import { Errors, type FetchResult, fetch as fetchPack } from "isomorphic-git";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { DamagedStoreError } from "../store/object-store.ts";
 
 const TEXT_MAX = 500;

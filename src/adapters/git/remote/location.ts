@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
+import { isSshUrl, parseSshAddress } from "../../../core/config/git/address.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
-import { isSshUrl, parseSshAddress } from "../../../core/source/address.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 
 /** Where a repository is: on an HTTPS or SSH server, or in a folder of this machine. */

@@ -1,5 +1,5 @@
 import { packObjects } from "isomorphic-git";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import {

@@ -1,5 +1,5 @@
-import { SourceError } from "../../../core/base/errors.ts";
-import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
+import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import type { CommitVerifier } from "../signing/commit-verifier.ts";
 import { relateCommits } from "../store/ancestry.ts";

@@ -1,8 +1,8 @@
 import { createHash, createPublicKey, type JsonWebKey, type KeyObject, sign } from "node:crypto";
 import { open } from "node:fs/promises";
 import { resolve } from "node:path";
-import { SourceError } from "../../../core/base/errors.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
 import { parseSigningKey } from "../keys/private-key.ts";
 import { sshMpint, sshString } from "../keys/ssh-wire.ts";

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { LRUCache } from "lru-cache";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { readKeyFile } from "../../files/secrets.ts";
 import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import type { ObjectStore } from "../store/object-store.ts";

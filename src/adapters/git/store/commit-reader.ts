@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
-import { SourceError } from "../../../core/base/errors.ts";
-import { normalizeFolder, type TreeEntry } from "../../../core/manifest/files/source-tree.ts";
+import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { checkFileSize, editableText } from "../../files/folder-source.ts";
 import { type GitCommit, parseGitCommit } from "./commit-format.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";

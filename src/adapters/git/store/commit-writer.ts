@@ -1,6 +1,6 @@
 import { writeBlob, writeObject } from "isomorphic-git";
-import { SourceError } from "../../../core/base/errors.ts";
-import type { ReportBranchChange } from "../../../ports/ledger-port.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { ReportBranchChange } from "../../../ports/report-branch-port.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { parseGitCommit } from "./commit-format.ts";
 import { isTree, parseGitTree, renderGitTree, type StoredEntry, TREE_MODE } from "./git-tree.ts";

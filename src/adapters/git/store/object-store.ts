@@ -2,7 +2,7 @@ import { readdirSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { Errors, readObject } from "isomorphic-git";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { PackCache } from "./pack-cache.ts";
 

@@ -1,5 +1,5 @@
-import { SourceError } from "../../../core/base/errors.ts";
-import { highestTag, type SourceRef } from "../../../core/source/ref.ts";
+import { highestTag, type SourceRef } from "../../../core/config/git/ref.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ObjectStore } from "./object-store.ts";
 
 export const HEADS = "refs/heads/";

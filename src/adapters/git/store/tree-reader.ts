@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
-import { SourceError } from "../../../core/base/errors.ts";
-import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
+import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { isTree, parseGitTree, type StoredEntry } from "./git-tree.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 

@@ -1,5 +1,5 @@
 import type { HttpClient as GitHttpClient, GitHttpRequest, GitHttpResponse } from "isomorphic-git";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { HttpClient } from "../../http/client.ts";
 import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";

@@ -1,4 +1,4 @@
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { parsePktLines, textOfPkt } from "./pkt-line.ts";
 
 const QUOTE_LENGTH_MAX = 500;

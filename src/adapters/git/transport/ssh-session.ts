@@ -1,5 +1,5 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
-import { SourceError } from "../../../core/base/errors.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { PKT_FLUSH } from "./pkt-line.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";

@@ -1,6 +1,6 @@
 import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
-import { SourceError } from "../../../core/base/errors.ts";
-import type { SshAddress } from "../../../core/source/address.ts";
+import type { SshAddress } from "../../../core/config/git/address.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { readKeyFile } from "../../files/secrets.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { parseSigningKey } from "../keys/private-key.ts";

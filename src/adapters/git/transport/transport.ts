@@ -1,5 +1,5 @@
 import type { HttpClient } from "isomorphic-git";
-import { isSshUrl } from "../../../core/source/address.ts";
+import { isSshUrl } from "../../../core/config/git/address.ts";
 
 export interface RequestLimits {
   readonly responseBytesMax: number;

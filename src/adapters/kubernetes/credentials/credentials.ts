@@ -6,10 +6,10 @@ import {
   newUsers,
   type User,
 } from "@kubernetes/client-node/dist/config_types.js";
-import { ClusterError } from "../../../core/base/errors.ts";
 import type { ClusterConfig } from "../../../core/config/agent-config.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../core/model/object/json.ts";
 import { bypassesProxy } from "../../http/proxy.ts";
 import { type IssuedCredential, type PluginOptions, runExecPlugin } from "./exec-plugin.ts";
 import {

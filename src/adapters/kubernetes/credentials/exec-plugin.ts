@@ -2,7 +2,13 @@ import { spawn } from "node:child_process";
 import { resolve as resolvePath } from "node:path";
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
-import { type JsonObject, listAt, objectAt, parseJson, textAt } from "../../../core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  parseJson,
+  textAt,
+} from "../../../core/model/object/json.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { KubeContext } from "./kubeconfig.ts";
 

@@ -2,16 +2,16 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { parse, YAMLError } from "yaml";
-import { ClusterError } from "../../../core/base/errors.ts";
-import { decodeText } from "../../../core/manifest/files/text-encoding.ts";
-import { explainUnreadable } from "../../../core/messages/errors.ts";
+import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
 import {
   isJsonObject,
   type JsonObject,
   listAt,
   objectAt,
   textAt,
-} from "../../../core/object/json.ts";
+} from "../../../core/model/object/json.ts";
+import { explainUnreadable } from "../../../core/report/messages/errors.ts";
 
 /** A cluster or user as written, with the folder against which its relative paths resolve. */
 export interface KubeconfigEntry {

@@ -1,6 +1,6 @@
-import type { ClusterError } from "../../../core/base/errors.ts";
-import { type JsonObject, textAt } from "../../../core/object/json.ts";
-import { apiVersionOf, kindKey } from "../../../core/object/object-id.ts";
+import type { ClusterError } from "../../../core/model/base/errors.ts";
+import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
+import { apiVersionOf, kindKey } from "../../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";

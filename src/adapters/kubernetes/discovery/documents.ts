@@ -1,4 +1,4 @@
-import { groupBy } from "../../../core/base/group-by.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -6,8 +6,8 @@ import {
   listAt,
   textAt,
   textsAt,
-} from "../../../core/object/json.ts";
-import { kindKey } from "../../../core/object/object-id.ts";
+} from "../../../core/model/object/json.ts";
+import { kindKey } from "../../../core/model/object/object-id.ts";
 
 /** A kind at one version. */
 export interface DiscoveredKind {

@@ -1,6 +1,6 @@
-import { type Json, listAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
-import { kindKey } from "../../../core/object/object-id.ts";
-import type { KindFacts } from "../../../core/rollout/reading.ts";
+import { type Json, listAt, objectAt, textAt, valueAt } from "../../../core/model/object/json.ts";
+import { kindKey } from "../../../core/model/object/object-id.ts";
+import type { KindFacts } from "../../../core/rollout/rollout-status.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
 import type { DiscoveredKind } from "./documents.ts";

@@ -1,5 +1,5 @@
-import { ClusterError, type ClusterErrorCode } from "../../../core/base/errors.ts";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
+import { ClusterError, type ClusterErrorCode } from "../../../core/model/base/errors.ts";
+import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import type { ApiResponse } from "./client.ts";
 
 /** What the failed request was about. */

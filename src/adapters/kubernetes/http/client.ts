@@ -2,8 +2,8 @@ import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { LRUCache } from "lru-cache";
 import pLimit, { type LimitFunction } from "p-limit";
-import { ClusterError } from "../../../core/base/errors.ts";
-import type { Json } from "../../../core/object/json.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import type { Json } from "../../../core/model/object/json.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 import {

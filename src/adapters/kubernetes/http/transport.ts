@@ -1,7 +1,7 @@
 import { createSecureContext } from "node:tls";
 import type { Dispatcher } from "undici";
-import { ClusterError } from "../../../core/base/errors.ts";
-import { isJsonObject, type JsonObject, parseJson } from "../../../core/object/json.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { isJsonObject, type JsonObject, parseJson } from "../../../core/model/object/json.ts";
 import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 

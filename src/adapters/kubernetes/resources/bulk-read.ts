@@ -1,8 +1,8 @@
 import pLimit from "p-limit";
-import { ClusterError } from "../../../core/base/errors.ts";
-import { groupBy } from "../../../core/base/group-by.ts";
-import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
-import type { Observation } from "../../../core/object/sighting.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
+import type { Observation } from "../../../core/model/object/observation.ts";
 
 export interface BulkReader {
   readonly concurrency: number;

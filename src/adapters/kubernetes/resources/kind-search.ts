@@ -1,7 +1,7 @@
 import pLimit from "p-limit";
-import { ANY_KIND } from "../../../core/inventory/apply-set.ts";
-import { listAt } from "../../../core/object/json.ts";
-import { kindKey } from "../../../core/object/object-id.ts";
+import { listAt } from "../../../core/model/object/json.ts";
+import { kindKey } from "../../../core/model/object/object-id.ts";
+import { ANY_KIND } from "../../../core/plan/inventory/apply-set.ts";
 import type { KindSearchResult } from "../../../ports/cluster-port.ts";
 import type { AllKinds } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";

@@ -1,5 +1,5 @@
-import { ClusterError } from "../../../core/base/errors.ts";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
 

@@ -1,4 +1,4 @@
-import { groupOf, type ObjectRef, versionOf } from "../../../core/object/object-id.ts";
+import { groupOf, type ObjectRef, versionOf } from "../../../core/model/object/object-id.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
 import type { KindQuery } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";

@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
   textAt,
-} from "../../../core/object/json.ts";
+} from "../../../core/model/object/json.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
 
 /**

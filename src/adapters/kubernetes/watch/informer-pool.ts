@@ -1,6 +1,6 @@
-import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
-import { type JsonObject, textAt } from "../../../core/object/json.ts";
-import { labelOf } from "../../../core/object/live-object.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
+import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { ResourceWatch, Selection, WatchHandler } from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { ClusterError } from "../../../core/base/errors.ts";
-import { recordEdits, type WatchedEdit } from "../../../core/drift/seen-edits.ts";
-import { type JsonObject, objectAt } from "../../../core/object/json.ts";
-import { idOf, uidOf } from "../../../core/object/live-object.ts";
-import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
+import { recordEdits, type WatchedEdit } from "../../../core/drift/watched-edits.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
+import { idOf, uidOf } from "../../../core/model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type {
   ResourceWatch,
   Selection,

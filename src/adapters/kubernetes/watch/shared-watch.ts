@@ -1,5 +1,5 @@
-import { ClusterError } from "../../../core/base/errors.ts";
-import { textAt } from "../../../core/object/json.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { textAt } from "../../../core/model/object/json.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import { METADATA_ONLY } from "../resources/kind-search.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";

@@ -1,13 +1,13 @@
-import { ClusterError } from "../../../core/base/errors.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
 import {
   isJsonObject,
   type JsonObject,
   numberAt,
   objectAt,
   textAt,
-} from "../../../core/object/json.ts";
-import { idOf, resourceVersionOf } from "../../../core/object/live-object.ts";
-import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
+} from "../../../core/model/object/json.ts";
+import { idOf, resourceVersionOf } from "../../../core/model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { translateApiError } from "../http/api-errors.ts";

@@ -1,6 +1,6 @@
 import { gunzipSync } from "node:zlib";
 import { Parser } from "tar/parse";
-import { RenderError } from "../../../core/render/error.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
 
 /** Helm's own limit for an unpacked chart. */
 const UNPACKED_MIB_MAX = 100;

@@ -1,6 +1,6 @@
 import { parseAllDocuments } from "yaml";
-import { isJsonObject, type JsonObject } from "../../../core/object/json.ts";
-import { RenderError } from "../../../core/render/error.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 
 /** The mappings in a file that configures a build. Scalars stay text, so that version `1.10` keeps its zero. */
 export function readMappings(path: string, text: string): readonly JsonObject[] {

@@ -1,5 +1,5 @@
-import { findLfsPointer } from "../../../core/manifest/files/unread-input.ts";
-import { RenderError } from "../../../core/render/error.ts";
+import { findLfsPointer } from "../../../core/manifests/files/unread-input.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
 
 /** Enough of a file to see the first line of a pointer. */
 const HEAD_BYTES = 64;

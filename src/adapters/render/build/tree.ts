@@ -1,6 +1,6 @@
 import { posix } from "node:path";
-import { folderOf, type TreeEntry } from "../../../core/manifest/files/source-tree.ts";
-import { RenderError } from "../../../core/render/error.ts";
+import { folderOf, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
 /** The most symlinks that one path may go through, as on Linux. */

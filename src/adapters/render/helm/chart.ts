@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import ignore from "ignore";
 import semver from "semver";
-import { type Json, listAt, textAt } from "../../../core/object/json.ts";
-import { RenderError } from "../../../core/render/error.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { type Json, listAt, textAt } from "../../../core/model/object/json.ts";
 import { locateText, readMappings } from "../build/document.ts";
 import type { BuildInputs, InputHandling } from "../build/inputs.ts";
 import type { Tree } from "../build/tree.ts";

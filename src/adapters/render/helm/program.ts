@@ -1,4 +1,4 @@
-import type { Capabilities } from "../../../core/render/rendered-file.ts";
+import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
 import type { Program } from "../process/program.ts";
 import { satisfies } from "./chart.ts";
 

@@ -1,9 +1,9 @@
 import { posix } from "node:path";
-import { folderOf } from "../../../core/manifest/files/source-tree.ts";
-import { textAt } from "../../../core/object/json.ts";
-import { RenderError } from "../../../core/render/error.ts";
-import type { RenderedFile } from "../../../core/render/rendered-file.ts";
-import type { HelmSettings } from "../../../core/render/settings.ts";
+import { folderOf } from "../../../core/manifests/files/source-tree.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import { textAt } from "../../../core/model/object/json.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY } from "../build/inputs.ts";

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
-import { decodeText } from "../../../core/manifest/files/text-encoding.ts";
-import type { Json } from "../../../core/object/json.ts";
-import { RenderError } from "../../../core/render/error.ts";
+import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { Json } from "../../../core/model/object/json.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { locateText, readMappings } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";

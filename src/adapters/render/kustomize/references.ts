@@ -1,5 +1,5 @@
 import { isScalar, isSeq, parseDocument, visit } from "yaml";
-import { isJsonList, isJsonObject, type Json } from "../../../core/object/json.ts";
+import { isJsonList, isJsonObject, type Json } from "../../../core/model/object/json.ts";
 
 /** The values at a dotted path, through lists. Field names match in any case, as they do for kustomize. */
 export function valuesAt(value: Json, path: string): readonly Json[] {

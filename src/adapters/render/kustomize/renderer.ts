@@ -1,5 +1,5 @@
 import { basename, posix } from "node:path";
-import { folderOf } from "../../../core/manifest/files/source-tree.ts";
+import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY } from "../build/inputs.ts";

@@ -1,7 +1,7 @@
-import { invariant } from "../../../core/base/invariant.ts";
-import { decodeManifest } from "../../../core/manifest/files/text-encoding.ts";
-import { RenderError } from "../../../core/render/error.ts";
-import type { RenderedFile } from "../../../core/render/rendered-file.ts";
+import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Renderer } from "../../../ports/renderer.ts";
 import type { Sops } from "../sops/sops.ts";
 

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { basename, delimiter, isAbsolute, join } from "node:path";
 import { kill as sendSignal } from "node:process";
-import { SourceError } from "../../../core/base/errors.ts";
-import { RenderError } from "../../../core/render/error.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
 import { atExit } from "./exit.ts";
 

@@ -1,6 +1,10 @@
 import { resolve } from "node:path";
-import { RenderError } from "../../../core/render/error.ts";
-import type { HostCredentials, RemoteHost, RemoteSettings } from "../../../core/render/settings.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type {
+  HostCredentials,
+  RemoteHost,
+  RemoteSettings,
+} from "../../../core/manifests/render/settings.ts";
 import { TokenFile } from "../../files/secrets.ts";
 import type { Variables } from "../process/program.ts";
 

@@ -1,7 +1,13 @@
 import { parse } from "yaml";
-import { isJsonObject, type Json, listAt, textAt } from "../../../core/object/json.ts";
+import { isJsonObject, type Json, listAt, textAt } from "../../../core/model/object/json.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { bodyOf, type Download, type Downloader, downloadError, resolveLink } from "./http.ts";
+import {
+  bodyOf,
+  type Download,
+  type Downloader,
+  downloadError,
+  resolveLink,
+} from "./downloader.ts";
 
 const MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
 /** The second one is what Helm pushed before 3.7. */

@@ -1,11 +1,11 @@
 import semver from "semver";
 import { isLoopback } from "../../../core/config/values/network.ts";
-import { RenderError } from "../../../core/render/error.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { TreeFile } from "../build/tree.ts";
 import { invalidUrl, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 import { pullFromIndex, pullFromRegistry } from "./charts.ts";
-import type { Downloader } from "./http.ts";
+import type { Downloader } from "./downloader.ts";
 
 /** A version number or a commit. */
 const PIN = /\d+\.\d+|\b[0-9a-f]{40}\b/;

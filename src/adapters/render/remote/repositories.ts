@@ -1,9 +1,9 @@
 import { LRUCache } from "lru-cache";
-import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { checkTag } from "../../../core/config/values/git.ts";
-import { RenderError } from "../../../core/render/error.ts";
-import { parseSshAddress } from "../../../core/source/address.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { openSource, type SourceOptions } from "../../git/source.ts";
 import { Tree } from "../build/tree.ts";

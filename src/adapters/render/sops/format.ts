@@ -1,6 +1,12 @@
 import { parseAllDocuments } from "yaml";
-import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifest/files/ciphertext.ts";
-import { isJsonList, isJsonObject, type Json, textAt, valueAt } from "../../../core/object/json.ts";
+import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifests/files/ciphertext.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  textAt,
+  valueAt,
+} from "../../../core/model/object/json.ts";
 
 export type SopsFormat = "yaml" | "json" | "dotenv" | "ini" | "binary";
 

@@ -1,5 +1,5 @@
 import { parseAllDocuments, visit } from "yaml";
-import { placeholderOf } from "../../../core/inputs/placeholders.ts";
+import { placeholderOf } from "../../../core/manifests/inputs/placeholders.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { detectFormat } from "./format.ts";
 import type { Sops } from "./sops.ts";

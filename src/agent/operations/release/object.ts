@@ -1,10 +1,10 @@
-import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
-import { ClusterError, type ClusterErrorCode } from "../../../core/base/errors.ts";
-import type { ReleasedObject } from "../../../core/documents/release-document.ts";
-import type { JsonObject } from "../../../core/object/json.ts";
-import { labelOf } from "../../../core/object/live-object.ts";
-import { type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
-import { planObjectRelease } from "../../../core/ownership/release.ts";
+import { planObjectRelease } from "../../../core/drift/ownership/release.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import { ClusterError, type ClusterErrorCode } from "../../../core/model/base/errors.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { labelOf } from "../../../core/model/object/live-object.ts";
+import { type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
+import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../../runtime/errors.ts";

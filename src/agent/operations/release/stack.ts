@@ -1,10 +1,10 @@
-import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
-import type { ReleasedObject } from "../../../core/documents/release-document.ts";
-import { ANY_KIND } from "../../../core/inventory/apply-set.ts";
-import { readStoredState } from "../../../core/inventory/stack-parent.ts";
-import type { JsonObject } from "../../../core/object/json.ts";
-import { labelOf } from "../../../core/object/live-object.ts";
-import { type ObjectRef, parseKind } from "../../../core/object/object-id.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { labelOf } from "../../../core/model/object/live-object.ts";
+import { type ObjectRef, parseKind } from "../../../core/model/object/object-id.ts";
+import { ANY_KIND } from "../../../core/plan/inventory/apply-set.ts";
+import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import { listMembers } from "../../cache/member-kinds.ts";
 import { failedRelease, releaseObject } from "./object.ts";
 import { deleteStackState, readStateConfigMaps, type StackToRelease } from "./state.ts";

@@ -1,15 +1,15 @@
-import { ClusterError } from "../../../core/base/errors.ts";
-import type { ReleasedObject } from "../../../core/documents/release-document.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
+import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
 import {
   isForeignApplySet,
   isStateConfigMapOf,
   leaseRef,
   readStoredState,
   stateConfigMapId,
-} from "../../../core/inventory/stack-parent.ts";
-import type { JsonObject } from "../../../core/object/json.ts";
-import { resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
-import { type ObjectId, objectKey } from "../../../core/object/object-id.ts";
+} from "../../../core/plan/inventory/state-config-map.ts";
+import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";
 import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
 import type { StackPorts } from "../../runtime/setup.ts";

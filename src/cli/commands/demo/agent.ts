@@ -1,6 +1,6 @@
-import { runStack } from "../../../agent/reconcile/loop.ts";
-import type { StackStatus } from "../../../core/documents/status-document.ts";
-import type { CommandContext, OpenedStack } from "../../context/outside.ts";
+import { runStack } from "../../../agent/manager/loop.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
 
 /** The real agent, which the demo starts during the first act. */
 export interface DemoAgent {

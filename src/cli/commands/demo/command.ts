@@ -1,17 +1,17 @@
 import { once } from "node:events";
-import { invariant } from "../../../core/base/invariant.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { parseConfig } from "../../../core/config/parsing/parser.ts";
-import { describeState } from "../../../core/messages/stack-state.ts";
+import { invariant } from "../../../core/model/base/invariant.ts";
+import { describeState } from "../../../core/report/messages/stack-state.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { CommandContext } from "../../context/outside.ts";
+import type { CommandContext } from "../../context/command-context.ts";
 import { withStacks } from "../../context/stacks.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { openDemoAgent, openStatusFeed } from "./agent.ts";
-import { runFight, runManualEdit } from "./drift-scenes.ts";
+import type { DemoContext } from "./context.ts";
+import { runFight, runManualEdit } from "./drift-acts.ts";
 import { openNarrator } from "./narrator.ts";
-import type { DemoContext } from "./playing.ts";
-import { runInstall, runUpgrade } from "./rollout-scenes.ts";
+import { runInstall, runUpgrade } from "./rollout-acts.ts";
 
 /** One part of the demo. */
 interface Act {

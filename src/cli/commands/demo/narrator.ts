@@ -1,7 +1,7 @@
 import { wrapText } from "../../terminal/fit.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
-import type { DemoEvent } from "./news.ts";
+import type { DemoEvent } from "./events.ts";
 
 /** Prints the demo's text. */
 export interface Narrator {

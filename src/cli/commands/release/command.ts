@@ -1,17 +1,20 @@
+import { withExclusiveAccess } from "../../../agent/operations/release/exclusive-access.ts";
 import { releaseObject } from "../../../agent/operations/release/object.ts";
 import {
   ownershipOf,
   type ReleaseResult,
   releaseStack,
 } from "../../../agent/operations/release/stack.ts";
-import { withExclusiveAccess } from "../../../agent/operations/release/turn.ts";
-import { countText } from "../../../core/base/text.ts";
-import type { ReleaseDocument, ReleasedObject } from "../../../core/documents/release-document.ts";
-import type { StackStatus } from "../../../core/documents/status-document.ts";
-import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
+import { countText } from "../../../core/model/base/text.ts";
+import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
+import type {
+  ReleaseDocument,
+  ReleasedObject,
+} from "../../../core/report/documents/release-document.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { CommandOf } from "../../arguments/command.ts";
+import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { CommandContext } from "../../context/outside.ts";
 import { printContext } from "../../context/target.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";

@@ -4,16 +4,17 @@ import {
   readStatusJson,
   type StackToRelease,
 } from "../../../agent/operations/release/state.ts";
-import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
-import type { Parsed } from "../../../core/base/problem.ts";
-import { suggestionText, suggestKey } from "../../../core/base/spelling.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import type { ReleasedObject } from "../../../core/documents/release-document.ts";
-import { stateConfigMapId } from "../../../core/inventory/stack-parent.ts";
-import { readStatus } from "../../../core/inventory/status-text.ts";
-import { formatLocation, type Manifest } from "../../../core/manifest/manifest.ts";
-import type { JsonObject } from "../../../core/object/json.ts";
-import { labelOf } from "../../../core/object/live-object.ts";
+import {
+  isOwnEntry,
+  readManagerEntries,
+} from "../../../core/drift/ownership/fields/manager-entry.ts";
+import { formatLocation, type Manifest } from "../../../core/manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import type { Parsed } from "../../../core/model/base/problem.ts";
+import { suggestionText, suggestKey } from "../../../core/model/base/spelling.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { labelOf } from "../../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
   kindKey,
@@ -21,13 +22,15 @@ import {
   type ObjectRef,
   objectKey,
   parseObjectId,
-} from "../../../core/object/object-id.ts";
-import type { Observation } from "../../../core/object/sighting.ts";
-import { isOwnEntry, readManagerEntries } from "../../../core/ownership/fields/manager-entry.ts";
+} from "../../../core/model/object/object-id.ts";
+import type { Observation } from "../../../core/model/object/observation.ts";
+import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../../core/plan/inventory/status-text.ts";
+import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import { invalid } from "../../arguments/problems.ts";
 import { checkOutAll, modeInStack } from "../../context/checkouts.ts";
+import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { CommandContext, OpenedStack } from "../../context/outside.ts";
 
 /**
  * A target that has passed the checks for a release. `revision` is the commit that it was checked

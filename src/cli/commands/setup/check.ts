@@ -1,22 +1,22 @@
 import { stringify } from "yaml";
-import { hasAllPermissionsOfRole } from "../../../agent/install/grants.ts";
-import { permissionsOf, type StackContent } from "../../../agent/install/permissions.ts";
-import { AgentError } from "../../../core/base/errors.ts";
-import { countText, shortCommit } from "../../../core/base/text.ts";
+import { hasAllPermissionsOfRole } from "../../../agent/operations/install/grants.ts";
+import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { installName } from "../../../core/install/manifests.ts";
+import { isRemoteUrl } from "../../../core/config/git/address.ts";
+import { installName } from "../../../core/config/install/manifests.ts";
 import {
   minimalPermissions,
   type Permission,
   rulesByNamespace,
-} from "../../../core/install/rbac.ts";
-import { describeApiError, describeValidationError } from "../../../core/messages/errors.ts";
-import type { JsonObject } from "../../../core/object/json.ts";
-import { isRemoteUrl } from "../../../core/source/address.ts";
+} from "../../../core/config/install/rbac.ts";
+import { AgentError } from "../../../core/model/base/errors.ts";
+import { countText, shortCommit } from "../../../core/model/base/text.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import type { CommandOf } from "../../arguments/command.ts";
+import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { CommandContext } from "../../context/outside.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";

@@ -1,20 +1,20 @@
 import { dirname, resolve } from "node:path";
 import { stringify } from "yaml";
-import { permissionsOf } from "../../../agent/install/permissions.ts";
+import { permissionsOf } from "../../../agent/operations/install/permissions.ts";
 import {
   credentialsName,
   helmValuesOf,
   type Installation,
   installManifests,
   installName,
-} from "../../../core/install/manifests.ts";
-import { findPodProblems, podConfigOf } from "../../../core/install/pod-config.ts";
-import { rulesByNamespace } from "../../../core/install/rbac.ts";
-import { type JsonObject, objectAt } from "../../../core/object/json.ts";
+} from "../../../core/config/install/manifests.ts";
+import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
+import { rulesByNamespace } from "../../../core/config/install/rbac.ts";
+import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
+import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import type { CommandContext } from "../../context/outside.ts";
 import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";

@@ -1,14 +1,14 @@
-import { findOrphans } from "../../../agent/install/orphans.ts";
-import type { Resources, StackContent } from "../../../agent/install/permissions.ts";
-import type { Parsed } from "../../../core/base/problem.ts";
+import { findOrphans } from "../../../agent/operations/install/orphans.ts";
+import type { Resources, StackContent } from "../../../agent/operations/install/permissions.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import type { Manifest } from "../../../core/manifest/manifest.ts";
-import { textAt, valueAt } from "../../../core/object/json.ts";
-import { kindKey, type ObjectId } from "../../../core/object/object-id.ts";
-import type { ResourceNames } from "../../../core/object/resource-names.ts";
+import type { Manifest } from "../../../core/manifests/manifest.ts";
+import type { Parsed } from "../../../core/model/base/problem.ts";
+import { textAt, valueAt } from "../../../core/model/object/json.ts";
+import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
+import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
-import type { CommandContext } from "../../context/outside.ts";
+import type { CommandContext } from "../../context/command-context.ts";
 
 /**
  * Adapts a configuration that is written for the pod to a workstation, which has neither its

@@ -1,7 +1,7 @@
-import { invariant } from "../../base/invariant.ts";
-import type { Expression, ExpressionPath } from "../../expression/expression.ts";
-import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
-import { parseKind } from "../../object/object-id.ts";
+import { invariant } from "../../model/base/invariant.ts";
+import { parseKind } from "../../model/object/object-id.ts";
+import type { Expression, ExpressionPath } from "../expression/expression.ts";
+import { parseExpression, parseFieldPath } from "../expression/parser.ts";
 
 /** Parses an expression that a catalogue test or the configuration schema has already validated. */
 export function compileExpression(text: string | undefined): Expression | undefined {

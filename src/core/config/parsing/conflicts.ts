@@ -1,6 +1,6 @@
-import type { Problem } from "../../base/problem.ts";
-import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
-import { isSshUrl } from "../../source/address.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { type Json, listAt, objectAt, textAt, valueAt } from "../../model/object/json.ts";
+import { isSshUrl } from "../git/address.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import { findStackBranches, refsCollide } from "../values/git.ts";
 import type { Listen } from "../values/network.ts";

@@ -1,8 +1,8 @@
 import type { z } from "zod";
-import type { Problem } from "../../base/problem.ts";
-import { suggestKey } from "../../base/spelling.ts";
-import { DID_YOU_MEAN } from "../../base/stored-phrases.ts";
-import { isJsonObject, type Step, textAt } from "../../object/json.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { suggestKey } from "../../model/base/spelling.ts";
+import { DID_YOU_MEAN } from "../../model/base/stored-phrases.ts";
+import { isJsonObject, type Step, textAt } from "../../model/object/json.ts";
 import { readIssueNote } from "../schema/fields.ts";
 import type { LocatedYaml } from "./locations.ts";
 

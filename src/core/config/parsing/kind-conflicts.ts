@@ -1,5 +1,5 @@
-import { type Json, listAt, type Step, textAt, valueAt } from "../../object/json.ts";
-import { workloadFamilyOfKind } from "../../object/kind-family.ts";
+import { type Json, listAt, type Step, textAt, valueAt } from "../../model/object/json.ts";
+import { workloadFamilyOfKind } from "../../model/object/kind-family.ts";
 import { type Conflict, conflictAt } from "./issues.ts";
 
 /** An entry of a list that allows each kind once, with the conflicts of its `kind` key. */

@@ -11,9 +11,9 @@ import {
   parseDocument,
   type YAMLError,
 } from "yaml";
-import type { Parsed, Problem } from "../../base/problem.ts";
-import { findPastedLines } from "../../manifest/yaml/pasted-text.ts";
-import { isJsonObject, type Json, type Step } from "../../object/json.ts";
+import { findPastedLines } from "../../manifests/yaml/pasted-text.ts";
+import type { Parsed, Problem } from "../../model/base/problem.ts";
+import { isJsonObject, type Json, type Step } from "../../model/object/json.ts";
 
 /** A YAML document as JSON, with the location of each value. */
 export interface LocatedYaml {

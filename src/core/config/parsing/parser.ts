@@ -1,8 +1,8 @@
-import { invariant } from "../../base/invariant.ts";
-import type { Parsed, Problem } from "../../base/problem.ts";
 import type { FightRules } from "../../drift/fights/fight.ts";
-import { expandReference } from "../../graph/associations/catalogue.ts";
-import type { Warning } from "../../manifest/manifest.ts";
+import type { Warning } from "../../manifests/manifest.ts";
+import { invariant } from "../../model/base/invariant.ts";
+import type { Parsed, Problem } from "../../model/base/problem.ts";
+import { expandReference } from "../../rollout/graph/associations/association-index.ts";
 import type {
   AgentConfig,
   GitHubAppConfig,

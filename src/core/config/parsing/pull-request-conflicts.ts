@@ -1,5 +1,5 @@
-import { type Json, objectAt, type Step, textAt, valueAt } from "../../object/json.ts";
-import { isRemoteUrl, isSshUrl } from "../../source/address.ts";
+import { type Json, objectAt, type Step, textAt, valueAt } from "../../model/object/json.ts";
+import { isRemoteUrl, isSshUrl } from "../git/address.ts";
 import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
 import { type Conflict, conflictAt, fileAndEnvConflict } from "./issues.ts";

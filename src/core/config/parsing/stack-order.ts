@@ -1,6 +1,6 @@
-import { findComponents } from "../../graph/order/components.ts";
-import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
-import { isRemoteUrl } from "../../source/address.ts";
+import { type Json, listAt, objectAt, textAt, valueAt } from "../../model/object/json.ts";
+import { findComponents } from "../../rollout/graph/order/components.ts";
+import { isRemoteUrl } from "../git/address.ts";
 import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
 import { type Conflict, conflictAt } from "./issues.ts";
 

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { NOTIFICATION_EVENTS } from "../../documents/notification.ts";
+import { NOTIFICATION_EVENTS } from "../../report/documents/notification.ts";
 import { checkReceiverUrl } from "../values/network.ts";
 import { CHECK_TEXT } from "../values/text.ts";
 import { section, text } from "./fields.ts";

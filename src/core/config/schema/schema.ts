@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { MODES } from "../../base/mode.ts";
 import { SELECTORS } from "../../catalogue/schema/integration.ts";
-import { CONVENTIONS } from "../../manifest/files/conventions.ts";
+import { CONVENTIONS } from "../../manifests/files/conventions.ts";
+import { MODES } from "../../model/base/mode.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import { checkDuration } from "../values/duration.ts";
@@ -35,7 +35,7 @@ import { CHECK_TEXT, checkFieldPattern } from "../values/text.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";
-import { substituteConfig } from "./substitute.ts";
+import { substituteConfig } from "./substitution.ts";
 
 const serviceAccountConfig = text(checkServiceAccount);
 

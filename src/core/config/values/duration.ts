@@ -1,4 +1,4 @@
-import { invariant } from "../../base/invariant.ts";
+import { invariant } from "../../model/base/invariant.ts";
 import { type Checked, invalid } from "./checked.ts";
 
 const UNITS_MS = [3_600_000, 60_000, 1000, 1];

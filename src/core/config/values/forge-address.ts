@@ -1,4 +1,4 @@
-import { parseSshAddress } from "../../source/address.ts";
+import { parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkExternalHost, isLoopback } from "./network.ts";
 

@@ -1,5 +1,5 @@
-import { type Json, textAt } from "../../object/json.ts";
-import { isRemoteUrl, isSshUrl, parseSshAddress } from "../../source/address.ts";
+import { type Json, textAt } from "../../model/object/json.ts";
+import { isRemoteUrl, isSshUrl, parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { DEFAULTS } from "./defaults.ts";
 import { isLoopback } from "./network.ts";

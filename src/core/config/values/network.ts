@@ -1,4 +1,4 @@
-import type { RemoteHost } from "../../render/settings.ts";
+import type { RemoteHost } from "../../manifests/render/settings.ts";
 import { type Checked, invalid } from "./checked.ts";
 
 export interface Listen {

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import type { Expression, ExpressionPath } from "../../expression/expression.ts";
-import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
+import type { Expression, ExpressionPath } from "../../catalogue/expression/expression.ts";
+import { parseExpression, parseFieldPath } from "../../catalogue/expression/parser.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { CHECK_TEXT } from "./text.ts";
 

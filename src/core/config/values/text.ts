@@ -1,5 +1,5 @@
-import { parseGate } from "../../graph/model/edge.ts";
-import { isKindName, parseKind } from "../../object/object-id.ts";
+import { isKindName, parseKind } from "../../model/object/object-id.ts";
+import { parseGate } from "../../rollout/graph/model/edge.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
 import type { Listen } from "./network.ts";

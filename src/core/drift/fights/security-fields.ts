@@ -1,5 +1,5 @@
-import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
-import { escapedSegments } from "../../object/pointer.ts";
+import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
+import { escapedSegments } from "../../model/object/pointer.ts";
 import type { Drift } from "../drift.ts";
 
 /** The API groups in which every kind affects permissions: RBAC and admission. */

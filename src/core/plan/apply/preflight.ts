@@ -1,18 +1,18 @@
-import type { ObjectKey } from "../../object/object-id.ts";
-import { isAdmissionKind, type PlanContext, resolveEndpoint } from "../context/world.ts";
-import type { CandidateWrite } from "../desired/intent.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
+import { isAdmissionKind, type PlanContext, resolveEndpoint } from "../context/plan-context.ts";
+import type { CandidateWrite } from "../desired/desired-object.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { dryRunBody } from "../desired/request-body.ts";
 import type { DriftDecision } from "../drift/detection.ts";
 import { withoutAllowedPaths } from "../drift/revert.ts";
 import { findChangeBlockers } from "../gates/stacks.ts";
+import type { Query } from "../model/plan.ts";
 import {
   type DryRunResult,
   type ObjectHistory,
   preflightKey,
   type WriteError,
-} from "../model/look.ts";
-import type { Query } from "../model/plan.ts";
+} from "../model/snapshot.ts";
 import { planStep } from "./step.ts";
 
 /** What the dry run of a change says. `later`: it cannot be asked before something else was written. */

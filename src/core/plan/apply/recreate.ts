@@ -1,16 +1,16 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { isJsonEqual, objectAt } from "../../object/json.ts";
-import { annotationOf } from "../../object/live-object.ts";
-import type { PlanContext, Queried } from "../context/world.ts";
-import type { CandidateWrite, DesiredObject } from "../desired/intent.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { isJsonEqual, objectAt } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import type { PlanContext, Queried } from "../context/plan-context.ts";
+import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { probeBody, withoutAllocatedAddresses } from "../desired/request-body.ts";
 import {
   type ProbeResult,
   RECREATE_PROBE_PREFIX,
   type StackRules,
   type WriteError,
-} from "../model/look.ts";
+} from "../model/snapshot.ts";
 import { findDataLoss } from "../policy/data-loss.ts";
 import { findDeleteProtection, isProtectedKind } from "../policy/keep.ts";
 import { canKeepPods, replaceCommand } from "../statefulsets/claims.ts";

@@ -1,16 +1,10 @@
-import { describeRetainedPaths } from "../../drift/ownership-faults.ts";
-import { ownEntryOf } from "../../inventory/membership.ts";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../object/json.ts";
-import { workloadFamilyOf } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey } from "../../object/object-id.ts";
-import { findCoOwners } from "../../ownership/co-owners.ts";
+import { findCoOwners } from "../../drift/ownership/co-owners.ts";
 import {
   findEmptiedContainers,
   findPathsOwnedByOthers,
   findRemovedPaths,
   isInDroppedSection,
-} from "../../ownership/dropped-paths.ts";
+} from "../../drift/ownership/dropped-paths.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -23,21 +17,30 @@ import {
   leavesOf,
   unionAll,
   unionSets,
-} from "../../ownership/fields/field-set.ts";
-import { type ManagerEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import { type FieldPath, fieldPath, formatPath } from "../../ownership/fields/path.ts";
-import { resolvePath, setsPath } from "../../ownership/fields/resolution.ts";
-import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts";
-import { isDeployTool } from "../../ownership/rules/field-managers.ts";
-import { isNeverTouched } from "../../ownership/rules/never-touched.ts";
-import { type Move, planTransfer } from "../../ownership/transfer.ts";
-import { filterUnmanaged } from "../../released/released-path.ts";
-import type { CandidateWrite } from "../desired/intent.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+} from "../../drift/ownership/fields/field-set.ts";
+import {
+  type ManagerEntry,
+  readManagerEntries,
+} from "../../drift/ownership/fields/manager-entry.ts";
+import { type FieldPath, fieldPath, formatPath } from "../../drift/ownership/fields/path.ts";
+import { resolvePath, setsPath } from "../../drift/ownership/fields/resolution.ts";
+import { inferAllowance, isAllowed } from "../../drift/ownership/rules/allow-rules.ts";
+import { isDeployTool } from "../../drift/ownership/rules/field-managers.ts";
+import { isNeverTouched } from "../../drift/ownership/rules/never-touched.ts";
+import { type Move, planTransfer } from "../../drift/ownership/transfer.ts";
+import { describeRetainedPaths } from "../../drift/ownership-drift.ts";
+import { filterUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
+import { isJsonObject, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
+import type { CandidateWrite } from "../desired/desired-object.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import type { DriftDecision } from "../drift/detection.ts";
 import { withoutAllowedPaths } from "../drift/revert.ts";
-import type { Snapshot } from "../model/look.ts";
+import { ownEntryOf } from "../inventory/membership.ts";
 import type { WriteStep } from "../model/plan.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 
 /**
  * The step of a write: the transfer moves what foreign managers added, and what they co-own of the fields that the intent

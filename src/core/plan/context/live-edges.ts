@@ -1,21 +1,24 @@
 import { dequal } from "dequal";
-import { uniqueBy } from "../../base/collections.ts";
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { findAfterEdges } from "../../graph/annotations/after.ts";
-import { isOrderKey } from "../../graph/annotations/user-edges.ts";
-import { type AssociationIndex, indexAssociations } from "../../graph/associations/catalogue.ts";
-import { findLiveEdges } from "../../graph/edges.ts";
-import { type GraphInput, indexManifests } from "../../graph/input.ts";
-import { type Edge, pairOf } from "../../graph/model/edge.ts";
-import { isFoundByLabels, isPodSetup } from "../../graph/structure/edges.ts";
-import { findOwners, MEMBER_PATH, metadataPath } from "../../inventory/membership.ts";
-import { type JsonObject, objectAt } from "../../object/json.ts";
-import { annotationOf, idOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { hasPath } from "../../ownership/fields/field-set.ts";
-import { isOwnEntry } from "../../ownership/fields/manager-entry.ts";
-import { belongsToStack, findLive } from "../model/look.ts";
-import type { PlanContext } from "./world.ts";
+import { hasPath } from "../../drift/ownership/fields/field-set.ts";
+import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
+import { uniqueBy } from "../../model/base/collections.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { annotationOf, idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { findAfterEdges } from "../../rollout/graph/annotations/after.ts";
+import { isOrderKey } from "../../rollout/graph/annotations/user-edges.ts";
+import {
+  type AssociationIndex,
+  indexAssociations,
+} from "../../rollout/graph/associations/association-index.ts";
+import { findLiveEdges } from "../../rollout/graph/edges.ts";
+import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
+import { type Edge, pairOf } from "../../rollout/graph/model/edge.ts";
+import { isFoundByLabels, isPodSetup } from "../../rollout/graph/structure/edges.ts";
+import { findOwners, MEMBER_PATH, metadataPath } from "../inventory/membership.ts";
+import { belongsToStack, findLive } from "../model/snapshot.ts";
+import type { PlanContext } from "./plan-context.ts";
 
 interface ObjectBody {
   readonly id: ObjectId;

@@ -1,9 +1,9 @@
-import { explainSkip } from "../../messages/outcomes.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { GateOverride } from "../../rollout/gates/finding.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { explainSkip } from "../../report/messages/outcomes.ts";
+import type { GateOverride } from "../../rollout/gates/result.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import { type PlanContext, requestQueries } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import { type PlanContext, requestQueries } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { evaluateEdges, type GatedWrite } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
 import { originText } from "../model/mode.ts";

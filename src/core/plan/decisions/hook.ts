@@ -1,10 +1,10 @@
-import { stackObjectName } from "../../base/stack-object-name.ts";
-import { RETRY_KEY } from "../../hooks/state.ts";
-import type { Hook } from "../../manifest/hook-annotations.ts";
+import type { Hook } from "../../manifests/hook-annotations.ts";
+import { RETRY_KEY } from "../../manifests/hooks/state.ts";
+import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { planStep } from "../apply/step.ts";
-import type { PlanContext } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";

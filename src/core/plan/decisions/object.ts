@@ -11,17 +11,17 @@ import {
   probeRecreation,
 } from "../apply/recreate.ts";
 import { planOwnershipRelease, planStep } from "../apply/step.ts";
-import { type PlanContext, requestQueries } from "../context/world.ts";
-import type { CandidateWrite, DesiredObject } from "../desired/intent.ts";
+import { type PlanContext, requestQueries } from "../context/plan-context.ts";
+import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { type DriftDecision, decideDrift, NO_DRIFT, needsRevert } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
 import { findReverted, isRevertRequested, planRevert, revertScopeOf } from "../drift/revert.ts";
 import { findOverrides } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
-import type { WriteError } from "../model/look.ts";
 import { earliest, keepsDesiredState, type ObjectPlan, type Query } from "../model/plan.ts";
+import type { WriteError } from "../model/snapshot.ts";
 import { findSourceQueries } from "../restart/sources.ts";
 import { acknowledgeRevertRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";

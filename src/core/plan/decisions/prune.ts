@@ -1,9 +1,9 @@
-import { once } from "../../base/memoize.ts";
-import { BEING_DELETED } from "../../base/stored-phrases.ts";
-import { type JsonObject, listAt } from "../../object/json.ts";
-import { isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
-import { type ObjectKey, objectKey, parseObjectId } from "../../object/object-id.ts";
-import { type PlanContext, requestQueries } from "../context/world.ts";
+import { once } from "../../model/base/memoize.ts";
+import { BEING_DELETED } from "../../model/base/stored-phrases.ts";
+import { type JsonObject, listAt } from "../../model/object/json.ts";
+import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
+import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import type { OrphanCycle } from "../prune/cycles.ts";

@@ -1,21 +1,21 @@
+import type { Hook } from "../../manifests/hook-annotations.ts";
+import { findHookEdges } from "../../manifests/hooks/order.ts";
+import { type HookState, type Run, renderHookState } from "../../manifests/hooks/state.ts";
+import { belongsToRun, shortTtlMsOf, stampTask } from "../../manifests/hooks/task.ts";
+import { isTerminating } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
   type Edge,
   type Graph,
   type HookOrder,
   mergeEdges,
   pairOf,
-} from "../../graph/model/edge.ts";
-import { findHookEdges } from "../../hooks/order.ts";
-import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";
-import { belongsToRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
-import type { Hook } from "../../manifest/hook-annotations.ts";
-import { isTerminating } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
+} from "../../rollout/graph/model/edge.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { failed, type Verdict, waiting } from "../../rollout/verdict.ts";
-import type { Snapshot } from "../model/look.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 import { advanceRuns, hasChange, isReadOnly, type ObjectStates } from "./hook-runs.ts";
-import type { ObjectState } from "./object-case.ts";
+import type { ObjectState } from "./object-state.ts";
 
 /** Where a hook stands in the current rollout. */
 export interface HookProgress {

@@ -1,16 +1,21 @@
-import type { Digest } from "../../base/digest.ts";
-import type { Memos } from "../../base/memoize.ts";
-import { type HookState, hasFailed, parseHookState, type Run } from "../../hooks/state.ts";
-import { belongsToRun, statusOf } from "../../hooks/task.ts";
-import { eventsOf, type Hook, type HookOperation } from "../../manifest/hook-annotations.ts";
-import type { Manifest } from "../../manifest/manifest.ts";
-import { canonicalText } from "../../object/json.ts";
-import { annotationOf, idOf, uidOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey } from "../../object/object-id.ts";
-import { findLive, type Snapshot } from "../model/look.ts";
+import { eventsOf, type Hook, type HookOperation } from "../../manifests/hook-annotations.ts";
+import {
+  type HookState,
+  hasFailed,
+  parseHookState,
+  type Run,
+} from "../../manifests/hooks/state.ts";
+import { belongsToRun, statusOf } from "../../manifests/hooks/task.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import type { Digest } from "../../model/base/digest.ts";
+import type { Memos } from "../../model/base/memoize.ts";
+import { canonicalText } from "../../model/object/json.ts";
+import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
+import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { isDesiredApplied, isSyncedExternally } from "./live-match.ts";
-import type { ObjectState } from "./object-case.ts";
+import type { ObjectState } from "./object-state.ts";
 
 /** The objects in Git, before the progress of hooks is added. */
 export interface ObjectStates {

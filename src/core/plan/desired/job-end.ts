@@ -1,10 +1,10 @@
-import type { JobEnd } from "../../object/job-end.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { uidOf } from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
-import { conditionStatus } from "../../rollout/status.ts";
-import type { ObjectHistory } from "../model/look.ts";
-import type { ObjectState } from "./object-case.ts";
+import type { JobEnd } from "../../model/object/job-end.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { uidOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+import { conditionStatus } from "../../rollout/status-fields.ts";
+import type { ObjectHistory } from "../model/snapshot.ts";
+import type { ObjectState } from "./object-state.ts";
 
 /** Enough of an intent's hash to tell intents of one Job apart. */
 const HASH_LENGTH = 16;

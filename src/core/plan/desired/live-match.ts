@@ -1,5 +1,5 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import type { Memos } from "../../base/memoize.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { Memos } from "../../model/base/memoize.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -8,8 +8,8 @@ import {
   type JsonObject,
   objectAt,
   valueAt,
-} from "../../object/json.ts";
-import type { ObjectState } from "./object-case.ts";
+} from "../../model/object/json.ts";
+import type { ObjectState } from "./object-state.ts";
 
 /**
  * Whether a live object has every value that its manifest sets, whoever gave it those. A value that the server writes in another

@@ -1,3 +1,5 @@
+import type { FieldPath } from "../../drift/ownership/fields/path.ts";
+import { resolvePath } from "../../drift/ownership/fields/resolution.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -5,13 +7,11 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-} from "../../object/json.ts";
-import { idOf, resourceVersionOf, uidOf } from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
-import type { FieldPath } from "../../ownership/fields/path.ts";
-import { resolvePath } from "../../ownership/fields/resolution.ts";
-import type { DesiredObject } from "./intent.ts";
-import type { ObjectState } from "./object-case.ts";
+} from "../../model/object/json.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+import type { DesiredObject } from "./desired-object.ts";
+import type { ObjectState } from "./object-state.ts";
 
 /**
  * The body with which the server is asked what an apply would do now: all of the intent for an object that is not there; while

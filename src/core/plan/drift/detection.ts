@@ -1,37 +1,42 @@
 import { dequal } from "dequal";
-import type { Digest } from "../../base/digest.ts";
 import { isCertainlyAdded } from "../../drift/additions.ts";
-import type { DriftInput, FoundDrift } from "../../drift/context.ts";
+import type { DriftInput, FoundDrift } from "../../drift/analysis.ts";
 import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
 import { ownedText } from "../../drift/owned-text.ts";
-import { isAtomicEdit } from "../../drift/seen-edits.ts";
-import { appliedDigestOf, isSensitive } from "../../inputs/render-digest.ts";
-import { ownEntryOf } from "../../inventory/membership.ts";
-import type { Verification } from "../../inventory/receipts.ts";
-import { isJsonEqual, type JsonObject, textAt } from "../../object/json.ts";
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
-import type { Observation } from "../../object/sighting.ts";
-import { EMPTY_SET, type FieldSet, leavesOf, unionAll } from "../../ownership/fields/field-set.ts";
-import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import type { FieldPath } from "../../ownership/fields/path.ts";
-import { resolvePath } from "../../ownership/fields/resolution.ts";
-import { isOfMainResource } from "../../ownership/rules/allow-rules.ts";
-import type { Move, ObjectByVersion } from "../../ownership/transfer.ts";
-import type { PlanContext } from "../context/world.ts";
-import type { DesiredObject } from "../desired/intent.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import {
+  EMPTY_SET,
+  type FieldSet,
+  leavesOf,
+  unionAll,
+} from "../../drift/ownership/fields/field-set.ts";
+import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import type { FieldPath } from "../../drift/ownership/fields/path.ts";
+import { resolvePath } from "../../drift/ownership/fields/resolution.ts";
+import { isOfMainResource } from "../../drift/ownership/rules/allow-rules.ts";
+import type { Move, ObjectByVersion } from "../../drift/ownership/transfer.ts";
+import { isAtomicEdit } from "../../drift/watched-edits.ts";
+import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
+import type { Digest } from "../../model/base/digest.ts";
+import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+import type { Observation } from "../../model/object/observation.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import type { DesiredObject } from "../desired/desired-object.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { dryRunBody, probeBody, withPreconditions } from "../desired/request-body.ts";
+import { ownEntryOf } from "../inventory/membership.ts";
+import type { Verification } from "../inventory/receipts.ts";
+import type { Query } from "../model/plan.ts";
 import type {
   DryRunResult,
   ObjectHistory,
   ProbeResult,
   Snapshot,
   WriteError,
-} from "../model/look.ts";
-import type { Query } from "../model/plan.ts";
+} from "../model/snapshot.ts";
 
 /** What one look found out about the drift of one live object. */
 export interface DriftDecision {

@@ -1,6 +1,5 @@
-import { isLastApplied } from "../../documents/drift-entries.ts";
+import type { FoundDrift } from "../../drift/analysis.ts";
 import { attributeTransferred } from "../../drift/attribution.ts";
-import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
 import {
   chooseRevertTime,
@@ -11,10 +10,11 @@ import {
 import { recordForeignChanges } from "../../drift/fights/history.ts";
 import { isNeverStopped } from "../../drift/fights/security-fields.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
-import { attributeFromWatch } from "../../drift/seen-edits.ts";
-import type { ObjectId } from "../../object/object-id.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import type { Snapshot } from "../model/look.ts";
+import { attributeFromWatch } from "../../drift/watched-edits.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
+import { isLastApplied } from "../../report/documents/drift-entries.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 import { isInScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";
 import { isWritable, revertScopeOf } from "./revert.ts";

@@ -1,11 +1,11 @@
-import { compareText } from "../../base/text.ts";
-import { findComponents } from "../../graph/order/components.ts";
-import { findCycles } from "../../graph/order/cycles.ts";
-import { explainDeadlock, type PermanentWait } from "../../messages/blockers.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { compareText } from "../../model/base/text.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { explainDeadlock, type PermanentWait } from "../../report/messages/blockers.ts";
+import { findComponents } from "../../rollout/graph/order/components.ts";
+import { findCycles } from "../../rollout/graph/order/cycles.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
-import { findLockstepEdgesTo, isLiveRolledOut, type PlanContext } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import { findLockstepEdgesTo, isLiveRolledOut, type PlanContext } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
 import { isBlocked } from "../model/plan.ts";
 import { findOutageDeadlocks } from "../webhooks/deadlocks.ts";

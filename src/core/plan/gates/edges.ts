@@ -1,22 +1,22 @@
-import { waveEdge } from "../../graph/annotations/waves.ts";
-import { declaredVersion } from "../../graph/declared-version.ts";
-import { type Edge, pairOf } from "../../graph/model/edge.ts";
-import { type ObjectId, objectKey } from "../../object/object-id.ts";
+import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { lowersMinVersion, mayBeLower } from "../../rollout/gates/dependent-skew.ts";
-import type { ResolvedEdge, SkewWrite } from "../../rollout/gates/edge-end.ts";
-import type { GateOverride, GateResult } from "../../rollout/gates/finding.ts";
 import { evaluateGate } from "../../rollout/gates/gate.ts";
+import type { ResolvedEdge, SkewWrite } from "../../rollout/gates/resolved-edge.ts";
+import type { GateOverride, GateResult } from "../../rollout/gates/result.ts";
 import { checkSkew } from "../../rollout/gates/skew.ts";
-import type { EdgeEndpoint } from "../../rollout/party.ts";
+import { waveEdge } from "../../rollout/graph/annotations/waves.ts";
+import { declaredVersion } from "../../rollout/graph/declared-version.ts";
+import { type Edge, pairOf } from "../../rollout/graph/model/edge.ts";
 import {
   findGitLockstepEdgesTo,
   findLockstepEdgesTo,
   type PlanContext,
   resolveEndpoint,
-} from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import type { DesiredState } from "../model/look.ts";
+} from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
+import type { DesiredState } from "../model/snapshot.ts";
 import { withoutRepairBlockingEdges } from "../webhooks/repair.ts";
 import { type ExternalLookup, findExternal } from "./external.ts";
 

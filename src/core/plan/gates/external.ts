@@ -1,14 +1,14 @@
-import type { Edge } from "../../graph/model/edge.ts";
-import { resourceVersionOf } from "../../object/live-object.ts";
-import { objectKey } from "../../object/object-id.ts";
-import type { Observation } from "../../object/sighting.ts";
+import { resourceVersionOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { Observation } from "../../model/object/observation.ts";
+import type { Edge } from "../../rollout/graph/model/edge.ts";
 import {
   type ExternalResult,
   type ExternalStatus,
   type ExternalTarget,
   externalKey,
 } from "../../rollout/versions/external.ts";
-import { type PlanContext, type Queried, requestQueries } from "../context/world.ts";
+import { type PlanContext, type Queried, requestQueries } from "../context/plan-context.ts";
 import type { Query } from "../model/plan.ts";
 
 /** The cached result of a target outside the cluster, with the query that refreshes it. */

@@ -1,7 +1,7 @@
-import { type ObjectRef, objectKey } from "../../object/object-id.ts";
+import { type ObjectRef, objectKey } from "../../model/object/object-id.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import type { PlanContext, Queried } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import type { PlanContext, Queried } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 
 const NONE: Queried<readonly Blocker[]> = { value: [], queries: [] };
 

@@ -1,12 +1,12 @@
-import { cannotStart, statusOf } from "../../hooks/task.ts";
-import { type Hook, isHookTask } from "../../manifest/hook-annotations.ts";
-import { textAt } from "../../object/json.ts";
-import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
-import type { ObjectId, ObjectKey } from "../../object/object-id.ts";
-import { findFreshQueries, type PlanContext, type Queried } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import { findLive } from "../model/look.ts";
+import { type Hook, isHookTask } from "../../manifests/hook-annotations.ts";
+import { cannotStart, statusOf } from "../../manifests/hooks/task.ts";
+import { textAt } from "../../model/object/json.ts";
+import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
+import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
+import { findFreshQueries, type PlanContext, type Queried } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
+import { findLive } from "../model/snapshot.ts";
 import { findDeleteProtection } from "../policy/keep.ts";
 
 /** The deletes that delete policies and TTLs ask for. They bypass the prune limit, because Git still has the objects. */

@@ -1,22 +1,22 @@
 import { dequal } from "dequal";
-import { put, toggle } from "../../base/collections.ts";
-import { invariant } from "../../base/invariant.ts";
 import { isQuiet } from "../../drift/fights/fight.ts";
-import { rateLimitRules } from "../../restart/rate-limit.ts";
-import type { PlanContext } from "../context/world.ts";
+import { put, toggle } from "../../model/base/collections.ts";
+import { invariant } from "../../model/base/invariant.ts";
+import { rateLimitRules } from "../../rollout/restart/rate-limit.ts";
+import type { PlanContext } from "../context/plan-context.ts";
 import { decideHook } from "../decisions/hook.ts";
 import { decideObject } from "../decisions/object.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import { isSameHistory, type Snapshot } from "../model/look.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { isActive, type ObjectPlan, type Plan } from "../model/plan.ts";
+import { isSameHistory, type Snapshot } from "../model/snapshot.ts";
 import { withRestartState } from "../restart/marks.ts";
-import type { StateTable } from "./cases.ts";
-import { isSameState } from "./cases.ts";
 import type { Entries } from "./entries.ts";
 import { byRank, type Entry } from "./entries.ts";
+import type { StateTable } from "./object-states.ts";
+import { isSameState } from "./object-states.ts";
 import { type Input, Readers } from "./reads.ts";
-import type { TrackedContext } from "./tracked-world.ts";
-import { type Requests } from "./tracked-world.ts";
+import type { TrackedContext } from "./tracked-context.ts";
+import { type Requests } from "./tracked-context.ts";
 
 /** The second stage of a plan: the decision for each object, in order. A changed decision invalidates the later ones that read it. */
 export class DecisionTable {

@@ -1,13 +1,13 @@
 import { dequal } from "dequal";
-import { Index, toggle } from "../../base/collections.ts";
-import { findReplaced } from "../../base/memoize.ts";
-import { compareText } from "../../base/text.ts";
-import type { Graph } from "../../graph/model/edge.ts";
-import type { Manifest } from "../../manifest/manifest.ts";
-import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import { type DesiredState, manifestAtKey, type Snapshot } from "../model/look.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { Index, toggle } from "../../model/base/collections.ts";
+import { findReplaced } from "../../model/base/memoize.ts";
+import { compareText } from "../../model/base/text.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { Graph } from "../../rollout/graph/model/edge.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
+import { type DesiredState, manifestAtKey, type Snapshot } from "../model/snapshot.ts";
 import { subjectOf } from "./reads.ts";
 
 /** What the planner keeps about one object in Git. */

@@ -1,5 +1,5 @@
-import { Index } from "../../base/collections.ts";
-import { haveSameItems } from "../../base/memoize.ts";
+import { Index } from "../../model/base/collections.ts";
+import { haveSameItems } from "../../model/base/memoize.ts";
 
 /** Something that a computation can read: an object key, which stands for all data about that object, a field name or a shared value. */
 export type Input = string | object;

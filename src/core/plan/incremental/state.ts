@@ -1,14 +1,14 @@
 import { dequal } from "dequal";
-import type { ObjectKey } from "../../object/object-id.ts";
-import type { PlanContext } from "../context/world.ts";
-import type { DesiredState, Snapshot } from "../model/look.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
+import type { PlanContext } from "../context/plan-context.ts";
 import type { Plan, Query } from "../model/plan.ts";
-import { StateTable } from "./cases.ts";
+import type { DesiredState, Snapshot } from "../model/snapshot.ts";
 import { DecisionTable } from "./decisions.ts";
 import { Entries, type Entry } from "./entries.ts";
+import { StateTable } from "./object-states.ts";
 import { type Input, ReadLog, UNTRACKED } from "./reads.ts";
-import { TrackedSnapshot } from "./tracked-look.ts";
-import { TrackedContext } from "./tracked-world.ts";
+import { TrackedContext } from "./tracked-context.ts";
+import { TrackedSnapshot } from "./tracked-snapshot.ts";
 
 /** Everything that the planner retains between plans, and the rules that say what is out of date. */
 export class PlanState {

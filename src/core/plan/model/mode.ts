@@ -1,13 +1,13 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { isMode, type Mode } from "../../base/mode.ts";
 import {
   describeMark,
   findProtection,
   type ProtectionMark,
-} from "../../catalogue/marks/matching.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { annotationOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectId } from "../../object/object-id.ts";
+} from "../../catalogue/protections/matching.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { isMode, type Mode } from "../../model/base/mode.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 
 /** The mode of one object, and what says so. */
 export interface ChosenMode {

@@ -1,24 +1,24 @@
-import type { Unadoptable } from "../../adopt/adoption.ts";
-import type { Mode } from "../../base/mode.ts";
+import type { Unadoptable } from "../../drift/adopt/adoption.ts";
+import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
+import type { ForeignChange } from "../../drift/fights/fight.ts";
+import type { UnenforcedPaths } from "../../drift/fights/summary.ts";
+import type { TransferOperation } from "../../drift/ownership/transfer.ts";
+import type { GeneratedField } from "../../manifests/inputs/generated/generated-fields.ts";
+import type { Warning } from "../../manifests/manifest.ts";
+import type { Mode } from "../../model/base/mode.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import type { ObjectKey, ObjectRef } from "../../model/object/object-id.ts";
 import type {
   ConditionStatus,
   ObjectAction,
   Phase,
   PlannedWrite,
-} from "../../documents/status-document.ts";
-import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
-import type { ForeignChange } from "../../drift/fights/fight.ts";
-import type { UnenforcedPaths } from "../../drift/fights/summary.ts";
-import type { GeneratedField } from "../../inputs/generated/generated-fields.ts";
-import type { Warning } from "../../manifest/manifest.ts";
-import type { JsonObject } from "../../object/json.ts";
-import type { ObjectKey, ObjectRef } from "../../object/object-id.ts";
-import type { TransferOperation } from "../../ownership/transfer.ts";
+} from "../../report/documents/status-document.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
-import type { ObjectHistory, PodUser, WriteError } from "./look.ts";
 import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
+import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
 
 /** What a decision needs to know before it can be made. */
 export type Query =

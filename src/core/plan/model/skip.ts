@@ -1,16 +1,16 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { maskCredentials, maskedExcerpt } from "../../base/masking.ts";
-import { parseTime } from "../../base/time.ts";
 import {
   describeMark,
   explainUnsupported,
   type ProtectionMark,
-} from "../../catalogue/marks/matching.ts";
+} from "../../catalogue/protections/matching.ts";
 import { attribute } from "../../drift/attribution.ts";
-import { findOwners, metadataPath } from "../../inventory/membership.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { annotationOf, labelOf } from "../../object/live-object.ts";
-import { findLiveProtections } from "../../released/live-marks.ts";
+import { findLiveProtections } from "../../drift/unmanaged/live-protections.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
+import { parseTime } from "../../model/base/time.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf, labelOf } from "../../model/object/live-object.ts";
+import { findOwners, metadataPath } from "../inventory/membership.ts";
 
 /** A person's word on a live object: hands off. */
 export interface Skip {

@@ -1,8 +1,8 @@
-import { CONFIRM_COMMAND } from "../../base/stored-phrases.ts";
-import { describeMark, findProtection } from "../../catalogue/marks/matching.ts";
-import { PRUNE_TRAILER } from "../../inventory/stack-parent.ts";
-import type { JsonObject } from "../../object/json.ts";
-import type { Snapshot } from "../model/look.ts";
+import { describeMark, findProtection } from "../../catalogue/protections/matching.ts";
+import { CONFIRM_COMMAND } from "../../model/base/stored-phrases.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 
 /** Why the object is not pruned until the prune of this commit is confirmed; `undefined` if it needs no confirmation. */
 export function findMissingConfirmation(

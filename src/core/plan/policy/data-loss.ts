@@ -1,10 +1,10 @@
 import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { evaluateExpression } from "../../catalogue/expression/evaluation.ts";
 import { compileExpression } from "../../catalogue/schema/entries.ts";
-import { evaluateExpression } from "../../expression/evaluation.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { idOf } from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
-import type { StackRules } from "../model/look.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+import type { StackRules } from "../model/snapshot.ts";
 
 const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
 

@@ -1,13 +1,13 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { maskedExcerpt } from "../../base/masking.ts";
-import { describeMark, findProtection } from "../../catalogue/marks/matching.ts";
-import type { Effect } from "../../catalogue/marks/protections.ts";
-import { explainSkip } from "../../messages/outcomes.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { annotationOf, idOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
-import type { Snapshot } from "../model/look.ts";
+import { describeMark, findProtection } from "../../catalogue/protections/matching.ts";
+import type { Effect } from "../../catalogue/protections/protections.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { maskedExcerpt } from "../../model/base/masking.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf, idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { explainSkip } from "../../report/messages/outcomes.ts";
 import { findSkip } from "../model/skip.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 
 /** Why an orphan stays although nothing hinders its deletion; `undefined`: it may go. */
 export function findKeepReason(

@@ -1,19 +1,19 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { metadataPath, ownEntryOf } from "../../inventory/membership.ts";
-import type { Manifest } from "../../manifest/manifest.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { annotationOf, labelOf } from "../../object/live-object.ts";
-import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { hasPath } from "../../ownership/fields/field-set.ts";
-import { readEntriesOf } from "../../ownership/fields/manager-entry.ts";
-import { wasReleased } from "../../ownership/release.ts";
+import { hasPath } from "../../drift/ownership/fields/field-set.ts";
+import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
+import { wasReleased } from "../../drift/ownership/release.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf, labelOf } from "../../model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { metadataPath, ownEntryOf } from "../inventory/membership.ts";
 import {
   type EarlierManifest,
   manifestAtKey,
   type ObjectHistory,
   type Snapshot,
   type StackRules,
-} from "../model/look.ts";
+} from "../model/snapshot.ts";
 
 /** Whose object this is, by its labels. */
 export type Owner =

@@ -1,14 +1,14 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { maskCredentials, maskedExcerpt } from "../../base/masking.ts";
+import type { FoundDrift } from "../../drift/analysis.ts";
 import { attribute } from "../../drift/attribution.ts";
-import type { FoundDrift } from "../../drift/context.ts";
-import { findOwners, metadataPath } from "../../inventory/membership.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { annotationOf } from "../../object/live-object.ts";
-import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import { isReleaseMarker } from "../../ownership/release.ts";
-import type { ObjectHistory, StackRules } from "../model/look.ts";
+import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { isReleaseMarker } from "../../drift/ownership/release.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import { findOwners, metadataPath } from "../inventory/membership.ts";
 import type { ChosenMode } from "../model/mode.ts";
+import type { ObjectHistory, StackRules } from "../model/snapshot.ts";
 
 /** What a revert takes back: all that differs, or what one field manager owns or changed. */
 export type RevertScope = "all" | { readonly manager: string };

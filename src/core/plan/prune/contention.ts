@@ -1,14 +1,14 @@
-import { type JsonObject, listAt, numberAt, objectAt, valueAt } from "../../object/json.ts";
-import { podTemplateOrPodOf } from "../../object/kind-family.ts";
-import { isSelected } from "../../object/label-index.ts";
-import { idOf } from "../../object/live-object.ts";
-import { kindKey, objectKey } from "../../object/object-id.ts";
+import { type JsonObject, listAt, numberAt, objectAt, valueAt } from "../../model/object/json.ts";
+import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
+import { isSelected } from "../../model/object/label-index.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
-import { conditionStatus } from "../../rollout/status.ts";
-import type { PlanContext } from "../context/world.ts";
-import { findLive } from "../model/look.ts";
+import { conditionStatus } from "../../rollout/status-fields.ts";
+import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
+import { findLive } from "../model/snapshot.ts";
 import { findUsedKeys } from "./pod-use.ts";
 
 /**

@@ -1,10 +1,10 @@
-import { groupBy } from "../../base/group-by.ts";
-import { compareText } from "../../base/text.ts";
-import { makeEdge } from "../../graph/model/edge.ts";
-import { findComponents } from "../../graph/order/components.ts";
-import { describeCycles } from "../../graph/order/cycles.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { OtherStack } from "../model/look.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { compareText } from "../../model/base/text.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { makeEdge } from "../../rollout/graph/model/edge.ts";
+import { findComponents } from "../../rollout/graph/order/components.ts";
+import { describeCycles } from "../../rollout/graph/order/cycles.ts";
+import type { OtherStack } from "../model/snapshot.ts";
 import type { Dependents } from "./dependents.ts";
 
 /** Orphans each of which depends on all others by some way: none can go first, so they go together. */

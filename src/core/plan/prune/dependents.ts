@@ -1,23 +1,26 @@
-import { groupBy } from "../../base/group-by.ts";
-import { type Association, indexAssociations } from "../../graph/associations/catalogue.ts";
-import { findEdges } from "../../graph/edges.ts";
-import { type GraphObject, indexObjects } from "../../graph/model/object-set.ts";
-import { isFinishedTask } from "../../hooks/task.ts";
-import type { Manifest } from "../../manifest/manifest.ts";
-import { type Json, type JsonObject, listAt, objectAt } from "../../object/json.ts";
-import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
+import { isFinishedTask } from "../../manifests/hooks/task.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { type Json, type JsonObject, listAt, objectAt } from "../../model/object/json.ts";
+import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
 import {
   kindKey,
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
   objectKey,
-} from "../../object/object-id.ts";
-import type { PodTemplates } from "../../references/pod-references.ts";
+} from "../../model/object/object-id.ts";
+import {
+  type Association,
+  indexAssociations,
+} from "../../rollout/graph/associations/association-index.ts";
+import { findEdges } from "../../rollout/graph/edges.ts";
+import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
+import type { PodTemplates } from "../../rollout/references/pod-references.ts";
 import { isOrderOnly, withoutForeignOrder } from "../context/live-edges.ts";
-import type { PlanContext } from "../context/world.ts";
-import { findLive } from "../model/look.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import { findLive } from "../model/snapshot.ts";
 
 /** A member of the stack that Git no longer has. */
 export interface Orphan {

@@ -1,13 +1,17 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { groupBy } from "../../base/group-by.ts";
-import { findPrerequisites } from "../../graph/structure/needs.ts";
-import type { Manifest } from "../../manifest/manifest.ts";
-import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
-import { isBuiltInKind, podTemplateOrPodOf, workloadFamilyOf } from "../../object/kind-family.ts";
-import { isSelected } from "../../object/label-index.ts";
-import { annotationOf, idOf, podTemplateOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { statusCount } from "../../rollout/status.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
+import {
+  isBuiltInKind,
+  podTemplateOrPodOf,
+  workloadFamilyOf,
+} from "../../model/object/kind-family.ts";
+import { isSelected } from "../../model/object/label-index.ts";
+import { annotationOf, idOf, podTemplateOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { findPrerequisites } from "../../rollout/graph/structure/prerequisites.ts";
+import { statusCount } from "../../rollout/status-fields.ts";
 import {
   answered,
   findEarlierManifest,
@@ -15,12 +19,12 @@ import {
   joinQueried,
   type PlanContext,
   type Queried,
-} from "../context/world.ts";
-import { findLive } from "../model/look.ts";
+} from "../context/plan-context.ts";
 import type { ObjectPlan } from "../model/plan.ts";
+import { findLive } from "../model/snapshot.ts";
 import { needsResourceOf } from "./contention.ts";
 import type { Orphan } from "./dependents.ts";
-import { findFirstUnread } from "./unsettled.ts";
+import { findFirstUnread } from "./unfinished-rollouts.ts";
 
 const INGRESS = "Ingress.networking.k8s.io";
 

@@ -1,10 +1,11 @@
-import { groupBy } from "../../base/group-by.ts";
-import { once } from "../../base/memoize.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
-import { answered, type PlanContext, type Queried } from "../context/world.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { once } from "../../model/base/memoize.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
+import { answered, type PlanContext, type Queried } from "../context/plan-context.ts";
 import { findHookHold } from "../hooks/cleanup.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
+import { findAddressSuccessors, withoutMovingDependents } from "./address-successors.ts";
 import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
 import {
   findLiveDependents,
@@ -14,9 +15,8 @@ import {
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
 import { explainPruneLimit } from "./limit.ts";
-import { findOtherStackUses } from "./siblings.ts";
-import { findAddressSuccessors, withoutMovingDependents } from "./successors.ts";
-import { findHeldBehind, findUnfinishedRollout } from "./unsettled.ts";
+import { findOtherStackUses } from "./other-stacks.ts";
+import { findHeldBehind, findUnfinishedRollout } from "./unfinished-rollouts.ts";
 import { findOrphanWaits, type OrphanGraph } from "./waits.ts";
 
 /** What the prune rules need to know about all orphans, computed once for a plan. */

@@ -1,13 +1,13 @@
-import { groupBy } from "../../base/group-by.ts";
-import { CONFIRM_COMMAND } from "../../base/stored-phrases.ts";
-import { countText } from "../../base/text.ts";
-import { PRUNE_TRAILER } from "../../inventory/stack-parent.ts";
-import { isHookTask } from "../../manifest/hook-annotations.ts";
-import type { Manifest } from "../../manifest/manifest.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { createdAt, isTerminating } from "../../object/live-object.ts";
-import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
-import { findLive, type Snapshot } from "../model/look.ts";
+import { isHookTask } from "../../manifests/hook-annotations.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { CONFIRM_COMMAND } from "../../model/base/stored-phrases.ts";
+import { countText } from "../../model/base/text.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { createdAt, isTerminating } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
+import { findLive, type Snapshot } from "../model/snapshot.ts";
 import type { Orphan } from "./dependents.ts";
 
 /**

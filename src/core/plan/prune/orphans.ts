@@ -1,7 +1,7 @@
-import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { textAt } from "../../object/json.ts";
-import { annotationOf, idOf, uidOf } from "../../object/live-object.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { textAt } from "../../model/object/json.ts";
+import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
 import {
   answered,
   findEarlierManifest,
@@ -9,7 +9,7 @@ import {
   type PlanContext,
   type Queried,
   selectOrphan,
-} from "../context/world.ts";
+} from "../context/plan-context.ts";
 import { type ChosenMode, chooseMode, modeIn, originText } from "../model/mode.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";

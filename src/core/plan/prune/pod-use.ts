@@ -1,12 +1,12 @@
-import { type JsonObject, numberAt, objectAt, valueAt } from "../../object/json.ts";
-import { podTemplateOrPodOf, workloadFamilyOf } from "../../object/kind-family.ts";
-import { generationOf, idOf, isTerminating, uidOf } from "../../object/live-object.ts";
-import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { findPodReferences } from "../../references/pod-references.ts";
+import { type JsonObject, numberAt, objectAt, valueAt } from "../../model/object/json.ts";
+import { podTemplateOrPodOf, workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { generationOf, idOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { isFinished } from "../../rollout/pods/owned.ts";
-import { conditionStatus, statusCount } from "../../rollout/status.ts";
-import { answered, type PlanContext, type Queried } from "../context/world.ts";
-import type { ListedPods, PodUser } from "../model/look.ts";
+import { findPodReferences } from "../../rollout/references/pod-references.ts";
+import { conditionStatus, statusCount } from "../../rollout/status-fields.ts";
+import { answered, type PlanContext, type Queried } from "../context/plan-context.ts";
+import type { ListedPods, PodUser } from "../model/snapshot.ts";
 import type { Orphan } from "./dependents.ts";
 
 /** Kinds that a pod names in its spec if it uses them. */

@@ -1,9 +1,9 @@
-import { compareText } from "../../base/text.ts";
-import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { PlanContext } from "../context/world.ts";
+import { compareText } from "../../model/base/text.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { PlanContext } from "../context/plan-context.ts";
 import type { OrphanCycle } from "./cycles.ts";
 import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
-import type { OtherStackUse } from "./siblings.ts";
+import type { OtherStackUse } from "./other-stacks.ts";
 
 /** Objects that are named in one reason. */
 const WAITS_MAX = 5;

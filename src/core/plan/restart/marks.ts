@@ -1,29 +1,37 @@
-import { indexAssociations } from "../../graph/associations/catalogue.ts";
-import { isJsonEqual, objectAt } from "../../object/json.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { type ConfigSource, decideMarks, type MarkDecision } from "../../restart/decision.ts";
+import { isJsonEqual, objectAt } from "../../model/object/json.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { indexAssociations } from "../../rollout/graph/associations/association-index.ts";
+import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
+import {
+  type ConfigSource,
+  decideMarks,
+  type MarkDecision,
+} from "../../rollout/restart/decision.ts";
 import {
   ABSENT,
   marksText,
   type RestartMarks,
   readMarks,
   withoutBaselines,
-} from "../../restart/marks.ts";
-import { findDeferredUntil, rateLimitRules } from "../../restart/rate-limit.ts";
-import { restartChoice, templateOf } from "../../restart/rules.ts";
-import { configSourceId } from "../../restart/source-view.ts";
-import { findConfigSources, findOperatorSources, sourceFieldsOf } from "../../restart/sources.ts";
-import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
-import type { PlanContext } from "../context/world.ts";
-import { type DesiredObject, withRestartMarks } from "../desired/intent.ts";
+} from "../../rollout/restart/marks.ts";
+import { findDeferredUntil, rateLimitRules } from "../../rollout/restart/rate-limit.ts";
+import { restartChoice, templateOf } from "../../rollout/restart/rules.ts";
+import { configSourceId } from "../../rollout/restart/source-view.ts";
+import {
+  findConfigSources,
+  findOperatorSources,
+  sourceFieldsOf,
+} from "../../rollout/restart/sources.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import { type DesiredObject, withRestartMarks } from "../desired/desired-object.ts";
 import {
   type LastApplied,
   needsApply,
   type ObjectState,
   type RestartState,
   wasApplied,
-} from "../desired/object-case.ts";
-import type { RecordedSources } from "../model/look.ts";
+} from "../desired/object-state.ts";
+import type { RecordedSources } from "../model/snapshot.ts";
 import { phaseOfRollout } from "../result/phase.ts";
 import { findSource, type ObservedSource } from "./sources.ts";
 

@@ -1,14 +1,18 @@
-import type { JsonObject } from "../../object/json.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { ConfigSource, ConfigSourceState } from "../../restart/decision.ts";
-import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../restart/marks.ts";
-import { isLabelled, restartChoice } from "../../restart/rules.ts";
-import { type ConfigSourceRead, configSourceId, listKey } from "../../restart/source-view.ts";
-import type { UsedConfigSource } from "../../restart/sources.ts";
-import { type PlanContext, requestQuery } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import { preflightKey } from "../model/look.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
+import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
+import { isLabelled, restartChoice } from "../../rollout/restart/rules.ts";
+import {
+  type ConfigSourceRead,
+  configSourceId,
+  listKey,
+} from "../../rollout/restart/source-view.ts";
+import type { UsedConfigSource } from "../../rollout/restart/sources.ts";
+import { type PlanContext, requestQuery } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { isBookkeeping, type Query, type WriteStep } from "../model/plan.ts";
+import { preflightKey } from "../model/snapshot.ts";
 
 /** A source of one workload, as it is and as this pass makes it. */
 export interface ObservedSource {

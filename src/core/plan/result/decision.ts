@@ -1,9 +1,9 @@
-import type { GateOverride } from "../../rollout/gates/finding.ts";
+import type { GateOverride } from "../../rollout/gates/result.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { type DriftDecision, NO_DRIFT } from "../drift/detection.ts";
 import type { FightDecision } from "../drift/fights.ts";
-import type { ObjectHistory, WriteError } from "../model/look.ts";
 import type { AcknowledgeStep, WriteStep } from "../model/plan.ts";
+import type { ObjectHistory, WriteError } from "../model/snapshot.ts";
 import type { RevertScope } from "../policy/revert-request.ts";
 
 /** What was decided on one object. */

@@ -1,20 +1,19 @@
-import { maskedName } from "../../base/masking.ts";
-import { isLastApplied } from "../../documents/drift-entries.ts";
-import { showPath } from "../../documents/redaction.ts";
-import type { FoundDrift } from "../../drift/context.ts";
+import type { FoundDrift } from "../../drift/analysis.ts";
 import type { Drift, DriftAction } from "../../drift/drift.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
-import { explainFight } from "../../messages/drift.ts";
-import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
-import { valueIn } from "../../ownership/fields/resolution.ts";
-import { isPersonLike } from "../../ownership/rules/field-managers.ts";
+import { valueIn } from "../../drift/ownership/fields/resolution.ts";
+import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
+import { maskedName } from "../../model/base/masking.ts";
+import { isJsonEqual, type Json, type JsonObject } from "../../model/object/json.ts";
+import { isLastApplied } from "../../report/documents/drift-entries.ts";
+import { showPath } from "../../report/documents/redaction.ts";
+import { explainFight } from "../../report/messages/drift.ts";
 import { isObservedOrSkipped } from "../desired/live-match.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { needsRevert } from "../drift/detection.ts";
 import { attributeDrift, missingDrift } from "../drift/fights.ts";
 import { findUnenforcedPaths } from "../drift/revert.ts";
-import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/look.ts";
 import {
   type Condition,
   earliest,
@@ -22,6 +21,7 @@ import {
   type PlannedDrift,
   type WriteStep,
 } from "../model/plan.ts";
+import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/snapshot.ts";
 import { isInScope } from "../policy/revert-request.ts";
 import type { Decision } from "./decision.ts";
 import { rollsPods } from "./pod-replacement.ts";

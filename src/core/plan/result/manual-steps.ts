@@ -1,9 +1,9 @@
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
-import type { RolloutStatus } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
-import type { PlanContext } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { explainOutdatedClaims } from "../statefulsets/claims.ts";
 
 /** Something that Kubernetes leaves to a person. */

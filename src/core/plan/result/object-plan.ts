@@ -1,24 +1,23 @@
-import { findUnadoptable } from "../../adopt/eligibility.ts";
-import type { ObjectAction } from "../../documents/status-document.ts";
-import { declaredVersion } from "../../graph/declared-version.ts";
-import { fileAndLine, type Manifest } from "../../manifest/manifest.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { isTerminating, uidOf } from "../../object/live-object.ts";
-import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import { managerRoleOf } from "../../ownership/rules/allow-rules.ts";
+import { findUnadoptable } from "../../drift/adopt/eligibility.ts";
+import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { managerRoleOf } from "../../drift/ownership/rules/allow-rules.ts";
+import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { isTerminating, uidOf } from "../../model/object/live-object.ts";
+import type { ObjectAction } from "../../report/documents/status-document.ts";
+import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import { readVersions, type VersionStatus } from "../../rollout/versions/running.ts";
-import type { PlanContext } from "../context/world.ts";
+import type { PlanContext } from "../context/plan-context.ts";
 import { recordJobEnd } from "../desired/job-end.ts";
 import {
   holdsSecrets,
   type ObjectState,
   readAppliedDigest,
   readWrittenRevision,
-} from "../desired/object-case.ts";
+} from "../desired/object-state.ts";
 import { dryRunBody } from "../desired/request-body.ts";
 import { chooseReceiptKind } from "../drift/detection.ts";
 import { isWritable } from "../drift/revert.ts";
-import type { ObjectHistory, Snapshot, StackRules } from "../model/look.ts";
 import { modeIn } from "../model/mode.ts";
 import {
   earliest,
@@ -28,6 +27,7 @@ import {
   type PlannedDrift,
   type WriteStep,
 } from "../model/plan.ts";
+import type { ObjectHistory, Snapshot, StackRules } from "../model/snapshot.ts";
 import { findUnappliedProtection } from "../policy/keep.ts";
 import { describeConditions, describeStuckPod } from "./conditions.ts";
 import type { Decision } from "./decision.ts";

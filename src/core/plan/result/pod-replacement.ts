@@ -1,11 +1,11 @@
 import type { Drift } from "../../drift/drift.ts";
-import { isJsonEqual, type Json, type JsonObject, valueAt } from "../../object/json.ts";
-import { ROLLING_KINDS } from "../../object/kind-family.ts";
-import { podTemplateOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectId } from "../../object/object-id.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import { preflightKey, type Snapshot } from "../model/look.ts";
+import { isJsonEqual, type Json, type JsonObject, valueAt } from "../../model/object/json.ts";
+import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
+import { podTemplateOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import type { PlannedDrift, WriteStep } from "../model/plan.ts";
+import { preflightKey, type Snapshot } from "../model/snapshot.ts";
 
 /**
  * Whether a step changes the pod template of a workload, so that its controller replaces the pods: by the dry run that was made

@@ -1,15 +1,15 @@
-import { countText } from "../../base/text.ts";
-import { formatTime } from "../../base/time.ts";
+import { countText } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
 import {
   listSlowed,
   type RestartRateLimit,
   rateLimitRules,
   recordChangedSources,
   type SlowedSource,
-} from "../../restart/rate-limit.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import type { Snapshot } from "../model/look.ts";
+} from "../../rollout/restart/rate-limit.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { type Condition, earliest } from "../model/plan.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 import type { Decision } from "./decision.ts";
 
 /** That its pods are to restart because a source changed, and what that waits for. */

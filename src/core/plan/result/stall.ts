@@ -1,11 +1,11 @@
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { generationOf, uidOf } from "../../object/live-object.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { generationOf, uidOf } from "../../model/object/live-object.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import type { RolloutStatus } from "../../rollout/reading.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
-import { type PlanContext, requestQuery } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+import { type PlanContext, requestQuery } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 
 /**
  * How long the failure of a custom resource must last before it counts. Operators also report errors that they retry at once,

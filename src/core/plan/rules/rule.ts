@@ -1,4 +1,4 @@
-import { type PlanContext, requestQueries } from "../context/world.ts";
+import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import { earliest, type Query } from "../model/plan.ts";
 
 /**

@@ -1,10 +1,10 @@
-import { groupBy } from "../../base/group-by.ts";
+import { groupBy } from "../../model/base/group-by.ts";
 import {
   claimNameOf,
   claimTemplatesOf,
   findPodOfClaim,
   ordinalsOf,
-} from "../../object/claim-templates.ts";
+} from "../../model/object/claim-templates.ts";
 import {
   isJsonEqual,
   type Json,
@@ -12,13 +12,13 @@ import {
   textAt,
   textsAt,
   valueAt,
-} from "../../object/json.ts";
-import { idOf } from "../../object/live-object.ts";
-import { objectKey } from "../../object/object-id.ts";
-import { parseQuantity } from "../../object/quantity.ts";
-import { type PlanContext, resolveEndpoint } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import type { WriteError } from "../model/look.ts";
+} from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { parseQuantity } from "../../model/object/quantity.ts";
+import { type PlanContext, resolveEndpoint } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import type { WriteError } from "../model/snapshot.ts";
 
 /** Claims in one message. The others are named once these are dealt with. */
 const NAMES_MAX = 10;

@@ -1,11 +1,11 @@
-import { type JsonObject, objectAt, textAt } from "../../object/json.ts";
-import { isSelected } from "../../object/label-index.ts";
-import { idOf, podTemplateOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey, objectKey, parseKind } from "../../object/object-id.ts";
+import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
+import { isSelected } from "../../model/object/label-index.ts";
+import { idOf, podTemplateOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey, parseKind } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import { assessLiveRollout, type PlanContext } from "../context/world.ts";
-import { findLive } from "../model/look.ts";
+import { assessLiveRollout, type PlanContext } from "../context/plan-context.ts";
 import type { OrphanPlan } from "../model/plan.ts";
+import { findLive } from "../model/snapshot.ts";
 import {
   findRejections,
   findRejectionsBehind,

@@ -1,11 +1,11 @@
-import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
-import { podTemplateOf } from "../../object/live-object.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
+import { podTemplateOf } from "../../model/object/live-object.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import type { PlanContext } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
-import { findLive, preflightKey } from "../model/look.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
+import { findLive, preflightKey } from "../model/snapshot.ts";
 import type { AdmissionRequest } from "./scope.ts";
 
 /** A write of an object, or the creation of its pods, that fails because an admission webhook does not answer. */

@@ -1,4 +1,3 @@
-import type { Edge } from "../../graph/model/edge.ts";
 import {
   isJsonEqual,
   type Json,
@@ -6,12 +5,13 @@ import {
   listAt,
   textAt,
   valueAt,
-} from "../../object/json.ts";
-import { idOf } from "../../object/live-object.ts";
-import { kindKey, objectKey } from "../../object/object-id.ts";
-import { conditionStatus } from "../../rollout/status.ts";
-import type { PlanContext } from "../context/world.ts";
-import type { ObjectState } from "../desired/object-case.ts";
+} from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import type { Edge } from "../../rollout/graph/model/edge.ts";
+import { conditionStatus } from "../../rollout/status-fields.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import {
   findRejections,
   findRejectionsBehind,

@@ -1,6 +1,6 @@
-import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
-import { isSelected } from "../../object/label-index.ts";
-import type { ObjectId } from "../../object/object-id.ts";
+import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
+import { isSelected } from "../../model/object/label-index.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
 
 /** A request to the API server, as far as it decides whether a webhook is called. */
 export interface AdmissionRequest {

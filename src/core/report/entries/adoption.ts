@@ -1,13 +1,13 @@
 import { structuredPatch } from "diff";
-import type { Adoption } from "../../adopt/adoption.ts";
-import { maskCredentials } from "../../base/masking.ts";
-import type { StackAdoption } from "../../documents/adoption-document.ts";
-import { redactValue, showPath } from "../../documents/redaction.ts";
-import type { StackStatus } from "../../documents/status-document.ts";
+import type { Adoption } from "../../drift/adopt/adoption.ts";
 import type { Drift } from "../../drift/drift.ts";
-import { explainUnadopted } from "../../messages/adoption.ts";
-import { maskLines } from "../../object/credentials.ts";
-import { objectKey } from "../../object/object-id.ts";
+import { maskCredentials } from "../../model/base/masking.ts";
+import { maskLines } from "../../model/object/credentials.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { StackAdoption } from "../documents/adoption-document.ts";
+import { redactValue, showPath } from "../documents/redaction.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { explainUnadopted } from "../messages/adoption.ts";
 
 /**
  * Describes an adoption for output, with values redacted.

@@ -1,12 +1,12 @@
-import type { Unadoptable } from "../../adopt/adoption.ts";
-import { maskedName } from "../../base/masking.ts";
-import { compareText } from "../../base/text.ts";
-import { redactValue, showPath } from "../../documents/redaction.ts";
-import type { DriftStatus, FightStatus } from "../../documents/status-document.ts";
+import type { Unadoptable } from "../../drift/adopt/adoption.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
 import type { FightClock, ObjectFights } from "../../drift/fights/fight.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
-import { objectKey } from "../../object/object-id.ts";
+import { maskedName } from "../../model/base/masking.ts";
+import { compareText } from "../../model/base/text.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { redactValue, showPath } from "../documents/redaction.ts";
+import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
 
 interface DriftOutcome {
   readonly action: DriftAction;

@@ -1,5 +1,5 @@
-import type { LeftOutStatus } from "../../documents/status-document.ts";
-import type { SkippedInput } from "../../manifest/manifest.ts";
+import type { SkippedInput } from "../../manifests/manifest.ts";
+import type { LeftOutStatus } from "../documents/status-document.ts";
 
 /** The most files that a document names. The rest are only counted. */
 const NAMED_MAX = 100;

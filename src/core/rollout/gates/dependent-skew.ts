@@ -1,5 +1,5 @@
-import { ANY_VERSION } from "../../base/stored-phrases.ts";
-import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
+import { ANY_VERSION } from "../../model/base/stored-phrases.ts";
+import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
 import type { VersionOptions } from "../versions/running.ts";
 import {
   compareVersions,
@@ -10,8 +10,8 @@ import {
   parseVersion,
   type Version,
 } from "../versions/version.ts";
-import type { ResolvedEdge, SkewWrite } from "./edge-end.ts";
-import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./finding.ts";
+import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
+import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
 import { knownVersions, maxVersionOf, type VersionBound, wantedVersion } from "./version-bounds.ts";
 

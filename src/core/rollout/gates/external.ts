@@ -1,7 +1,7 @@
 import { EXTERNAL_ERRORS } from "../versions/external.ts";
 import { parseVersion, type Version } from "../versions/version.ts";
-import type { ResolvedEdge } from "./edge-end.ts";
-import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./finding.ts";
+import type { ResolvedEdge } from "./resolved-edge.ts";
+import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
 
 /** The requirement on a target outside the cluster. */

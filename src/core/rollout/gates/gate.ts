@@ -1,8 +1,8 @@
-import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
-import type { VersionPaths } from "../../graph/declared-version.ts";
-import type { Edge, Gate } from "../../graph/model/edge.ts";
+import { REPORTS_NO_VERSION } from "../../model/base/stored-phrases.ts";
+import type { EdgeEndpoint } from "../edge-endpoint.ts";
+import type { VersionPaths } from "../graph/declared-version.ts";
+import type { Edge, Gate } from "../graph/model/edge.ts";
 import { notObservedText } from "../observed-generation.ts";
-import type { EdgeEndpoint } from "../party.ts";
 import { type Verdict, waiting } from "../verdict.ts";
 import { readVersions } from "../versions/running.ts";
 import {
@@ -12,8 +12,8 @@ import {
   parseVersion,
   parseVersions,
 } from "../versions/version.ts";
-import type { ResolvedEdge } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
+import type { ResolvedEdge } from "./resolved-edge.ts";
 import {
   closedGate,
   type GateResult,
@@ -21,7 +21,7 @@ import {
   OPEN,
   rejectedGate,
   unknownVersionGate,
-} from "./finding.ts";
+} from "./result.ts";
 import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
 import { maxVersionOf, sentVersion, wantedVersion } from "./version-bounds.ts";
 

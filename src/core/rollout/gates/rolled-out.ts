@@ -1,12 +1,12 @@
-import type { Memos } from "../../base/memoize.ts";
-import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
-import { versionRuleOf } from "../../graph/declared-version.ts";
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { idOf, isTerminating } from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
+import type { Memos } from "../../model/base/memoize.ts";
+import { REPORTS_NO_VERSION } from "../../model/base/stored-phrases.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { idOf, isTerminating } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+import type { EdgeEndpoint } from "../edge-endpoint.ts";
+import { versionRuleOf } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
-import type { EdgeEndpoint } from "../party.ts";
-import type { RolloutStatus } from "../reading.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { readVersions, type VersionOptions, type VersionStatus } from "../versions/running.ts";
 import {

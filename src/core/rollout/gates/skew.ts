@@ -1,7 +1,7 @@
-import type { VersionPaths } from "../../graph/declared-version.ts";
+import type { VersionPaths } from "../graph/declared-version.ts";
 import { checkDependent } from "./dependent-skew.ts";
-import type { ResolvedEdge, SkewWrite } from "./edge-end.ts";
-import type { GateResult } from "./finding.ts";
+import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
+import type { GateResult } from "./result.ts";
 import { checkTarget } from "./target-skew.ts";
 
 /**

@@ -1,6 +1,6 @@
-import { ANY_VERSION } from "../../base/stored-phrases.ts";
-import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
-import type { Edge } from "../../graph/model/edge.ts";
+import { ANY_VERSION } from "../../model/base/stored-phrases.ts";
+import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
+import type { Edge } from "../graph/model/edge.ts";
 import { notObservedText } from "../observed-generation.ts";
 import { readVersions } from "../versions/running.ts";
 import {
@@ -12,8 +12,9 @@ import {
   type Version,
 } from "../versions/version.ts";
 import { checkDependent } from "./dependent-skew.ts";
-import type { ResolvedEdge, SkewWrite } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
+import { rolledOutGate } from "./gate.ts";
+import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
 import {
   closedGate,
   type GateResult,
@@ -21,8 +22,7 @@ import {
   OPEN,
   rejectedGate,
   unknownVersionGate,
-} from "./finding.ts";
-import { rolledOutGate } from "./gate.ts";
+} from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
 import {
   highestCertainVersion,

@@ -1,7 +1,7 @@
-import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
-import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
+import { REPORTS_NO_VERSION } from "../../model/base/stored-phrases.ts";
+import type { EdgeEndpoint } from "../edge-endpoint.ts";
+import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
-import type { EdgeEndpoint } from "../party.ts";
 import { readVersions, type VersionOptions, type VersionStatus } from "../versions/running.ts";
 import {
   highestOf,

@@ -1,28 +1,28 @@
-import { pathText } from "../../base/text.ts";
-import { formatTime } from "../../base/time.ts";
-import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
-import { compileExpression } from "../../catalogue/schema/entries.ts";
-import { describeCause, describeFields } from "../../expression/description.ts";
+import { describeCause, describeFields } from "../../catalogue/expression/description.ts";
 import {
   evaluateExpression,
   findMistypedFields,
   isScalar,
   isWellFormedCondition,
-} from "../../expression/evaluation.ts";
-import type { Expression } from "../../expression/expression.ts";
+} from "../../catalogue/expression/evaluation.ts";
+import type { Expression } from "../../catalogue/expression/expression.ts";
+import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
+import { compileExpression } from "../../catalogue/schema/entries.ts";
+import { pathText } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
 import {
   isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
   valueAt,
-} from "../../object/json.ts";
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { isTerminating } from "../../object/live-object.ts";
+} from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { isTerminating } from "../../model/object/live-object.ts";
 import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
 import { isObserved, mayFailAtCurrentSpec, notObservedText } from "../observed-generation.ts";
-import type { RolloutStatus } from "../reading.ts";
-import { conditionStatus, conditionText, hasStatus, NO_STATUS } from "../status.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { conditionStatus, conditionText, hasStatus, NO_STATUS } from "../status-fields.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findWriteTime } from "../write-times.ts";
 import { assessByConventions, readSignals } from "./conventions/conventions.ts";

@@ -6,11 +6,11 @@ import {
   objectAt,
   parseJson,
   textAt,
-} from "../../object/json.ts";
-import { annotationOf, idOf } from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
-import type { RolloutStatus } from "../reading.ts";
-import { awaitCondition, conditionOf, conditionStatus, conditionText } from "../status.ts";
+} from "../../model/object/json.ts";
+import { annotationOf, idOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { awaitCondition, conditionOf, conditionStatus, conditionText } from "../status-fields.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { assessJob, assessPod } from "./pods.ts";
 import {

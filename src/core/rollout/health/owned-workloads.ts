@@ -1,10 +1,10 @@
-import { type JsonObject, listAt, textAt } from "../../object/json.ts";
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
+import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
 import { isObserved, notObservedText } from "../observed-generation.ts";
-import { assessTemplate } from "../owned/template-source.ts";
+import { assessTemplate } from "../owned/template-workload.ts";
 import { assessReplicaSets, findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
-import type { RolloutStatus } from "../reading.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findStallCause } from "./stall-cause.ts";
 

@@ -1,6 +1,6 @@
-import { type JsonObject, listAt, textAt, valueAt } from "../../object/json.ts";
-import type { RolloutStatus } from "../reading.ts";
-import { awaitCondition, conditionStatus, conditionText } from "../status.ts";
+import { type JsonObject, listAt, textAt, valueAt } from "../../model/object/json.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { awaitCondition, conditionStatus, conditionText } from "../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /** @see https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ */

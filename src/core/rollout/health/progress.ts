@@ -1,11 +1,11 @@
-import { describeProgress } from "../../expression/description.ts";
-import { canonicalText, objectAt, valueAt } from "../../object/json.ts";
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { isTerminating } from "../../object/live-object.ts";
+import { describeProgress } from "../../catalogue/expression/description.ts";
+import { canonicalText, objectAt, valueAt } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { isTerminating } from "../../model/object/live-object.ts";
 import { findWorkloads } from "../owned/workloads.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
-import type { RolloutStatus } from "../reading.ts";
-import { conditionsOf } from "../status.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { conditionsOf } from "../status-fields.ts";
 import { readVersions, type VersionOptions } from "../versions/running.ts";
 import { findStateFields } from "./conventions/fields.ts";
 

@@ -1,10 +1,10 @@
-import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts";
-import { workloadFamilyOf } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
+import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
 import { findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import { currentReplicaSet, findPodRevisions } from "../pods/revisions.ts";
-import type { RolloutStatus } from "../reading.ts";
-import { conditionOf, conditionStatus, conditionText } from "../status.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { conditionOf, conditionStatus, conditionText } from "../status-fields.ts";
 import type { StallCause } from "../verdict.ts";
 
 /** Reasons of a waiting container that do not go away by waiting. */

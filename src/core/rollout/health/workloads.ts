@@ -1,14 +1,14 @@
-import { countText } from "../../base/text.ts";
-import { type JsonObject, numberAt, textAt, valueAt } from "../../object/json.ts";
+import { countText } from "../../model/base/text.ts";
+import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/json.ts";
 import { findPodRevisions, type PodRevisions } from "../pods/revisions.ts";
-import type { RolloutStatus } from "../reading.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
 import {
   awaitCondition,
   conditionOf,
   conditionStatus,
   conditionText,
   statusCount,
-} from "../status.ts";
+} from "../status-fields.ts";
 import { failed, firstNotOk, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";
 
 /**

@@ -1,6 +1,6 @@
-import type { JsonObject } from "../../object/json.ts";
-import { generationOf } from "../../object/live-object.ts";
-import type { RolloutStatus } from "../reading.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { generationOf } from "../../model/object/live-object.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
 import { fingerprintWorkloads } from "./workloads.ts";
 
 /** How long an operator has to update its workloads after a change of the spec. Some changes do not affect them. */

@@ -1,7 +1,7 @@
-import type { JsonObject } from "../../object/json.ts";
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectId } from "../../object/object-id.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import type { HealthRules } from "../health-rule.ts";
 
 /** The namespaces of these objects. A Namespace contributes its own name. */

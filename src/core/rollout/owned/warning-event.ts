@@ -1,7 +1,7 @@
-import { maskedName } from "../../base/masking.ts";
-import { visibleText } from "../../base/text.ts";
-import { formatTime, parseTime } from "../../base/time.ts";
-import { type JsonObject, textAt } from "../../object/json.ts";
+import { maskedName } from "../../model/base/masking.ts";
+import { visibleText } from "../../model/base/text.ts";
+import { formatTime, parseTime } from "../../model/base/time.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
 
 /** Controllers set different ones of these, depending on the Events API that they use. */
 const TIME_FIELDS = [

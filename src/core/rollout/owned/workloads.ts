@@ -1,11 +1,17 @@
-import { groupBy } from "../../base/group-by.ts";
-import { countText } from "../../base/text.ts";
 import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
-import { canonicalText, type JsonObject, numberAt, objectAt, textAt } from "../../object/json.ts";
-import { workloadFamilyOf } from "../../object/kind-family.ts";
-import { annotationOf, generationOf, idOf, uidOf } from "../../object/live-object.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { countText } from "../../model/base/text.ts";
+import {
+  canonicalText,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { annotationOf, generationOf, idOf, uidOf } from "../../model/object/live-object.ts";
 import { controllerUidOf, isFinished, ownPods } from "../pods/owned.ts";
-import type { KindFacts, RolloutStatus } from "../reading.ts";
+import type { KindFacts, RolloutStatus } from "../rollout-status.ts";
 import { OK, type Verdict, waiting } from "../verdict.ts";
 
 const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: true };

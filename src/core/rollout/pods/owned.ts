@@ -1,4 +1,3 @@
-import { type VersionPaths, versionRuleOf } from "../../graph/declared-version.ts";
 import {
   type Json,
   type JsonObject,
@@ -6,11 +5,12 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../object/json.ts";
-import { workloadFamilyOf } from "../../object/kind-family.ts";
-import { isSelected } from "../../object/label-index.ts";
-import { idOf, labelOf, uidOf } from "../../object/live-object.ts";
-import type { RolloutStatus } from "../reading.ts";
+} from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { isSelected } from "../../model/object/label-index.ts";
+import { idOf, labelOf, uidOf } from "../../model/object/live-object.ts";
+import { type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
 
 /**
  * A workload's pods that may still run, sorted by name. They match its selector and are owned by

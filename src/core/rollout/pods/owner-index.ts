@@ -1,9 +1,9 @@
-import { Index, put } from "../../base/collections.ts";
-import { compareText } from "../../base/text.ts";
-import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts";
-import { isBuiltInKind } from "../../object/kind-family.ts";
-import { idOf, uidOf } from "../../object/live-object.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
+import { Index, put } from "../../model/base/collections.ts";
+import { compareText } from "../../model/base/text.ts";
+import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { idOf, uidOf } from "../../model/object/live-object.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
 
 /** The kinds in which a custom resource's rollout shows. Jobs are left out, because they are not part of a rollout. */
 export const OWNED_KINDS: readonly { readonly apiVersion: string; readonly kind: string }[] = [

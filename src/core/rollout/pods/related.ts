@@ -1,8 +1,12 @@
-import { isVersionInPods, type VersionPaths, versionRuleOf } from "../../graph/declared-version.ts";
-import { claimNameOf, claimTemplatesOf, findPodOfClaim } from "../../object/claim-templates.ts";
-import { type JsonObject, textAt } from "../../object/json.ts";
-import { idOf, uidOf } from "../../object/live-object.ts";
-import { kindKey, objectKey } from "../../object/object-id.ts";
+import {
+  claimNameOf,
+  claimTemplatesOf,
+  findPodOfClaim,
+} from "../../model/object/claim-templates.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
+import { idOf, uidOf } from "../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { isVersionInPods, type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
 import { OWNED_KINDS, OwnerIndex } from "./owner-index.ts";
 
 /** Other objects that are needed to assess one object. */

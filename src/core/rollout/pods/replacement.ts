@@ -1,10 +1,10 @@
-import { ordinalsOf } from "../../object/claim-templates.ts";
-import { type JsonObject, numberAt, textAt } from "../../object/json.ts";
-import { workloadFamilyOf } from "../../object/kind-family.ts";
-import { idOf, isTerminating } from "../../object/live-object.ts";
+import { ordinalsOf } from "../../model/object/claim-templates.ts";
+import { type JsonObject, numberAt, textAt } from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf, isTerminating } from "../../model/object/live-object.ts";
 import { isObserved } from "../observed-generation.ts";
-import type { RolloutStatus } from "../reading.ts";
-import { conditionStatus } from "../status.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { conditionStatus } from "../status-fields.ts";
 import { findPodRevisions } from "./revisions.ts";
 
 /** The most pods named in one message. */

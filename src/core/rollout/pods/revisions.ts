@@ -6,8 +6,8 @@ import {
   numberAt,
   objectAt,
   textAt,
-} from "../../object/json.ts";
-import { ROLLING_KINDS, workloadFamilyOf } from "../../object/kind-family.ts";
+} from "../../model/object/json.ts";
+import { ROLLING_KINDS, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import {
   annotationOf,
   createdAt,
@@ -16,11 +16,11 @@ import {
   labelOf,
   podTemplateOf,
   uidOf,
-} from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
+} from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
 import { isObserved } from "../observed-generation.ts";
-import type { RolloutStatus } from "../reading.ts";
-import { statusCount } from "../status.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { statusCount } from "../status-fields.ts";
 import { controllerUidOf, ownPods, ownReplicaSets } from "./owned.ts";
 
 /** A workload's live pods, split by template revision. Both lists include terminating pods. */

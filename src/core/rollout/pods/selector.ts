@@ -1,7 +1,7 @@
-import { type VersionPaths, versionRuleOf } from "../../graph/declared-version.ts";
-import { type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
-import { workloadFamilyOf } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
 
 /** How to list the candidate pods of an object. */
 export interface PodSelection {

@@ -1,10 +1,10 @@
 import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { evaluateExpression } from "../../catalogue/expression/evaluation.ts";
+import { fieldAt } from "../../catalogue/expression/expression.ts";
 import { compileExpression, compilePath } from "../../catalogue/schema/entries.ts";
 import type { EndpointEntry } from "../../catalogue/schema/integration.ts";
-import { evaluateExpression } from "../../expression/evaluation.ts";
-import { fieldAt } from "../../expression/expression.ts";
-import { type Json, textAt } from "../../object/json.ts";
-import { type ObjectRef, objectKey } from "../../object/object-id.ts";
+import { type Json, textAt } from "../../model/object/json.ts";
+import { type ObjectRef, objectKey } from "../../model/object/object-id.ts";
 import { parseVersion } from "./version.ts";
 
 /** A target outside the cluster. */

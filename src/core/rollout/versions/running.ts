@@ -1,5 +1,8 @@
-import type { Memos } from "../../base/memoize.ts";
-import { fieldAt } from "../../expression/expression.ts";
+import { fieldAt } from "../../catalogue/expression/expression.ts";
+import type { Memos } from "../../model/base/memoize.ts";
+import { type JsonObject, listAt, numberAt, textAt } from "../../model/object/json.ts";
+import { podTemplateOrPodOf, workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
 import {
   declaredVersion,
   findVersionLocation,
@@ -11,14 +14,11 @@ import {
   type VersionPaths,
   versionAt,
   versionRuleOf,
-} from "../../graph/declared-version.ts";
-import type { Edge } from "../../graph/model/edge.ts";
-import { type JsonObject, listAt, numberAt, textAt } from "../../object/json.ts";
-import { podTemplateOrPodOf, workloadFamilyOf } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
+} from "../graph/declared-version.ts";
+import type { Edge } from "../graph/model/edge.ts";
 import { isObserved } from "../observed-generation.ts";
 import { ownPods } from "../pods/owned.ts";
-import type { RolloutStatus } from "../reading.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
 import { compareVersions, lowestOf, parseVersion, parseVersions } from "./version.ts";
 
 export interface VersionOptions {

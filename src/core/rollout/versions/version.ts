@@ -1,5 +1,5 @@
 import semver from "semver";
-import type { Edge } from "../../graph/model/edge.ts";
+import type { Edge } from "../graph/model/edge.ts";
 
 /** A comparable version. Only `parseVersion` creates one. */
 export interface Version {

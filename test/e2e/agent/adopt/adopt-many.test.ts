@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { groupBy } from "../../../../src/core/base/group-by.ts";
-import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -10,8 +9,9 @@ import {
   numberAt,
   objectAt,
   valueAt,
-} from "../../../../src/core/object/json.ts";
-import { seededRandom } from "../../../property/simulation/dice.ts";
+} from "../../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { seededRandom } from "../../../property/simulation/random.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../../support/plan/restart-scene.ts";
+import { reader, secret } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { listAt, textAt, valueAt } from "../../../../src/core/object/json.ts";
-import { resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { listAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   idIn,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, idIn, marked, settings } from "../../../support/manifests/kube-manifests.ts";

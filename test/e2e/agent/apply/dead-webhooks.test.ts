@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";

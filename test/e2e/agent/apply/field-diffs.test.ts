@@ -1,8 +1,12 @@
 import { type ExpectStatic, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
-import { type ObjectDiff } from "../../../../src/core/documents/status-document.ts";
-import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
-import { type Random, seededRandom } from "../../../property/simulation/dice.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
+import { type ObjectDiff } from "../../../../src/core/report/documents/status-document.ts";
+import { type Random, seededRandom } from "../../../property/simulation/random.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
-import { conditionStatus } from "../../../../src/core/rollout/status.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { conditionStatus } from "../../../../src/core/rollout/status-fields.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { denyNewJobs } from "../../../support/cluster/deny-by-policy.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

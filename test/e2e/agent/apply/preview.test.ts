@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { describeReal, type TestUser, takeUser } from "../../../support/cluster/real-cluster.ts";
-import { runStates, stateRanges } from "../../../support/random-states/play-states.ts";
+import { runStates, stateRanges } from "../../../support/random-states/state-runs.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 
 /** States at a time, each with an agent of its own. */

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { resourceVersionOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   type AuditEntry,
   auditMark,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, marked, targetIn } from "../../../support/manifests/kube-manifests.ts";

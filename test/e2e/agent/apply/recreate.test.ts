@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince, briefEntry, isPodEnd } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {

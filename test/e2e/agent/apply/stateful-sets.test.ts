@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { marked } from "../../../support/manifests/kube-manifests.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditMark } from "../../../support/cluster/audit-log.ts";
 import { denyForbiddenSettings } from "../../../support/cluster/deny-by-policy.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { conditionStatus } from "../../../../src/core/rollout/status.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { conditionStatus } from "../../../../src/core/rollout/status-fields.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   argoHook,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { objectKey } from "../../../../src/core/object/object-id.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { CONFIG_MAPS, configMap, configMapRef } from "../../../support/cluster/config-maps.ts";
 import { connectTestCluster } from "../../../support/cluster/connect-test-cluster.ts";

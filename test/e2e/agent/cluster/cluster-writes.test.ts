@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { listAt, numberAt, textAt } from "../../../../src/core/object/json.ts";
-import { resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { listAt, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import {
   configMap,

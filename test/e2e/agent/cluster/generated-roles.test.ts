@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { annotationOf } from "../../../../src/core/object/live-object.ts";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import { makeFamily, openFirst } from "../../../support/agent/stack-family.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import type { LeaseState } from "../../../../src/ports/lease-port.ts";
 import { connectTestCluster } from "../../../support/cluster/connect-test-cluster.ts";

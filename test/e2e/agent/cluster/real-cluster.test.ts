@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { listAt, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { listAt, numberAt, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { KubeClient, KubeRefusal } from "../../../support/cluster/kube-client.ts";
 import {

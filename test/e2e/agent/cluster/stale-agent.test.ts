@@ -1,6 +1,6 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -4,7 +4,7 @@ import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { MINUTE_MS } from "../../../support/drift/fight-scene.ts";
+import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
 import { manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { blameObject } from "../../../../src/agent/operations/blame.ts";
 import { findDifferences } from "../../../../src/agent/operations/preview.ts";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   idIn,
   manifestFiles,

@@ -1,10 +1,13 @@
 import { expect, test } from "vitest";
-import type { DriftStatus, StackStatus } from "../../../../src/core/documents/status-document.ts";
+import type {
+  DriftStatus,
+  StackStatus,
+} from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { drawHistory } from "../../../support/ownership/draw-history.ts";
 import { checkAttribution, type FieldRecord } from "../../../support/ownership/field-record.ts";
-import { runHistory } from "../../../support/ownership/play-history.ts";
+import { runHistory } from "../../../support/ownership/history-runner.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";

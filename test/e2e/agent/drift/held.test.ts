@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { type JsonObject, valueAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText } from "../../../support/ownership/managed-fields.ts";
 import {

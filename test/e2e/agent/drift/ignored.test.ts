@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { type JsonObject, valueAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
@@ -9,8 +9,8 @@ import {
   synced,
   web,
   withBundle,
-} from "../../../support/drift/released-scene.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+} from "../../../support/drift/unmanaged-path-fixture.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   idIn,

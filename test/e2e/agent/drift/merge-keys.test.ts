@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { listAt } from "../../../../src/core/object/json.ts";
+import { listAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { manifestFiles, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { passes, writesSince } from "../../../support/stack/follow-stack.ts";

@@ -1,6 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { DriftStatus, StackStatus } from "../../../../src/core/documents/status-document.ts";
-import { isJsonList, objectAt, textAt, valueAt } from "../../../../src/core/object/json.ts";
+import { isJsonList, objectAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
+import type {
+  DriftStatus,
+  StackStatus,
+} from "../../../../src/core/report/documents/status-document.ts";
 import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt, valueAt } from "../../../../src/core/object/json.ts";
-import { annotationOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
+import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
 import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { annotate } from "../../../support/kubectl/person-words.ts";
+import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
   deployment,
   idIn,

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { textAt, valueAt } from "../../../../src/core/object/json.ts";
+import { textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { readReportBranch } from "../../../support/git/read-ledger.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { readReportBranch } from "../../../support/git/report-branch-content.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -9,7 +9,7 @@ import {
   MINUTE_MS,
   openFight,
   reconcile,
-} from "../../../support/drift/fight-scene.ts";
+} from "../../../support/drift/fight-fixture.ts";
 import { idIn, service, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 
 const BUDGET = ["fights: { budget: 3 }"];

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
@@ -13,7 +13,7 @@ import {
   objectWrites,
   openFight,
   reconcile,
-} from "../../../support/drift/fight-scene.ts";
+} from "../../../support/drift/fight-fixture.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";

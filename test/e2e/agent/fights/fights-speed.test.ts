@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -9,7 +9,7 @@ import {
   MINUTE_MS,
   openFight,
   reconcile,
-} from "../../../support/drift/fight-scene.ts";
+} from "../../../support/drift/fight-fixture.ts";
 import {
   idIn,
   manifestFiles,

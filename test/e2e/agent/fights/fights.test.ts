@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
-import { type JsonObject, listAt, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -11,9 +16,9 @@ import {
   openFight,
   type Round,
   reconcile,
-} from "../../../support/drift/fight-scene.ts";
-import { readReportBranch } from "../../../support/git/read-ledger.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+} from "../../../support/drift/fight-fixture.ts";
+import { readReportBranch } from "../../../support/git/report-branch-content.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 

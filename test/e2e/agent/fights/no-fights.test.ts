@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -9,7 +9,7 @@ import {
   type FightFixture,
   objectWrites,
   openFight,
-} from "../../../support/drift/fight-scene.ts";
+} from "../../../support/drift/fight-fixture.ts";
 import { deployment, idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, service } from "../../../support/manifests/kube-manifests.ts";
@@ -9,7 +9,7 @@ import {
   ONE_OFF,
   ONE_POD,
   openHealthFixture,
-} from "../../../support/rollout/health-scene.ts";
+} from "../../../support/rollout/health-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 
 /** What the real API server and its controllers write, and what the agent makes of it. */

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   type HealthFixture,
   ONE_POD,
   openHealthFixture,
-} from "../../../support/rollout/health-scene.ts";
+} from "../../../support/rollout/health-fixture.ts";
 
 /** Workloads as the real controllers roll them, where a status alone would say that they are done. */
 describeReal("verdicts on workloads that leave old pods in place", () => {

@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
-import type { ObjectStatus } from "../../../../src/core/documents/status-document.ts";
-import { type JsonObject, numberAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { idOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import {
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import { admin, describeReal, takeUser } from "../../../support/cluster/real-cluster.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt, valueAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,14 +1,21 @@
 import { expect, test } from "vitest";
 import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { annotate, label } from "../../../support/kubectl/person-words.ts";
+import { annotate, label } from "../../../support/kubectl/metadata-commands.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { drop, inSeconds, openSky, SKIP, skyIn, UNTIL } from "../../../support/plan/skip-scene.ts";
+import {
+  drop,
+  inSeconds,
+  openSky,
+  SKIP,
+  skyIn,
+  UNTIL,
+} from "../../../support/plan/skip-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
 import { blockersOf, passes, writesSince } from "../../../support/stack/follow-stack.ts";

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
-import { labelOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { readReportBranch } from "../../../support/git/read-ledger.ts";
-import { annotate, label } from "../../../support/kubectl/person-words.ts";
+import { readReportBranch } from "../../../support/git/report-branch-content.ts";
+import { annotate, label } from "../../../support/kubectl/metadata-commands.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   colourOf,
@@ -20,7 +20,7 @@ import {
   skyIn,
   skyStatus,
   UNTIL,
-} from "../../../support/plan/skip-scene.ts";
+} from "../../../support/plan/skip-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {

@@ -1,5 +1,10 @@
 import { beforeAll, expect, test } from "vitest";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import {
   reportReady,
   serveKind as serveConditions,

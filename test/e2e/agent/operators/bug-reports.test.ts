@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { numberAt } from "../../../../src/core/object/json.ts";
+import { numberAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
 import { deployment, marked } from "../../../support/manifests/kube-manifests.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { objectAt } from "../../../../src/core/object/json.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
 

@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from "vitest";
-import { type JsonObject, objectAt, valueAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
-import { autoscaler, scale } from "../../../support/drift/released-scene.ts";
+import { autoscaler, scale } from "../../../support/drift/unmanaged-path-fixture.ts";
 
 const OPERATOR = "elastic-operator";
 const VERSION = "9.1.0";

@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
-import type { ObjectStatus, StackStatus } from "../../../../src/core/documents/status-document.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import type {
+  ObjectStatus,
+  StackStatus,
+} from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";

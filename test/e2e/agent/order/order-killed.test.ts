@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { type KillableAgent, startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";

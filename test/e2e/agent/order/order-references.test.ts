@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
-import { describeGraph } from "../../../../src/core/graph/document.ts";
-import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
+import { describeGraph } from "../../../../src/core/rollout/graph/document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";

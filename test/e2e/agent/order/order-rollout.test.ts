@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, isPodEnd } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {

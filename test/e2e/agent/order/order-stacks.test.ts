@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { makeFamily, openFirst, openSecond } from "../../../support/agent/stack-family.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
-import { type JsonObject, listAt, numberAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { imageOf, makeReady, podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

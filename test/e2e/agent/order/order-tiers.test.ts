@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { numberAt, textAt } from "../../../../src/core/object/json.ts";
+import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";

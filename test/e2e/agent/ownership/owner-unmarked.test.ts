@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
 import { ownershipOf } from "../../../../src/agent/operations/release/stack.ts";
-import { idOf, labelOf } from "../../../../src/core/object/live-object.ts";
+import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { leavingStack } from "../../../support/agent/leaving-stack.ts";
 import {
   makeFamily,

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import type { DriftStatus } from "../../../../src/core/documents/status-document.ts";
-import { type JsonObject, textAt, valueAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
+import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   idIn,

@@ -1,9 +1,14 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
 import { ownershipOf, releaseStack } from "../../../../src/agent/operations/release/stack.ts";
-import type { ReleasedObject } from "../../../../src/core/documents/release-document.ts";
-import { type JsonObject, valueAt } from "../../../../src/core/object/json.ts";
-import { annotationOf, idOf, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
+import {
+  annotationOf,
+  idOf,
+  labelOf,
+  uidOf,
+} from "../../../../src/core/model/object/live-object.ts";
+import type { ReleasedObject } from "../../../../src/core/report/documents/release-document.ts";
 import { leavingStack } from "../../../support/agent/leaving-stack.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";

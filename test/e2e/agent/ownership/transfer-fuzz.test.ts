@@ -1,6 +1,6 @@
 import pLimit from "p-limit";
 import { test } from "vitest";
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -9,21 +9,21 @@ import { entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
-import { DEFINITIONS } from "../../../support/transfer/definitions.ts";
-import { briefCase, drawCase, type FuzzCase } from "../../../support/transfer/draw-case.ts";
-import { GROUP, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
-import {
-  type CheckedObjects,
-  checkCase,
-  findRemains,
-} from "../../../support/transfer/judge-case.ts";
 import {
   ALLOWED,
   createInitialObject,
   EARLIER_NAME,
   runAct,
   targetIn,
-} from "../../../support/transfer/play-acts.ts";
+} from "../../../support/transfer/acts.ts";
+import {
+  type CheckedObjects,
+  checkCase,
+  findRemains,
+} from "../../../support/transfer/case-check.ts";
+import { DEFINITIONS } from "../../../support/transfer/definitions.ts";
+import { briefCase, drawCase, type FuzzCase } from "../../../support/transfer/draw-case.ts";
+import { GROUP, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
 
 const CONCURRENCY = 8;
 /** For a start, and against races: a reset list costs one pass more, for the server has to record anew who owns what. */

@@ -5,8 +5,8 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-} from "../../../../src/core/object/json.ts";
-import { resourceVersionOf, uidOf } from "../../../../src/core/object/live-object.ts";
+} from "../../../../src/core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, valueAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";

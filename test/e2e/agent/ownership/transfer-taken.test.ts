@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { objectAt } from "../../../../src/core/object/json.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";

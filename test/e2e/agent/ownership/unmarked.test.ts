@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { objectAt } from "../../../../src/core/object/json.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { freshGroup, reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {

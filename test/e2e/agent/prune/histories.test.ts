@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import type { ObjectId } from "../../../../src/core/object/object-id.ts";
-import { type Random, seededRandom } from "../../../property/simulation/dice.ts";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import type { ObjectId } from "../../../../src/core/model/object/object-id.ts";
+import { type Random, seededRandom } from "../../../property/simulation/random.ts";
 import { nameOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { service, settings } from "../../../support/manifests/kube-manifests.ts";

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { confirmPrune } from "../../../../src/agent/operations/controls.ts";
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { annotationOf, labelOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { annotationOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject } from "../../../support/drift/operated-object.ts";
-import { annotate } from "../../../support/kubectl/person-words.ts";
+import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
   idIn,
   manifestFiles,

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
-import { renderStatusText } from "../../../../src/core/inventory/status-text.ts";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { annotationOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { renderStatusText } from "../../../../src/core/plan/inventory/status-text.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import {

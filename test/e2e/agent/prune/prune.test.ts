@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { confirmPrune } from "../../../../src/agent/operations/controls.ts";
-import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
-import { objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {

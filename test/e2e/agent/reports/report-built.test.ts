@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findDifferences } from "../../../../src/agent/operations/preview.ts";
-import { explainUnadopted } from "../../../../src/core/messages/adoption.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { explainUnadopted } from "../../../../src/core/report/messages/adoption.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";

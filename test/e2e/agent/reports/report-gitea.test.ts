@@ -1,10 +1,10 @@
 import type { IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
-import { isJsonObject, type JsonObject } from "../../../../src/core/object/json.ts";
+import { isJsonObject, type JsonObject } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
-import { briefEntries } from "../../../support/git/read-ledger.ts";
+import { briefEntries } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { startInterposingProxy } from "../../../support/network/interposing-proxy.ts";
 import { eventually } from "../../../support/runner/eventually.ts";

@@ -1,14 +1,14 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   type HOSTS,
   type HostedRepository,
   hostRepository,
 } from "../../../support/git/hosted-repository.ts";
-import { briefEntries, readReportBranch } from "../../../support/git/read-ledger.ts";
+import { briefEntries, readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

@@ -1,12 +1,16 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { git } from "../../../support/git/git-repository.ts";
 import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
-import { briefEntries, readBranch, readReportBranch } from "../../../support/git/read-ledger.ts";
+import {
+  briefEntries,
+  readBranch,
+  readReportBranch,
+} from "../../../support/git/report-branch-content.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
   idIn,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findConsumers } from "../../../../src/agent/operations/consumers.ts";
-import { type JsonObject } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

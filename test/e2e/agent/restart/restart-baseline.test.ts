@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -23,7 +23,7 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 

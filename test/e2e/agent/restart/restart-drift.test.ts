@@ -1,5 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -8,8 +13,8 @@ import {
   reader,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
-import { watchTemplates } from "../../../support/rollout/follow-templates.ts";
+} from "../../../support/plan/restart-fixture.ts";
+import { watchTemplates } from "../../../support/rollout/template-watch.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

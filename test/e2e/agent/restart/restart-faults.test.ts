@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { ClusterError } from "../../../../src/core/base/errors.ts";
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
@@ -11,11 +11,8 @@ import {
   podWithEnv,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
-import {
-  type WatchedTemplates,
-  watchTemplates,
-} from "../../../support/rollout/follow-templates.ts";
+} from "../../../support/plan/restart-fixture.ts";
+import { type WatchedTemplates, watchTemplates } from "../../../support/rollout/template-watch.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { hasCaughtUp } from "../../../support/stack/has-caught-up.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { MINUTE_MS } from "../../../support/drift/fight-scene.ts";
+import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
 import {
   deployment,
   idIn,
@@ -16,7 +16,7 @@ import {
   reader,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

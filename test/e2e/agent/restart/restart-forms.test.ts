@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -13,7 +13,7 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 
 const CONTAINER = { name: "web", image: "web:1.0.0" };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
@@ -11,7 +11,7 @@ import {
   SHORT_WINDOW,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findConsumers } from "../../../../src/agent/operations/consumers.ts";
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { guestObject, serveGuest } from "../../../support/manifests/guest-kinds.ts";
@@ -13,7 +13,7 @@ import {
   reader,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { elasticObject } from "../../../support/rollout/elastic-objects.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passes, shortId, writesSince } from "../../../support/stack/follow-stack.ts";

@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { label } from "../../../support/kubectl/person-words.ts";
+import { label } from "../../../support/kubectl/metadata-commands.ts";
 import {
   idIn,
   manifestFiles,
@@ -22,7 +22,7 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { makeReady, podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   idIn,
@@ -23,7 +23,7 @@ import {
   SHORT_WINDOW,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { type Interposed, interpose } from "../../../support/stack/interpose.ts";

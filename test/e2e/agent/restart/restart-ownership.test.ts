@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -14,7 +14,7 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { strayWrites } from "../../../support/stack/stray-writes.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

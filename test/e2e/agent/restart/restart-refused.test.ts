@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { denyRollouts } from "../../../support/cluster/deny-by-policy.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { MINUTE_MS } from "../../../support/drift/fight-scene.ts";
+import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
 import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
@@ -11,7 +11,7 @@ import {
   reader,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
 import { ownershipOf } from "../../../../src/agent/operations/release/stack.ts";
-import { objectAt } from "../../../../src/core/object/json.ts";
-import { idOf } from "../../../../src/core/object/live-object.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { leavingStack } from "../../../support/agent/leaving-stack.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -19,7 +19,7 @@ import {
   reader,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { drawScenario } from "../../../support/restarts/draw-story.ts";
-import { runScenario } from "../../../support/restarts/play-story.ts";
-import { scenarioSeeds } from "../../../support/restarts/story-seeds.ts";
+import { drawScenario } from "../../../support/restarts/scenario-generator.ts";
+import { runScenario } from "../../../support/restarts/scenario-runner.ts";
+import { scenarioSeeds } from "../../../support/restarts/seeds.ts";
 
 describeReal("restarts happen exactly once, exactly there", () => {
   // Each of them waits for pods most of its time.

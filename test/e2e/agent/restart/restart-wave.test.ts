@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
 import { removeWaveOwners } from "../../../../src/agent/operations/disown.ts";
-import { type Json, type JsonObject, listAt, valueAt } from "../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../src/core/object/live-object.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  valueAt,
+} from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -11,7 +16,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
-import { create, openInSync, reader, secret } from "../../../support/plan/restart-scene.ts";
+import { create, openInSync, reader, secret } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";

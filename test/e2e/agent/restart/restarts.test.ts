@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment } from "../../../support/manifests/kube-manifests.ts";
@@ -12,7 +12,7 @@ import {
   reader,
   secret,
   setData,
-} from "../../../support/plan/restart-scene.ts";
+} from "../../../support/plan/restart-fixture.ts";
 import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 

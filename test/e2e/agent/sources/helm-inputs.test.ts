@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";

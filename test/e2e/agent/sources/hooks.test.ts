@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { WebhookRouter } from "../../../../src/agent/reconcile/webhooks.ts";
+import { WebhookRouter } from "../../../../src/agent/manager/webhooks.ts";
 import { startWebhookServer } from "../../../../src/web/webhooks/server.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { hostRepository } from "../../../support/git/hosted-repository.ts";

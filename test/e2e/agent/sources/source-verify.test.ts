@@ -2,12 +2,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { valueAt } from "../../../../src/core/object/json.ts";
+import { valueAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type Files, makeRepository } from "../../../support/git/git-repository.ts";
 import { signTip } from "../../../support/git/signed-tip.ts";
 import { generateSshKey } from "../../../support/git/ssh-server.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   elasticId,

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
-import { rolloutScenario } from "../../../support/rollout/rollout-story.ts";
+import { rolloutScenario } from "../../../support/rollout/rollout-scenario.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt, valueAt } from "../../../../src/core/object/json.ts";
-import { idOf, labelOf, uidOf } from "../../../../src/core/object/live-object.ts";
+import { type JsonObject, objectAt, valueAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
-import { runKubectl } from "../../../support/kubectl/person.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   idIn,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { denyDowngrades, denyUpgrades } from "../../../support/cluster/deny-by-policy.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -17,7 +17,7 @@ import {
   OLD,
   viewElasticStack,
 } from "../../../support/rollout/elastic-stack.ts";
-import { rolloutScenario } from "../../../support/rollout/rollout-story.ts";
+import { rolloutScenario } from "../../../support/rollout/rollout-scenario.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

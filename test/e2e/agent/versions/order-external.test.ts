@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
-import { readReportBranch } from "../../../support/git/read-ledger.ts";
+import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   respondWithStatus,

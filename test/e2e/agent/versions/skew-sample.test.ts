@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { briefScenario, drawScenario } from "../../../support/sample/draw-story.ts";
-import { runScenario } from "../../../support/sample/play-story.ts";
 import { sampleSeeds } from "../../../support/sample/sample-seeds.ts";
+import { briefScenario, drawScenario } from "../../../support/sample/scenario-generator.ts";
+import { runScenario } from "../../../support/sample/scenario-runner.ts";
 
 const SCENARIOS = sampleSeeds().map((seed) => {
   const scenario = drawScenario(seed);

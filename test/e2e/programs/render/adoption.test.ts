@@ -1,11 +1,16 @@
 import { diffLines } from "diff";
 import { expect, test } from "vitest";
-import { adoptRenderedDrift } from "../../../../src/agent/adopt/built-adoption.ts";
-import type { AdoptableDrift } from "../../../../src/core/adopt/adoption.ts";
-import type { Json } from "../../../../src/core/object/json.ts";
+import { adoptRenderedDrift } from "../../../../src/agent/adopt/rendered-adoption.ts";
+import type { AdoptableDrift } from "../../../../src/core/drift/adopt/adoption.ts";
+import type { Json } from "../../../../src/core/model/object/json.ts";
 import { CHART, OVERLAYS } from "../../../support/adopt/built-repository.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { EVERY_MS, PROPOSAL_CONFIG, pass, revert } from "../../../support/agent/offer-world.ts";
+import {
+  EVERY_MS,
+  PROPOSAL_CONFIG,
+  pass,
+  revert,
+} from "../../../support/agent/proposal-fixture.ts";
 import {
   chart,
   type Files,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
+import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { pathWith } from "../../../support/real/programs.ts";
 import {
   chart,

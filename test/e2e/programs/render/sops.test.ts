@@ -2,9 +2,9 @@ import { existsSync } from "node:fs";
 import { copyFile, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { findUnadoptable } from "../../../../src/core/adopt/eligibility.ts";
-import { markRendering } from "../../../../src/core/inputs/rendering.ts";
-import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
+import { findUnadoptable } from "../../../../src/core/drift/adopt/eligibility.ts";
+import { markRendering } from "../../../../src/core/manifests/inputs/rendering.ts";
+import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { programPath } from "../../../support/real/programs.ts";
 import {
   chart,

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { Observation } from "./sight.ts";
+import type { Observation } from "./observation.ts";
 
 /** The lowest and the highest version that an object runs. */
 export interface Running {

@@ -2,8 +2,8 @@ import { randomBytes } from "node:crypto";
 import { assert, dictionary, property, string } from "fast-check";
 import { describe, expect, test } from "vitest";
 import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { ContentKeys } from "../../../../src/core/restart/source-view.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import type { ContentKeys } from "../../../../src/core/rollout/restart/source-view.ts";
 
 function open(data: JsonObject): ContentKeys {
   const keys = contentKeys.open({ kind: "Secret", data });

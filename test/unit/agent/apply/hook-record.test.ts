@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { explainOrphan } from "../../../../src/core/messages/outcomes.ts";
+import { explainOrphan } from "../../../../src/core/report/messages/outcomes.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { argoHook, helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { settings } from "../../../support/manifests/kube-manifests.ts";

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { Autoscalers } from "../../../../src/agent/cache/autoscalers.ts";
 import { indexRevision } from "../../../../src/agent/cache/revision-index.ts";
-import { kindKey } from "../../../../src/core/object/object-id.ts";
+import { kindKey } from "../../../../src/core/model/object/object-id.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
-import { desiredOf } from "../../../support/plan/look-builder.ts";
+import { desiredOf } from "../../../support/plan/snapshot-builder.ts";
 
 const KEDA = "ScaledObject.keda.sh";
 const HPA = "HorizontalPodAutoscaler.autoscaling";

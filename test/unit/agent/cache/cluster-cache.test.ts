@@ -3,11 +3,11 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ClusterCache, type ObservedState } from "../../../../src/agent/cache/cluster-cache.ts";
 import { WorkQueue } from "../../../../src/agent/runtime/work-queue.ts";
-import { CONTROL_KEYS } from "../../../../src/core/base/control-keys.ts";
-import { objectKey } from "../../../../src/core/object/object-id.ts";
+import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
-import { desiredOf } from "../../../support/plan/look-builder.ts";
+import { desiredOf } from "../../../support/plan/snapshot-builder.ts";
 
 const OPTIONS = { unknownKinds: [], unmanaged: [], mayWrite: false };
 const NAME = fc.constantFrom("a", "b", "c");

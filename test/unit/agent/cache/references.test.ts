@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { ReferencedObjects } from "../../../../src/agent/cache/references.ts";
 import { indexRevision } from "../../../../src/agent/cache/revision-index.ts";
-import { warnOfUnwatchedSources } from "../../../../src/core/restart/source-report.ts";
+import { warnOfUnwatchedSources } from "../../../../src/core/rollout/restart/warnings.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
-import { desiredOf } from "../../../support/plan/look-builder.ts";
+import { desiredOf } from "../../../support/plan/snapshot-builder.ts";
 
 const NO_KEYS = { keys: undefined, reason: "" };
 

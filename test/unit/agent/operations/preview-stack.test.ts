@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
-import { SourceError } from "../../../../src/core/base/errors.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 /** A stack that was in sync once, after a restart. */

@@ -5,7 +5,7 @@ import type { LeaseState } from "../../../../src/ports/lease-port.ts";
 import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
-import { keyFrom } from "../../../support/plan/look-builder.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState) {
   const result = syncStack(stack, {

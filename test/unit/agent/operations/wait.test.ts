@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { waitForCommit } from "../../../../src/agent/operations/wait.ts";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
-import { ClusterError } from "../../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 

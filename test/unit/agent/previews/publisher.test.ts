@@ -4,10 +4,10 @@ import { SOPS_PLACEHOLDERS } from "../../../../src/adapters/render/sops/placehol
 import { blameObject } from "../../../../src/agent/operations/blame.ts";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
-import { ForgeError } from "../../../../src/core/base/errors.ts";
-import { renderStatusText } from "../../../../src/core/inventory/status-text.ts";
-import { idOf } from "../../../../src/core/object/live-object.ts";
-import { objectKey } from "../../../../src/core/object/object-id.ts";
+import { ForgeError } from "../../../../src/core/model/base/errors.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
+import { renderStatusText } from "../../../../src/core/plan/inventory/status-text.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";

@@ -6,7 +6,7 @@ import {
   openProposalStack,
   PROPOSAL_CONFIG,
   restartAgent,
-} from "../../../support/agent/offer-world.ts";
+} from "../../../support/agent/proposal-fixture.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 
 const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", expected: "" }] };

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
-import { SourceError } from "../../../../src/core/base/errors.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { expireLease, setLeader } from "../../../support/agent/leadership.ts";
-import { drifts, stored } from "../../../support/agent/report-world.ts";
+import { drifts, stored } from "../../../support/agent/report-fixture.ts";
 
 const EVERY_MS = 300_000;
 const HALF_MINUTE_MS = 30_000;

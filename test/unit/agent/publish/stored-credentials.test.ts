@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { renderStatusText } from "../../../../src/core/inventory/status-text.ts";
+import { renderStatusText } from "../../../../src/core/plan/inventory/status-text.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { drifts, JSON_FILE, stored } from "../../../support/agent/report-world.ts";
+import { drifts, JSON_FILE, stored } from "../../../support/agent/report-fixture.ts";
 
 const SECRET = `apiVersion: v1
 kind: Secret

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ClusterError, SourceError } from "../../../../src/core/base/errors.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { ClusterError } from "../../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
-import { keyFrom } from "../../../support/plan/look-builder.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
 const STATE = "apply ConfigMap/agents/lockstep-shop";

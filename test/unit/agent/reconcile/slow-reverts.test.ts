@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { keyFrom } from "../../../support/plan/look-builder.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
 

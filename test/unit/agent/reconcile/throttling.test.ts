@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ClusterError } from "../../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { nextAttemptAtMs } from "../../../../src/agent/runtime/backoff.ts";
-import { ForgeError } from "../../../../src/core/base/errors.ts";
+import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 
 test("the delay doubles with each failure up to its maximum", () => {
   const times = [1, 2, 3, 4, 5_000].map((count) =>

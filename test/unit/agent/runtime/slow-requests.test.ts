@@ -1,13 +1,13 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
-import { ClusterError } from "../../../../src/core/base/errors.ts";
-import { textAt } from "../../../../src/core/object/json.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { versionedDeployment } from "../../../support/manifests/versioned-deployment.ts";
-import { keyFrom } from "../../../support/plan/look-builder.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const X = "ConfigMap/shop/x";
 

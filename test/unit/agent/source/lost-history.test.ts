@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { keyFrom } from "../../../support/plan/look-builder.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 test("after a force-push and a restart, a held object says that its edits are not reverted", async () => {
   const before = openFakeStack();

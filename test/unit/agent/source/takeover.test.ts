@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { confirmReset } from "../../../../src/agent/operations/controls.ts";
-import { SourceError } from "../../../../src/core/base/errors.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";

@@ -1,14 +1,17 @@
 import { describe, expect, test } from "vitest";
 import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
-import { ClusterError } from "../../../../src/core/base/errors.ts";
-import { scopeOf } from "../../../../src/core/inventory/apply-set.ts";
-import { readStoredState, type StoredState } from "../../../../src/core/inventory/stack-parent.ts";
-import type { ObjectId } from "../../../../src/core/object/object-id.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import type { ObjectId } from "../../../../src/core/model/object/object-id.ts";
+import { scopeOf } from "../../../../src/core/plan/inventory/apply-set.ts";
+import {
+  readStoredState,
+  type StoredState,
+} from "../../../../src/core/plan/inventory/state-config-map.ts";
 import type { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { applyObject, editObject } from "../../../support/agent/server-side-apply.ts";
 import { idFrom, yaml } from "../../../support/plan/graph-builders.ts";
-import { keyFrom } from "../../../support/plan/look-builder.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const STATE = "ConfigMap/agents/lockstep-shop";
 const APPLY = `apply ${STATE}`;

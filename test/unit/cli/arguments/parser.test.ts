@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { Command } from "../../../../src/cli/arguments/command.ts";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
-import type { Parsed } from "../../../../src/core/base/problem.ts";
-import { describeValidationError } from "../../../../src/core/messages/errors.ts";
+import type { Parsed } from "../../../../src/core/model/base/problem.ts";
+import { describeValidationError } from "../../../../src/core/report/messages/errors.ts";
 
 const HOUR_MS = 3_600_000;
 

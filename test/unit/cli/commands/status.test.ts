@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
-import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { statusBeforeFirstSync } from "../../../../src/cli/commands/status.ts";
-import { SourceError } from "../../../../src/core/base/errors.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 test.each([

@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
 import { renderPlan } from "../../../../src/cli/status/plan.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { OrphanStatus, StackStatus } from "../../../../src/core/documents/status-document.ts";
+import type {
+  OrphanStatus,
+  StackStatus,
+} from "../../../../src/core/report/documents/status-document.ts";
 import {
   blockerStatus,
   driftStatus,

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { CATALOGUE } from "../../../../src/core/catalogue/catalogue.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
-import { compileHealth } from "../../../../src/core/rollout/health/compile-health.ts";
+import { compileHealth } from "../../../../src/core/rollout/health/configured-rules.ts";
 import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
 import { indexByKind } from "../../../../src/core/rollout/health-rule.ts";
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";

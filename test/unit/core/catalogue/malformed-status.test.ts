@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
+import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/object/json.ts";
 import { findMalformedField } from "../../../../src/core/rollout/health/health.ts";
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { parseKind } from "../../../../src/core/object/object-id.ts";
-import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
-import { isAllowed } from "../../../../src/core/ownership/rules/allow-rules.ts";
+import { readManagerEntries } from "../../../../src/core/drift/ownership/fields/manager-entry.ts";
+import { isAllowed } from "../../../../src/core/drift/ownership/rules/allow-rules.ts";
+import { parseKind } from "../../../../src/core/model/object/object-id.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 import { parseTable } from "../../../support/runner/parse-table.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { makeCertificate } from "../../../../simulator/src/api/credentials/certificate.ts";
 import { startApiServer } from "../../../../simulator/src/api/server.ts";
-import { openWorld } from "../../../../simulator/test/unit/requests/open-world.ts";
+import { openWorld } from "../../../../simulator/test/unit/requests/cluster-context.ts";
 import { locateRepository } from "../../../../src/adapters/git/remote/location.ts";
 import { checkSourceUrl } from "../../../../src/core/config/values/git.ts";
 import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/values/network.ts";

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { findPromotedTogether, withDependencies } from "../../../../src/core/stacks/related.ts";
+import {
+  findPromotedTogether,
+  withDependencies,
+} from "../../../../src/core/plan/stacks/related.ts";
 import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
 
 /** Stacks a, b and c of one repository. */

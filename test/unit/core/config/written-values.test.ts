@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { suggestKey } from "../../../../src/core/base/spelling.ts";
 import { parseDuration } from "../../../../src/core/config/values/duration.ts";
 import { checkBranch } from "../../../../src/core/config/values/git.ts";
 import { parseListen } from "../../../../src/core/config/values/network.ts";
 import { checkManagerPattern } from "../../../../src/core/config/values/rules.ts";
 import { checkSchedule } from "../../../../src/core/config/values/schedule.ts";
+import { suggestKey } from "../../../../src/core/model/base/spelling.ts";
 
 describe("a duration", () => {
   test.each([

@@ -1,10 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { allowChange } from "../../../../src/core/drift/allowed-changes.ts";
-import { idOf } from "../../../../src/core/object/live-object.ts";
-import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
-import { inferAllowance, isAllowed } from "../../../../src/core/ownership/rules/allow-rules.ts";
-import { compilePattern } from "../../../../src/core/ownership/rules/field-managers.ts";
+import { readManagerEntries } from "../../../../src/core/drift/ownership/fields/manager-entry.ts";
+import {
+  inferAllowance,
+  isAllowed,
+} from "../../../../src/core/drift/ownership/rules/allow-rules.ts";
+import { compilePattern } from "../../../../src/core/drift/ownership/rules/field-managers.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 
 const ROLES = {

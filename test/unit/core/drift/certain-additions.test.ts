@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { isCertainlyAdded } from "../../../../src/core/drift/additions.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { findGivenDrift } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 

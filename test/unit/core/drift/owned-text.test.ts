@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { ownedText } from "../../../../src/core/drift/owned-text.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { entryOf, managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const own = rawEntry("lockstep/Apply", {

@@ -1,17 +1,19 @@
 import { describe, expect, test } from "vitest";
-import { Memos } from "../../../../src/core/base/memoize.ts";
-import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { type ObjectKey, objectKey } from "../../../../src/core/object/object-id.ts";
-import type { Observation } from "../../../../src/core/object/sighting.ts";
-import { manifestAtKey, type Snapshot } from "../../../../src/core/plan/model/look.ts";
+import { Memos } from "../../../../src/core/model/base/memoize.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../../../src/core/model/object/object-id.ts";
+import type { Observation } from "../../../../src/core/model/object/observation.ts";
+import { manifestAtKey, type Snapshot } from "../../../../src/core/plan/model/snapshot.ts";
 import { Planner } from "../../../../src/core/plan/planner.ts";
-import type { RolloutStatus } from "../../../../src/core/rollout/reading.ts";
-import { emptyStatus } from "../../../../src/core/status/empty-status.ts";
-import { StatusSummarizer } from "../../../../src/core/status/summary.ts";
+import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts";
+import { StatusSummarizer } from "../../../../src/core/report/status/summary.ts";
+import type { RolloutStatus } from "../../../../src/core/rollout/rollout-status.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../support/plan/decide.ts";
 import { learnOutcomes, planPass, planWith } from "../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
+import { passRecord } from "../../../support/plan/plan-builder.ts";
+import { planLines } from "../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
   desiredOf,
@@ -23,10 +25,8 @@ import {
   rulesOf,
   runningAt,
   snapshotOf,
-} from "../../../support/plan/look-builder.ts";
-import { findChangedKeys } from "../../../support/plan/look-changes.ts";
-import { passRecord } from "../../../support/plan/plan-builder.ts";
-import { planLines } from "../../../support/plan/plan-lines.ts";
+} from "../../../support/plan/snapshot-builder.ts";
+import { findChangedKeys } from "../../../support/plan/snapshot-changes.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });

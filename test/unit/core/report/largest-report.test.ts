@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { utf8Size } from "../../../../src/core/base/encoding.ts";
-import { maskedName } from "../../../../src/core/base/masking.ts";
-import type { DriftReport } from "../../../../src/core/documents/drift-report.ts";
-import { redactStored, showPath } from "../../../../src/core/documents/redaction.ts";
-import type { DriftStatus } from "../../../../src/core/documents/status-document.ts";
-import type { Json } from "../../../../src/core/object/json.ts";
+import { utf8Size } from "../../../../src/core/model/base/encoding.ts";
+import { maskedName } from "../../../../src/core/model/base/masking.ts";
+import type { Json } from "../../../../src/core/model/object/json.ts";
+import type { DriftReport } from "../../../../src/core/report/documents/drift-report.ts";
+import { redactStored, showPath } from "../../../../src/core/report/documents/redaction.ts";
+import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { ReportHistory } from "../../../support/documents/report-ledger.ts";
+import { ReportHistory } from "../../../support/documents/report-history.ts";
 
 describe("when a report is committed", () => {
   test("no report is written if there was never any drift", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { redactStored } from "../../../../src/core/documents/redaction.ts";
+import { redactStored } from "../../../../src/core/report/documents/redaction.ts";
 import { renderReportJson } from "../../../../src/core/report/json-report.ts";
 import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
 import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { ObjectStatus } from "../../../../src/core/documents/status-document.ts";
+import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";
 import { graphOf } from "../../../support/documents/report-builder.ts";
-import { driftAt, EVERY_MS } from "../../../support/documents/report-ledger.ts";
+import { driftAt, EVERY_MS } from "../../../support/documents/report-history.ts";
 import { blockerStatus, objectStatus } from "../../../support/documents/status-builder.ts";
 
 describe("the files", () => {

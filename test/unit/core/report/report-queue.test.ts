@@ -5,7 +5,7 @@ import {
   forgetCommitted,
   type ReportQueue,
 } from "../../../../src/core/report/queue.ts";
-import { driftAt } from "../../../support/documents/report-ledger.ts";
+import { driftAt } from "../../../support/documents/report-history.ts";
 
 /** The queue after a series of passes, each of which found the given drifts. */
 function after(queue: ReportQueue, ...looks: readonly (readonly string[])[]): ReportQueue {

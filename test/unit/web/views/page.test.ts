@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../../src/core/report/page-document.ts";
 import { renderPage, summarizePage } from "../../../../src/web/views/page.ts";
 import {

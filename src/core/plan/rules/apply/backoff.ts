@@ -1,8 +1,8 @@
 import { explainImmutable, mayRecreate } from "../../apply/recreate.ts";
-import type { PlanContext } from "../../context/world.ts";
-import type { CandidateWrite } from "../../desired/intent.ts";
-import type { ObjectState } from "../../desired/object-case.ts";
-import { isOrphanGone, type WriteError } from "../../model/look.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
+import type { CandidateWrite } from "../../desired/desired-object.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
+import { isOrphanGone, type WriteError } from "../../model/snapshot.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, WriteSubject } from "./subject.ts";
 

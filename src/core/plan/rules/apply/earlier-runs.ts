@@ -1,6 +1,6 @@
-import type { ObjectId } from "../../../object/object-id.ts";
+import type { ObjectId } from "../../../model/object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
-import { type PlanContext, type Queried, selectOrphan } from "../../context/world.ts";
+import { type PlanContext, type Queried, selectOrphan } from "../../context/plan-context.ts";
 import { findActiveTask } from "../../hooks/cleanup.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";

@@ -1,4 +1,4 @@
-import { isHookTask } from "../../../manifest/hook-annotations.ts";
+import { isHookTask } from "../../../manifests/hook-annotations.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 

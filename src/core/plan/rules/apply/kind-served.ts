@@ -1,8 +1,8 @@
-import { type JsonObject, listAt, textAt, valueAt } from "../../../object/json.ts";
-import { objectKey } from "../../../object/object-id.ts";
+import { type JsonObject, listAt, textAt, valueAt } from "../../../model/object/json.ts";
+import { objectKey } from "../../../model/object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
-import type { PlanContext } from "../../context/world.ts";
-import type { ObjectState } from "../../desired/object-case.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
 import { findStackBlockers } from "../../gates/stacks.ts";
 import { holdWith, PASS } from "../rule.ts";
 import { type ApplyCheck, type ObjectSubject, ownBlocker } from "./subject.ts";

@@ -1,8 +1,8 @@
-import type { Problem } from "../../../base/problem.ts";
-import { findUnfilledVariables } from "../../../inputs/variables/substitution.ts";
-import { fileAndLine } from "../../../manifest/manifest.ts";
-import { describeValidationError } from "../../../messages/errors.ts";
-import type { ObjectState } from "../../desired/object-case.ts";
+import { findUnfilledVariables } from "../../../manifests/inputs/variables/substitution.ts";
+import { fileAndLine } from "../../../manifests/manifest.ts";
+import type { Problem } from "../../../model/base/problem.ts";
+import { describeValidationError } from "../../../report/messages/errors.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 

@@ -1,9 +1,9 @@
 import { type Blocker, OWN_ORIGIN } from "../../../rollout/verdict.ts";
-import type { PlanContext } from "../../context/world.ts";
-import type { CandidateWrite } from "../../desired/intent.ts";
-import type { ObjectState } from "../../desired/object-case.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
+import type { CandidateWrite } from "../../desired/desired-object.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
 import type { GatedWrite, WriteEdges } from "../../gates/edges.ts";
-import type { WriteError } from "../../model/look.ts";
+import type { WriteError } from "../../model/snapshot.ts";
 import type { Decision } from "../../result/decision.ts";
 import { type Check, holdWith, PASS, type Until } from "../rule.ts";
 

@@ -1,5 +1,5 @@
-import { listAt } from "../../../object/json.ts";
-import { isTerminating } from "../../../object/live-object.ts";
+import { listAt } from "../../../model/object/json.ts";
+import { isTerminating } from "../../../model/object/live-object.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
 

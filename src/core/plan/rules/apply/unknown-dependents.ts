@@ -1,7 +1,7 @@
-import { declaredVersion } from "../../../graph/declared-version.ts";
 import { lowersMinVersion, mayBeLower } from "../../../rollout/gates/dependent-skew.ts";
-import { unlistedKindBlocker } from "../../context/unseen-kind.ts";
-import { findFreshQueries } from "../../context/world.ts";
+import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
+import { findFreshQueries } from "../../context/plan-context.ts";
+import { unlistedKindBlocker } from "../../context/unlisted-kind.ts";
 import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
 

@@ -1,7 +1,7 @@
-import { objectKey } from "../../../object/object-id.ts";
+import { objectKey } from "../../../model/object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
-import type { PlanContext } from "../../context/world.ts";
-import type { ObjectState } from "../../desired/object-case.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
 

@@ -1,4 +1,4 @@
-import type { ObjectKey } from "../../../object/object-id.ts";
+import type { ObjectKey } from "../../../model/object/object-id.ts";
 import { findMissingConfirmation } from "../../policy/confirmation.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
 import { holdWith, PASS } from "../rule.ts";

@@ -1,4 +1,4 @@
-import { kindKey } from "../../../object/object-id.ts";
+import { kindKey } from "../../../model/object/object-id.ts";
 import { findCycleMembers } from "../../prune/inputs.ts";
 import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";

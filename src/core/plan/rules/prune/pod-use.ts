@@ -1,8 +1,13 @@
-import { findPrerequisites } from "../../../graph/structure/needs.ts";
-import { idOf } from "../../../object/live-object.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../../object/object-id.ts";
+import { idOf } from "../../../model/object/live-object.ts";
+import {
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+} from "../../../model/object/object-id.ts";
+import { findPrerequisites } from "../../../rollout/graph/structure/prerequisites.ts";
 import { findKeptPods } from "../../../rollout/owned/workloads.ts";
-import type { PlanContext } from "../../context/world.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import { indexUsers, listPods, POD_USE_RECHECK_MS, USED_BY_PODS } from "../../prune/pod-use.ts";
 import { holdWith, PASS } from "../rule.ts";

@@ -1,5 +1,5 @@
-import { objectKey } from "../../../object/object-id.ts";
-import { answered, type Queried } from "../../context/world.ts";
+import { objectKey } from "../../../model/object/object-id.ts";
+import { answered, type Queried } from "../../context/plan-context.ts";
 import { findCapacityDeadlock } from "../../prune/contention.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";

@@ -1,4 +1,4 @@
-import type { PlanContext } from "../../context/world.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
 import type { OrphanPlan } from "../../model/plan.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import type { PruneInputs } from "../../prune/inputs.ts";

@@ -1,4 +1,4 @@
-import { quoted } from "../../../base/text.ts";
+import { quoted } from "../../../model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -6,7 +6,7 @@ import {
   type JsonObject,
   numberAt,
   type Step,
-} from "../../../object/json.ts";
+} from "../../../model/object/json.ts";
 import { readPartCounts } from "./counts.ts";
 import {
   currentKeys,

@@ -1,5 +1,11 @@
-import { describeCondition } from "../../../expression/description.ts";
-import { isJsonList, type Json, type JsonObject, listAt, textAt } from "../../../object/json.ts";
+import { describeCondition } from "../../../catalogue/expression/description.ts";
+import {
+  isJsonList,
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../model/object/json.ts";
 import {
   isIntermediateStep,
   isTaskKind,

@@ -1,5 +1,5 @@
-import { pathText, quoted } from "../../../base/text.ts";
-import { withStatusMessage } from "../../../expression/description.ts";
+import { withStatusMessage } from "../../../catalogue/expression/description.ts";
+import { pathText, quoted } from "../../../model/base/text.ts";
 import {
   type JsonObject,
   listAt,
@@ -7,11 +7,11 @@ import {
   objectAt,
   textAt,
   valueAt,
-} from "../../../object/json.ts";
-import { idOf } from "../../../object/live-object.ts";
-import { kindKey } from "../../../object/object-id.ts";
-import type { RolloutStatus } from "../../reading.ts";
-import { conditionsOf, hasStatus, NO_STATUS } from "../../status.ts";
+} from "../../../model/object/json.ts";
+import { idOf } from "../../../model/object/live-object.ts";
+import { kindKey } from "../../../model/object/object-id.ts";
+import type { RolloutStatus } from "../../rollout-status.ts";
+import { conditionsOf, hasStatus, NO_STATUS } from "../../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
 import { findGroups, readComponentCounts, readComponents } from "./components.ts";
 import { hasReadyCondition, mayBeFirstRun, readConditions } from "./conditions.ts";

@@ -5,8 +5,8 @@ import {
   numberAt,
   objectAt,
   type Step,
-} from "../../../object/json.ts";
-import type { RolloutStatus } from "../../reading.ts";
+} from "../../../model/object/json.ts";
+import type { RolloutStatus } from "../../rollout-status.ts";
 import { hasReadyCondition } from "./conditions.ts";
 import { statusPath, unreadable } from "./fields.ts";
 import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";

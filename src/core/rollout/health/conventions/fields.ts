@@ -1,4 +1,4 @@
-import { pathText, quoted } from "../../../base/text.ts";
+import { pathText, quoted } from "../../../model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -8,7 +8,7 @@ import {
   type Step,
   textAt,
   valueAt,
-} from "../../../object/json.ts";
+} from "../../../model/object/json.ts";
 import { hasReadyCondition, hasSummaryCondition } from "./conditions.ts";
 import {
   isBadWord,

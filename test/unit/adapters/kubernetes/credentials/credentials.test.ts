@@ -7,7 +7,7 @@ import {
   type Credentials,
   loadCredentials,
 } from "../../../../../src/adapters/kubernetes/credentials/credentials.ts";
-import { ClusterError } from "../../../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 
 const CLUSTER = `
 clusters:

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { readApiError, translate } from "../../../../support/network/refusal-fixtures.ts";
+import { readApiError, translate } from "../../../../support/network/api-error-fixtures.ts";
 
 const MODIFIED =
   "the object has been modified; please apply your changes to the latest version and try again";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { ClusterError } from "../../../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import { sendJson, startScriptedApi } from "../../../../support/network/scripted-api.ts";
 
 const GET = { method: "GET", path: "/api" } as const;

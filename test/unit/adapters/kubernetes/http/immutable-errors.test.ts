@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readApiError, translate } from "../../../../support/network/refusal-fixtures.ts";
+import { readApiError, translate } from "../../../../support/network/api-error-fixtures.ts";
 
 test.each([
   // A field that cannot change.

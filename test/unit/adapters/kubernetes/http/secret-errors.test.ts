@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { isJsonObject } from "../../../../../src/core/object/json.ts";
+import { isJsonObject } from "../../../../../src/core/model/object/json.ts";
 import {
   allApiErrors,
   readApiError,
   translate,
-} from "../../../../support/network/refusal-fixtures.ts";
+} from "../../../../support/network/api-error-fixtures.ts";
 
 test.each([
   { refusal: "secret-not-base64", means: "invalid", at: "" },

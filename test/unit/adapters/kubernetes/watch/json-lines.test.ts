@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { JsonLines } from "../../../../../src/adapters/kubernetes/watch/watch-stream.ts";
-import { ClusterError } from "../../../../../src/core/base/errors.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 
 test("parses the same values wherever the stream is split", () => {
   fc.assert(

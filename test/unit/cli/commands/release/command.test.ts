@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { renderRelease } from "../../../../../src/cli/commands/release/command.ts";
 import { choosePalette } from "../../../../../src/cli/terminal/palette.ts";
-import type { ReleasedObject } from "../../../../../src/core/documents/release-document.ts";
+import type { ReleasedObject } from "../../../../../src/core/report/documents/release-document.ts";
 
 const PLAIN = choosePalette({ isTerminal: false, noColor: "", term: "" });
 

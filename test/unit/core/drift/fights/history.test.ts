@@ -10,7 +10,7 @@ import {
   MINUTE_MS,
   type Move,
   simulateFight,
-} from "../../../../support/drift/play-fight.ts";
+} from "../../../../support/drift/fight-simulation.ts";
 
 /** Formats a time as `minutes:seconds`. */
 function clockText(ms: number): string {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { isNeverStopped } from "../../../../../src/core/drift/fights/security-fields.ts";
-import type { Json } from "../../../../../src/core/object/json.ts";
+import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { idFrom } from "../../../../support/plan/graph-builders.ts";
 
 const POD = "/spec/template/spec";

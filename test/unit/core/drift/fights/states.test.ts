@@ -10,7 +10,7 @@ import {
   FIGHT_RULES,
   MINUTE_MS,
   simulateFight,
-} from "../../../../support/drift/play-fight.ts";
+} from "../../../../support/drift/fight-simulation.ts";
 
 const STOP: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
 const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };

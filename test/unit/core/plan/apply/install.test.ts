@@ -3,6 +3,7 @@ import { applyObject, withStatus } from "../../../../support/agent/server-side-a
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
   hashOf,
@@ -11,8 +12,7 @@ import {
   NOW_MS,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { planLines } from "../../../../support/plan/plan-lines.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });

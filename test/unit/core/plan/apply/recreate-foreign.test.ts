@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import type { StepResult } from "../../../../../src/core/status/summary.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
+import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { type Decided, decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, memoryOf, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
 import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
+import { appliedAt, memoryOf, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "Service/shop/x";
 const ALLOWED = { "lockstep.dev/recreate": "allowed" };

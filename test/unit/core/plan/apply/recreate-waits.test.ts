@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { ObjectKey } from "../../../../../src/core/object/object-id.ts";
+import type { ObjectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type {
   ObjectHistory,
   ProbeResult,
   Snapshot,
-} from "../../../../../src/core/plan/model/look.ts";
+} from "../../../../../src/core/plan/model/snapshot.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { type Decided, decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
@@ -17,7 +17,7 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
 const SERVICE = "Service/shop/web";

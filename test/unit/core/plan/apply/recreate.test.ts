@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import type { ProbeResult } from "../../../../../src/core/plan/model/look.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import type { ProbeResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { type Decided, decide } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
@@ -12,7 +12,7 @@ import {
   NEW,
   OLD,
   snapshotOf,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "Job.batch/shop/migrate";
 const RECREATE = { "lockstep.dev/recreate": "allowed" };

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
 const gone = manifest("ConfigMap/shop/gone");

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { withoutForeignOrder } from "../../../../../src/core/plan/context/live-edges.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW } from "../../../../support/plan/snapshot-builder.ts";
 
 const AFTER = { metadata: { annotations: { "lockstep.dev/after": "ConfigMap/db@exists" } } };
 const OURS = { manager: "lockstep", renamedFrom: [] };

@@ -4,11 +4,11 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-} from "../../../../../src/core/object/json.ts";
+} from "../../../../../src/core/model/object/json.ts";
 import { applyObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });

@@ -2,7 +2,12 @@ import { describe, expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, OLD, runningAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  OLD,
+  runningAt,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 function settings(x: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}', y: '1'}` });

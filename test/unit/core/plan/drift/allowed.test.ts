@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { Json, JsonObject } from "../../../../../src/core/object/json.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { Json, JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { allowing } from "../../../../support/drift/drift-finding.ts";
 import { decide } from "../../../../support/plan/decide.ts";
@@ -10,7 +10,7 @@ import {
   OLD,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const RULES = { allow: [allowing("tuner", ["/data/depth"])] };
 

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { StepResult } from "../../../../../src/core/status/summary.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
 import {
   appliedAt,
   memoryOf,
@@ -11,8 +12,7 @@ import {
   OLD,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const DB = "Deployment.apps/shop/db";
 const API = "Deployment.apps/shop/api";

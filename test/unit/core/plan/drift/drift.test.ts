@@ -7,6 +7,7 @@ import {
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
   memoryOf,
@@ -15,8 +16,7 @@ import {
   runningAt,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { planLines } from "../../../../support/plan/plan-lines.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const a2 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2'}" });

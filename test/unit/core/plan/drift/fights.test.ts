@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fights/fight.ts";
-import type { StepResult } from "../../../../../src/core/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import {
   every,
   FIGHT_RULES,
   MINUTE_MS,
   simulateFight,
-} from "../../../../support/drift/play-fight.ts";
+} from "../../../../support/drift/fight-simulation.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
@@ -19,7 +19,7 @@ import {
   OLD,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, hashOf, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, hashOf, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const old = appliedAt(a, OLD);

@@ -1,10 +1,11 @@
 import { describe, expect, test } from "vitest";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { resultsOf } from "../../../../support/plan/plan-builder.ts";
 import {
   appliedAt,
   keyFrom,
@@ -12,8 +13,7 @@ import {
   OLD,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { resultsOf } from "../../../../support/plan/plan-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const written = manifest(ID, { rest: "data: {x: '1', y: '1', z: '1'}" });

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import type { StepResult } from "../../../../../src/core/status/summary.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { editObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });

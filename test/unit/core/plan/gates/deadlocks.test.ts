@@ -11,14 +11,14 @@ import {
   rising,
   settings,
   told,
-} from "../../../../support/plan/deadlock-looks.ts";
+} from "../../../../support/plan/deadlock-snapshots.ts";
 import { long } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   OLD,
   runningAt,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const CIRCLE = [NEW_ONE, ES, KB];

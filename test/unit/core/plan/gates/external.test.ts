@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Observation } from "../../../../../src/core/object/sighting.ts";
+import type { Observation } from "../../../../../src/core/model/object/observation.ts";
 import {
   EXTERNAL_ERRORS,
   type ExternalResult,
@@ -9,6 +9,7 @@ import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { idFrom, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
   NEW,
@@ -16,8 +17,7 @@ import {
   runningAt,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { planLines } from "../../../../support/plan/plan-lines.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const KIND = "Elasticsearch.elasticsearch.k8s.elastic.co";
 const KEY = externalKey({ ref: { id: idFrom("Secret/shop/cloud"), apiVersion: "v1" }, kind: KIND });

@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { Snapshot } from "../../../../../src/core/plan/model/look.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
   OLD,
   runningAt,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { planLines } from "../../../../support/plan/plan-lines.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
 describe("planPass, only a fresh reading opens a gate", () => {

@@ -2,11 +2,11 @@ import { describe, expect, test } from "vitest";
 import type { HealthConfig } from "../../../../../src/core/config/agent-config.ts";
 import type { Checked } from "../../../../../src/core/config/values/checked.ts";
 import { checkExpression, checkFieldPath } from "../../../../../src/core/config/values/rules.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { compileHealth } from "../../../../../src/core/rollout/health/compile-health.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { compileHealth } from "../../../../../src/core/rollout/health/configured-rules.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const thing = manifest("Thing.example.com/shop/t", { spec: "{image: {tag: 1.5.0}}" });
 const after = manifest("ConfigMap/shop/c", { after: "Thing.example.com/t" });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ABSENT = { kind: "absent" } as const;
 

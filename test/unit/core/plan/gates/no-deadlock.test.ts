@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
 import {
   beside,
@@ -14,7 +14,7 @@ import {
   RUNNING_KB,
   settings,
   told,
-} from "../../../../support/plan/deadlock-looks.ts";
+} from "../../../../support/plan/deadlock-snapshots.ts";
 import type { QueryResults } from "../../../../support/plan/decide.ts";
 import { long, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
@@ -25,7 +25,7 @@ import {
   OLD,
   runningAt,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const BEAT = "Beat/shop/b";

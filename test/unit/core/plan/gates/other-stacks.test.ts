@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import { findAwaitedStacks } from "../../../../../src/core/status/waits.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
+import { findAwaitedStacks } from "../../../../../src/core/report/status/waits.ts";
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
 import {
   keyOf,
   OLD,
@@ -10,8 +11,7 @@ import {
   runningAt,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { billing } from "../../../../support/plan/sibling-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const DOWN: WrittenSnapshot = {

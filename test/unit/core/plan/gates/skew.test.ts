@@ -9,7 +9,7 @@ import {
   runningAt,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 import { beat, es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
 interface Row {

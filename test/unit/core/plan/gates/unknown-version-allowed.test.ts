@@ -2,7 +2,12 @@ import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, runningAt, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  NEW,
+  runningAt,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const es = manifest("Elasticsearch/shop/es", { spec: "{version: 9.1.0}" });
 const kb = manifest("Kibana/shop/kb", {

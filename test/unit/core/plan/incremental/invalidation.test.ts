@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { contentKeys } from "../../../../../src/adapters/digest/digests.ts";
-import { readHooks } from "../../../../../src/core/manifest/hook-annotations.ts";
-import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import type { Snapshot } from "../../../../../src/core/plan/model/look.ts";
+import { readHooks } from "../../../../../src/core/manifests/hook-annotations.ts";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
+import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
 import {
   applyObject,
   editObject,
@@ -18,7 +18,7 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 /** The snapshot after a pass that wrote nothing. */
 function learn(snapshot: Snapshot): Snapshot {

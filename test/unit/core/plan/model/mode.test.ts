@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Mode } from "../../../../../src/core/base/mode.ts";
+import type { Mode } from "../../../../../src/core/model/base/mode.ts";
 import { modeOf } from "../../../../../src/core/plan/model/mode.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 

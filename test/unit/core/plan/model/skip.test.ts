@@ -3,7 +3,7 @@ import { findSkip, type SkipRules } from "../../../../../src/core/plan/model/ski
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, rulesOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const NOW_MS = Date.parse("2026-03-01T12:00:00Z");
 const SKIP = "lockstep.dev/skip-reconciliation";

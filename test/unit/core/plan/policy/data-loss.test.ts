@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { StackRules } from "../../../../../src/core/plan/model/look.ts";
+import type { StackRules } from "../../../../../src/core/plan/model/snapshot.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs";
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";

@@ -10,7 +10,7 @@ import {
   OLD,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const elsewhere = manifest("ConfigMap/shop/a", { rest: "data: {x: 'from another commit'}" });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import type { StackRules } from "../../../../../src/core/plan/model/look.ts";
+import type { StackRules } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const changed = manifest("ConfigMap/shop/a", { rest: "data: {x: '2'}" });
 const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });

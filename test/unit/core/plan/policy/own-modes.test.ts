@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import type { Mode } from "../../../../../src/core/base/mode.ts";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { annotationOf, labelOf } from "../../../../../src/core/object/live-object.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { Mode } from "../../../../../src/core/model/base/mode.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { annotationOf, labelOf } from "../../../../../src/core/model/object/live-object.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   const annotations = mode === undefined ? {} : { "lockstep.dev/mode": mode };

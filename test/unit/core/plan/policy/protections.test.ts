@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { findMarkWarnings } from "../../../../../src/core/catalogue/marks/warnings.ts";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import { parseFile } from "../../../../../src/core/manifest/parsing/file.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import { findMarkWarnings } from "../../../../../src/core/catalogue/protections/warnings.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { modeOf } from "../../../../../src/core/plan/model/mode.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
@@ -14,7 +14,7 @@ import {
   rulesOf,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 const ID = "ConfigMap/shop/a";

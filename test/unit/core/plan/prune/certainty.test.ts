@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import { objectKey } from "../../../../../src/core/object/object-id.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
 import {
   appliedAt,
   memoryOf,
@@ -13,8 +14,7 @@ import {
   runningAt,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { billing } from "../../../../support/plan/sibling-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });

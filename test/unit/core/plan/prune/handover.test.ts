@@ -2,7 +2,13 @@ import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, NEW, OLD, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  keyOf,
+  NEW,
+  OLD,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 function workload(name: string, labels: object, pod: object = {}, kind = "Deployment") {
   const template = { metadata: { labels }, spec: pod };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 test.each([
   { objectsMax: 10, percentMax: 20, removed: 11, total: 55, action: "delete" },

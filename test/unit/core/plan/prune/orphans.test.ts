@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
 import {
   appliedAt,
   keyFrom,
@@ -10,8 +11,7 @@ import {
   NOW_MS,
   snapshotOf,
   type WrittenSnapshot,
-} from "../../../../support/plan/look-builder.ts";
-import { billing } from "../../../../support/plan/sibling-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
 const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
 const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };

@@ -1,10 +1,15 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { uidOf } from "../../../../../src/core/object/live-object.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../../src/core/model/object/live-object.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, readingOf, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  keyOf,
+  readingOf,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const STATUSES: Readonly<Record<string, JsonObject>> = {
   ready: { conditions: [{ type: "Ready", status: "True" }] },

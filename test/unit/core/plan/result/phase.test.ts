@@ -1,13 +1,19 @@
 import { describe, expect, test } from "vitest";
-import type { ObjectHistory } from "../../../../../src/core/plan/model/look.ts";
+import type { ObjectHistory } from "../../../../../src/core/plan/model/snapshot.ts";
 import { type Decision, NOTHING_DECIDED } from "../../../../../src/core/plan/result/decision.ts";
 import { choosePhase, type PhaseDecision } from "../../../../../src/core/plan/result/phase.ts";
 import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
-import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { contextOf } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { keyOf, memoryOf, NEW, NOW_MS, snapshotOf } from "../../../../support/plan/look-builder.ts";
 import { blockerOf, writeStep } from "../../../../support/plan/plan-builder.ts";
+import {
+  keyOf,
+  memoryOf,
+  NEW,
+  NOW_MS,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 import { liveObject, readingOf, workload } from "../../../../support/rollout/rollout-builders.ts";
 
 const DEPLOYMENT = "Deployment.apps/shop/x";

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import type { Drift } from "../../../../../src/core/drift/drift.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { idOf } from "../../../../../src/core/object/live-object.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../../src/core/model/object/live-object.ts";
 import {
   type ObjectId,
   type ObjectRef,
   objectKey,
-} from "../../../../../src/core/object/object-id.ts";
-import type { DryRunResult } from "../../../../../src/core/plan/model/look.ts";
+} from "../../../../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
+import type { DryRunResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { restartsPods, rollsPods } from "../../../../../src/core/plan/result/pod-replacement.ts";
 import { deployment, settings } from "../../../../support/manifests/kube-manifests.ts";
 

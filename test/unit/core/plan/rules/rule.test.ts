@@ -8,7 +8,7 @@ import {
   PASS,
   runRules,
 } from "../../../../../src/core/plan/rules/rule.ts";
-import { snapshotOf } from "../../../../support/plan/look-builder.ts";
+import { snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 function read(name: string): Query {
   return {

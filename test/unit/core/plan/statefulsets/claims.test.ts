@@ -1,10 +1,15 @@
 import { describe, expect, test } from "vitest";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyOf, readingOf, snapshotOf } from "../../../../support/plan/look-builder.ts";
+import {
+  appliedAt,
+  keyOf,
+  readingOf,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const DB = "StatefulSet.apps/shop/db";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { Plan } from "../../../../../src/core/plan/model/plan.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
@@ -12,7 +12,7 @@ import {
   memoryOf,
   NOW_MS,
   snapshotOf,
-} from "../../../../support/plan/look-builder.ts";
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const BACKEND = "Deployment.apps/shop/policy";
 const SETTINGS = "ConfigMap/shop/settings";

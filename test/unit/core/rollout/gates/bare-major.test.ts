@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
+import { type EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
 import { checkDependent } from "../../../../../src/core/rollout/gates/dependent-skew.ts";
-import { type GateResult } from "../../../../../src/core/rollout/gates/finding.ts";
 import { evaluateGate } from "../../../../../src/core/rollout/gates/gate.ts";
+import { type GateResult } from "../../../../../src/core/rollout/gates/result.ts";
 import { checkTarget } from "../../../../../src/core/rollout/gates/target-skew.ts";
-import { type EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
 import { edgeBetween, endpointOf, workload } from "../../../../support/rollout/rollout-builders.ts";
 
 function running(version: string): EdgeEndpoint {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
+import type { EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
 import {
   absentEndpoint,
   elastic,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { type Edge, parseGate } from "../../../../../src/core/graph/model/edge.ts";
+import type { EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
 import { evaluateGate } from "../../../../../src/core/rollout/gates/gate.ts";
-import type { EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
+import { type Edge, parseGate } from "../../../../../src/core/rollout/graph/model/edge.ts";
 import type { ExternalResult } from "../../../../../src/core/rollout/versions/external.ts";
 import {
   absentEndpoint,

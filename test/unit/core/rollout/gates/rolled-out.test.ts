@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
+import type { EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
 import { assessRolledOut } from "../../../../../src/core/rollout/gates/rolled-out.ts";
-import type { EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
-import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import {
   absentEndpoint,
   briefVerdict,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { Edge } from "../../../../../src/core/graph/model/edge.ts";
-import type { ResolvedEdge } from "../../../../../src/core/rollout/gates/edge-end.ts";
-import type { EdgeEndpoint } from "../../../../../src/core/rollout/party.ts";
+import type { EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
+import type { ResolvedEdge } from "../../../../../src/core/rollout/gates/resolved-edge.ts";
+import type { Edge } from "../../../../../src/core/rollout/graph/model/edge.ts";
 import {
   absentEndpoint,
   edgeBetween,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { parseExpression } from "../../../../../src/core/expression/parser.ts";
+import { parseExpression } from "../../../../../src/core/catalogue/expression/parser.ts";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import { findCatalogueRule } from "../../../../../src/core/rollout/health-rule.ts";
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
-import type { KindFacts, RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type { KindFacts, RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import {
   briefVerdict,
   liveObject,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
-import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import {
   elastic,
   type WrittenPod,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { Expression } from "../../../../../src/core/expression/expression.ts";
-import { parseExpression } from "../../../../../src/core/expression/parser.ts";
-import { objectAt } from "../../../../../src/core/object/json.ts";
+import type { Expression } from "../../../../../src/core/catalogue/expression/expression.ts";
+import { parseExpression } from "../../../../../src/core/catalogue/expression/parser.ts";
+import { objectAt } from "../../../../../src/core/model/object/json.ts";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
-import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import {
   briefVerdict,
   liveObject,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import { findStallCause } from "../../../../../src/core/rollout/health/stall-cause.ts";
-import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   briefVerdict,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { objectAt } from "../../../../../src/core/object/json.ts";
+import { objectAt } from "../../../../../src/core/model/object/json.ts";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
-import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import {
   briefVerdict,
   type WrittenPod,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import { findStallCause } from "../../../../../src/core/rollout/health/stall-cause.ts";
 import {
@@ -7,7 +7,10 @@ import {
   findAwaitedReaction,
 } from "../../../../../src/core/rollout/owned/reaction.ts";
 import { findKeptPods } from "../../../../../src/core/rollout/owned/workloads.ts";
-import type { OwnedResources, RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import type {
+  OwnedResources,
+  RolloutStatus,
+} from "../../../../../src/core/rollout/rollout-status.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   briefVerdict,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import {
   briefVerdict,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { idOf } from "../../../../../src/core/object/live-object.ts";
-import { objectKey } from "../../../../../src/core/object/object-id.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { OwnerIndex } from "../../../../../src/core/rollout/pods/owner-index.ts";
 import { liveObject } from "../../../../support/rollout/rollout-builders.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import type { RolloutStatus } from "../../../../../src/core/rollout/reading.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { readVersions } from "../../../../../src/core/rollout/versions/running.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {

@@ -1,0 +1,150 @@
+import type { Json } from "../../../src/core/model/object/json.ts";
+import { quotedText } from "./quoted-text.ts";
+import { detailsOf, groupKind, StatusError } from "./status-error.ts";
+
+/** One validation error in a 422 response, like apimachinery's `field.Error`. */
+export interface FieldError {
+  readonly kind:
+    | "required"
+    | "invalid"
+    | "not-supported"
+    | "forbidden"
+    | "duplicate"
+    | "too-long"
+    | "too-many"
+    | "type-invalid"
+    | "not-found"
+    | "immutable";
+  /** Such as `spec.template.spec.containers[0].name`. */
+  readonly field: string;
+  readonly value?: Json;
+  /** It is empty if `kind` is explanation enough. */
+  readonly detail: string;
+  /** For `not-supported`. */
+  readonly supported?: readonly string[];
+}
+
+export function required(field: string, detail = ""): FieldError {
+  return { kind: "required", field, detail };
+}
+
+/** @param detail The API server's wording. */
+export function invalid(field: string, value: Json, detail: string): FieldError {
+  return { kind: "invalid", field, value, detail };
+}
+
+export function notSupported(field: string, value: Json, supported: readonly string[]): FieldError {
+  return { kind: "not-supported", field, value, detail: "", supported };
+}
+
+export function forbidden(field: string, detail: string): FieldError {
+  return { kind: "forbidden", field, detail };
+}
+
+export function duplicate(field: string, value: Json): FieldError {
+  return { kind: "duplicate", field, value, detail: "" };
+}
+
+export function missing(field: string, value: Json): FieldError {
+  return { kind: "not-found", field, value, detail: "" };
+}
+
+export function tooManyBytes(field: string, max: number): FieldError {
+  return { kind: "too-long", field, detail: `may not be more than ${max} bytes` };
+}
+
+/** Like `invalid`, for a value that may be absent. The server prints that as `null`. */
+export function invalidOrAbsent(
+  field: string,
+  value: Json | undefined,
+  detail: string,
+): FieldError {
+  return value === undefined ? { kind: "invalid", field, detail } : invalid(field, value, detail);
+}
+
+interface InvalidObject {
+  readonly group: string;
+  readonly kind: string;
+  readonly name: string;
+}
+
+const REASONS: Readonly<Record<FieldError["kind"], string>> = {
+  required: "FieldValueRequired",
+  invalid: "FieldValueInvalid",
+  "not-supported": "FieldValueNotSupported",
+  forbidden: "FieldValueForbidden",
+  duplicate: "FieldValueDuplicate",
+  "too-long": "FieldValueTooLong",
+  "too-many": "FieldValueTooMany",
+  "type-invalid": "FieldValueTypeInvalid",
+  "not-found": "FieldValueNotFound",
+  immutable: "FieldValueInvalid",
+};
+
+const TYPE_TEXTS: Readonly<Record<FieldError["kind"], string>> = {
+  required: "Required value",
+  invalid: "Invalid value",
+  "not-supported": "Unsupported value",
+  forbidden: "Forbidden",
+  duplicate: "Duplicate value",
+  "too-long": "Too long",
+  "too-many": "Too many",
+  "type-invalid": "Invalid value",
+  "not-found": "Not found",
+  immutable: "Invalid value",
+};
+
+/** The error kinds that print `null` for a missing value. */
+const NULL_SHOWN: ReadonlySet<FieldError["kind"]> = new Set([
+  "invalid",
+  "not-supported",
+  "duplicate",
+  "type-invalid",
+  "not-found",
+  "immutable",
+]);
+/** The error kinds that never print their value. */
+const VALUE_HIDDEN: ReadonlySet<FieldError["kind"]> = new Set([
+  "required",
+  "forbidden",
+  "too-long",
+]);
+
+/**
+ * The 422 response for all errors of an object. A duplicate appears once in the message, but twice
+ * in the causes.
+ */
+export function invalidObject(object: InvalidObject, errors: readonly FieldError[]): StatusError {
+  const messages = [...new Set(errors.map((error) => `${error.field}: ${fieldErrorText(error)}`))];
+  const all = messages.length === 1 ? (messages[0] ?? "") : `[${messages.join(", ")}]`;
+  return new StatusError(422, {
+    reason: "Invalid",
+    message: `${groupKind(object)} "${object.name}" is invalid: ${all}`,
+    details: detailsOf(object, { causes: errors.map(causeOf) }),
+  });
+}
+
+function causeOf(error: FieldError): { reason: string; message: string; field: string } {
+  return { reason: REASONS[error.kind], message: fieldErrorText(error), field: error.field };
+}
+
+/** The API server's text for an error, without the field path. */
+export function fieldErrorText(error: FieldError): string {
+  return error.detail === "" ? headOf(error) : `${headOf(error)}: ${error.detail}`;
+}
+
+function headOf({ kind, value, supported }: FieldError): string {
+  const head = TYPE_TEXTS[kind];
+  if (VALUE_HIDDEN.has(kind) || (value === undefined && !NULL_SHOWN.has(kind))) return head;
+  return `${head}: ${valueText(value)}${kind === "not-supported" ? supportedText(supported) : ""}`;
+}
+
+function supportedText(supported: readonly string[] | undefined): string {
+  if (supported === undefined || supported.length === 0) return "";
+  return `: supported values: ${supported.map((value) => quotedText(value)).join(", ")}`;
+}
+
+function valueText(value: Json | undefined): string {
+  if (value === undefined) return "null";
+  return typeof value === "string" ? quotedText(value) : JSON.stringify(value);
+}

@@ -1,0 +1,79 @@
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/model/object/json.ts";
+import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
+import { conditionOf, isConditionTrue } from "../../base/conditions.ts";
+import { timeOf } from "../../base/time-text.ts";
+
+/** Whether a pod counts as a replica: it is neither finished nor terminating. */
+export function isActive(pod: JsonObject): boolean {
+  return !isFinished(pod) && !isTerminating(pod);
+}
+
+export function isFinished(pod: JsonObject): boolean {
+  const phase = textAt(pod, "status", "phase");
+  return phase === "Succeeded" || phase === "Failed";
+}
+
+export function isReady(pod: JsonObject): boolean {
+  return isConditionTrue(pod, "Ready");
+}
+
+/** When a ready pod becomes available: ready for `minReadySeconds`. `undefined` when it is not ready. */
+function availableAt(pod: JsonObject, minReadySeconds: number): number | undefined {
+  if (!isReady(pod)) return undefined;
+  if (minReadySeconds === 0) return 0;
+  const since = textAt(conditionOf(pod, "Ready"), "lastTransitionTime");
+  return (timeOf(since) ?? 0) + minReadySeconds * 1000;
+}
+
+export function isAvailable(pod: JsonObject, minReadySeconds: number, now: number): boolean {
+  const at = availableAt(pod, minReadySeconds);
+  return at !== undefined && at <= now;
+}
+
+/** Requeues for when the next ready pod becomes available, if any is waiting for that. */
+export function untilAvailable(
+  pods: readonly JsonObject[],
+  minReadySeconds: number,
+  now: number,
+): { readonly requeueAfterMs?: number } {
+  const waits = pods
+    .map((pod) => (availableAt(pod, minReadySeconds) ?? 0) - now)
+    .filter((wait) => wait > 0);
+  return waits.length === 0 ? {} : { requeueAfterMs: Math.min(...waits) };
+}
+
+export function restartsOf(pod: JsonObject): number {
+  return Math.max(
+    0,
+    ...listAt(pod, "status", "containerStatuses").map(
+      (each) => numberAt(each, "restartCount") ?? 0,
+    ),
+  );
+}
+
+export function nodeOf(pod: JsonObject): string {
+  return textAt(pod, "spec", "nodeName") ?? "";
+}
+
+/** Whether the object has all the wanted labels. */
+export function hasLabels(object: JsonObject, wanted: JsonObject): boolean {
+  return Object.entries(wanted).every(
+    ([key, value]) => valueAt(object, "metadata", "labels", key) === value,
+  );
+}
+
+/** The names of the PersistentVolumeClaims that a pod mounts. An ephemeral one is named after pod and volume. */
+export function claimNamesOf(pod: JsonObject): readonly string[] {
+  return listAt(pod, "spec", "volumes").flatMap((volume) => {
+    const name = textAt(volume, "persistentVolumeClaim", "claimName");
+    if (name !== undefined) return [name];
+    if (valueAt(volume, "ephemeral") === undefined) return [];
+    return [`${idOf(pod).name}-${textAt(volume, "name") ?? ""}`];
+  });
+}

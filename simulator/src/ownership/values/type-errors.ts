@@ -1,0 +1,120 @@
+import type { FieldPath } from "../../../../src/core/drift/ownership/fields/path.ts";
+import { compareText } from "../../../../src/core/model/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../../src/core/model/object/json.ts";
+import { goSyntax, goText, goTypeName } from "../../schema/scalars/go-text.ts";
+import type { Schema } from "../../schema/schema.ts";
+import { fieldPathText } from "./field-sets.ts";
+import { fieldTypeOf, itemElement } from "./typed-value.ts";
+
+interface CheckOptions {
+  /**
+   * Tolerates duplicates and unknown fields, which a live object may have from an update or an
+   * older schema.
+   */
+  readonly isLive: boolean;
+}
+
+/**
+ * Checks an object against its schema, with the server's messages, such as `.spec.foo: field not
+ * declared in schema`. Fields are checked in name order. The real server's order is arbitrary.
+ */
+export function findTypeErrors(
+  object: JsonObject,
+  schema: Schema,
+  options: CheckOptions,
+): readonly string[] {
+  return checkValue({ value: object, schema, path: [] }, options);
+}
+
+interface TypedNode {
+  readonly value: Json;
+  readonly schema: Schema;
+  readonly path: FieldPath;
+}
+
+function checkValue(node: TypedNode, options: CheckOptions): readonly string[] {
+  const { value, schema } = node;
+  if (value === null) return [];
+  if (schema.type === "object") {
+    return isJsonObject(value)
+      ? checkFields(value, node, options)
+      : [errorAt(node, `expected map, got &{${goText(value)}}`)];
+  }
+  if (schema.type === "array") {
+    return isJsonList(value)
+      ? checkItems(value, node, options)
+      : [errorAt(node, `expected list, got &{${goText(value)}}`)];
+  }
+  const wanted = wrongScalar(node);
+  return wanted === undefined ? [] : [errorAt(node, wanted)];
+}
+
+function wrongScalar({ value, schema }: TypedNode): string | undefined {
+  const { type, format } = schema;
+  if (type === "string" && format !== "quantity" && typeof value !== "string") {
+    return `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`;
+  }
+  if (type === "boolean" && typeof value !== "boolean") {
+    return `expected boolean, got &{${goText(value)}}`;
+  }
+  if ((type === "integer" || type === "number") && typeof value !== "number") {
+    return `expected numeric (int or float), got ${goTypeName(value)}`;
+  }
+  return undefined;
+}
+
+function checkFields(
+  fields: JsonObject,
+  { schema, path }: TypedNode,
+  options: CheckOptions,
+): readonly string[] {
+  const errors: string[] = [];
+  for (const name of Object.keys(fields).toSorted(compareText)) {
+    const below: FieldPath = [...path, { kind: "field", name }];
+    const type = fieldTypeOf(schema, name).schema;
+    const value = fields[name] ?? null;
+    if (type === undefined) {
+      if (options.isLive) continue;
+      return [...errors, `${fieldPathText(below)}: field not declared in schema`];
+    }
+    errors.push(...checkValue({ value, schema: type, path: below }, options));
+  }
+  return errors;
+}
+
+function checkItems(
+  items: readonly Json[],
+  node: TypedNode,
+  options: CheckOptions,
+): readonly string[] {
+  const { schema, path } = node;
+  const itemSchema = schema.items;
+  const seen = new Set<string>();
+  const errors: string[] = [];
+  for (const [index, value] of items.entries()) {
+    const found: ReturnType<typeof itemElement> =
+      schema.listType === "atomic"
+        ? { kind: "element", element: { kind: "index", index }, text: String(index) }
+        : itemElement(value, schema);
+    if (found.kind === "fault")
+      return [...errors, errorAt(node, `element ${index}: ${found.what}`)];
+    if (seen.has(found.text) && !options.isLive) {
+      errors.push(errorAt(node, `duplicate entries for key ${fieldPathText([found.element])}`));
+    }
+    seen.add(found.text);
+    if (itemSchema === undefined) continue;
+    errors.push(
+      ...checkValue({ value, schema: itemSchema, path: [...path, found.element] }, options),
+    );
+  }
+  return errors;
+}
+
+function errorAt({ path }: TypedNode, what: string): string {
+  return path.length === 0 ? what : `${fieldPathText(path)}: ${what}`;
+}

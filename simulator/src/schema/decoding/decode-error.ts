@@ -1,0 +1,79 @@
+import { isJsonList, type Json } from "../../../../src/core/model/object/json.ts";
+import { goScalarOf } from "../kubernetes-types.ts";
+import type { Schema } from "../schema.ts";
+
+/** The decoder's position in an object. */
+export interface DecodePosition {
+  /** Go's name of the innermost struct. */
+  readonly struct: string;
+  /** The path in Go's error messages: field names only, without indices or map keys. */
+  readonly goPath: string;
+  /** Such as `spec.containers[0].name`. */
+  readonly path: string;
+}
+
+export interface DecodeError {
+  readonly message: string;
+  /**
+   * The message after a strategic merge patch, whose result the real server decodes with other
+   * code.
+   */
+  readonly patchMessage: string;
+  /** Whether it aborts decoding, and so takes precedence over earlier errors. */
+  readonly isFinal: boolean;
+}
+
+/** A type mismatch, in the words of Go's JSON decoder. */
+export function typeError(value: Json, schema: Schema, position: DecodePosition): DecodeError {
+  const goType = schema.go?.type ?? schema.type;
+  const isFraction = typeof value === "number" && schema.type === "integer";
+  const found = isFraction ? `number ${value}` : kindOf(value);
+  return {
+    message: cannotUnmarshal(found, goType, position),
+    patchMessage: cannotConvert(value, schema, goType),
+    isFinal: false,
+  };
+}
+
+/** An error from a Go type with its own `UnmarshalJSON`, which aborts decoding. */
+export function fatalError(message: string, inPatch = message): DecodeError {
+  return { message, patchMessage: inPatch, isFinal: true };
+}
+
+function cannotConvert(value: Json, schema: Schema, goType: string): string {
+  const found = reflectKindOf(value);
+  const isList = schema.type === "array" || schema.format === "byte";
+  if (isList) return `cannot restore slice from ${found}`;
+  if (schema.type === "object") {
+    return schema.values === undefined
+      ? `cannot restore struct from: ${found}`
+      : `cannot restore map from ${found}`;
+  }
+  const isNumeric = schema.type === "integer" || schema.type === "number";
+  if (typeof value === "number" && (isNumeric || schema.type === "string")) {
+    return `cannot convert ${found} to ${goType}`;
+  }
+  return `unrecognized type: ${goScalarOf(schema)}`;
+}
+
+/** The value's `reflect.Kind` in Go. */
+function reflectKindOf(value: Json): string {
+  if (isJsonList(value)) return "slice";
+  if (typeof value === "number") return Number.isInteger(value) ? "int64" : "float64";
+  if (typeof value === "object") return "map";
+  return typeof value === "boolean" ? "bool" : "string";
+}
+
+/** `found` is such as `string` or `number 1.5`. */
+export function cannotUnmarshal(found: string, goType: string, position: DecodePosition): string {
+  const where =
+    position.goPath === "" ? "value" : `struct field ${position.struct}.${position.goPath}`;
+  return `json: cannot unmarshal ${found} into Go ${where} of type ${goType}`;
+}
+
+/** What Go calls a JSON value. */
+export function kindOf(value: Json): string {
+  if (value === null) return "null";
+  if (isJsonList(value)) return "array";
+  return typeof value === "boolean" ? "bool" : typeof value;
+}

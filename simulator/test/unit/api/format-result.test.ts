@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { formatEvent, formatResult } from "../../../src/api/object-handler.ts";
+import { openWorld } from "../requests/cluster-context.ts";
+
+const SHOP: JsonObject = { metadata: { name: "shop", resourceVersion: "7" } };
+const LIST: JsonObject = {
+  kind: "NamespaceList",
+  apiVersion: "v1",
+  metadata: { resourceVersion: "9" },
+  items: [SHOP],
+};
+
+function shapingOf(version: "v1" | "v1beta1", shape: "table" | "metadata-list") {
+  const resource = openWorld().catalogue.find({ group: "", version: "v1", plural: "namespaces" });
+  if (resource === undefined) throw new Error("no namespaces");
+  const form = { syntax: "json", shape, version } as const;
+  return { form, resource, query: new URLSearchParams(), now: 0 };
+}
+
+/** The API versions of a response and of an object inside it. */
+function versionsOf(answer: JsonObject, inner: readonly (string | number)[]): string {
+  return `${textAt(answer, "apiVersion") ?? ""} of ${textAt(answer, ...inner, "apiVersion") ?? ""}`;
+}
+
+test.each(["v1", "v1beta1"] as const)("a table of %s has rows of that version", (version) => {
+  const row = ["rows", 0, "object"];
+  const shaping = shapingOf(version, "table");
+  const both = `meta.k8s.io/${version} of meta.k8s.io/${version}`;
+  expect(versionsOf(formatResult(LIST, shaping), row)).toBe(both);
+  expect(versionsOf(formatEvent(SHOP, { ...shaping, isFirst: false }) ?? {}, row)).toBe(both);
+});
+
+test("only the first event of a watch describes the columns", () => {
+  const shaping = shapingOf("v1", "table");
+  const columns = [true, false].map(
+    (isFirst) =>
+      listAt(formatEvent(SHOP, { ...shaping, isFirst }) ?? {}, "columnDefinitions").length,
+  );
+  expect(columns).toEqual([3, 0]);
+});
+
+test("a request for a metadata list rejects a single object", () => {
+  const object = { kind: "Namespace", apiVersion: "v1", ...SHOP };
+  expect(() => formatResult(object, shapingOf("v1", "metadata-list"))).toThrow(
+    expect.objectContaining({
+      code: 406,
+      message:
+        "you requested PartialObjectMetadataList, but the requested object is not a list (*core.Namespace)",
+    }),
+  );
+});
+
+test("a watch that requests metadata lists gets no event", () => {
+  const shaping = shapingOf("v1", "metadata-list");
+  expect(formatEvent(SHOP, { ...shaping, isFirst: true })).toBeUndefined();
+});

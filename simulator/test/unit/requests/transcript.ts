@@ -1,0 +1,155 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { StatusError, statusOf } from "../../../src/base/status-error.ts";
+import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
+import type { ObjectCall } from "../../../src/requests/call/object-call.ts";
+import { handleCall } from "../../../src/requests/dispatch.ts";
+import { type RecordedResponse, summarizeResult } from "./result-summary.ts";
+
+/**
+ * One request of a transcript and the lines of its response, which are empty if it is not compared.
+ */
+export interface Exchange {
+  readonly request: string;
+  readonly answer: readonly string[];
+}
+
+/** A sequence of requests, with the responses of kube-apiserver 1.34. */
+export interface Transcript {
+  readonly title: string;
+  readonly turns: readonly Exchange[];
+}
+
+const FOLDER = new URL("talks/", import.meta.url);
+const TYPES: Readonly<Record<string, string>> = {
+  json: "application/json",
+  yaml: "application/yaml",
+  merge: "application/merge-patch+json",
+  strategic: "application/strategic-merge-patch+json",
+  jsonpatch: "application/json-patch+json",
+  apply: "application/apply-patch+yaml",
+  none: "",
+};
+const REQUEST =
+  /^> (?<method>\S+) (?<path>\S+)(?: (?!=>)(?<type>\S+)(?: (?<body>.*?))??)?(?: => (?<kept>[\w ]+))?$/;
+/** The metadata fields that a transcript can save, by their short names. */
+const FIELDS: Readonly<Record<string, string>> = { c: "continue", rv: "resourceVersion" };
+const VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
+  GET: "get",
+  POST: "create",
+  PUT: "update",
+  PATCH: "patch",
+  DELETE: "delete",
+};
+
+const COLLECTION_VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
+  ...VERBS,
+  GET: "list",
+  DELETE: "deletecollection",
+};
+
+/** The recorded transcripts by file. Those in one file share a cluster context. */
+export function readTranscripts(): readonly {
+  readonly file: string;
+  readonly talks: readonly Transcript[];
+}[] {
+  return readdirSync(FOLDER)
+    .toSorted()
+    .map((file) => {
+      const text = readFileSync(new URL(file, FOLDER), "utf8");
+      return { file, talks: text.split(/^(?=# )/m).map(parseTranscript) };
+    });
+}
+
+/** Replays a transcript's requests, and returns it with the actual responses. */
+export function replayTranscript(
+  transcript: Transcript,
+  { context: world, kept }: { context: ClusterContext; kept: Map<string, string> },
+): readonly Exchange[] {
+  return transcript.turns.map(({ request, answer }) => {
+    const said = sendRequest(request, { context: world, kept });
+    return { request, answer: answer.length === 0 ? [] : summarizeResult(said) };
+  });
+}
+
+function parseTranscript(text: string): Transcript {
+  const [title = "", ...blocks] = text.trim().split("\n\n");
+  return {
+    title: title.replace(/^# /, ""),
+    turns: blocks.map((block) => {
+      const [request = "", ...answer] = block.split("\n");
+      return { request, answer };
+    }),
+  };
+}
+
+type Place = Pick<ObjectCall, "resource" | "namespace" | "name" | "subresource" | "query">;
+
+function sendRequest(
+  request: string,
+  { context: world, kept }: { context: ClusterContext; kept: Map<string, string> },
+): RecordedResponse {
+  const { method, path, contentType, body, names } = partsOf(request);
+  const url = new URL(filled(path, kept), "http://server");
+  const place = placeOf(url, world);
+  const verb = place.name === "" ? COLLECTION_VERBS[method] : VERBS[method];
+  if (verb === undefined) throw new Error(`no verb for ${method}`);
+  const userAgent = "probe/1";
+  const call = { ...place, verb, contentType, body: filled(body, kept), userAgent };
+  const answer = answered(call, world);
+  for (const name of names) {
+    kept.set(name, textAt(answer.body, "metadata", FIELDS[name] ?? name) ?? "");
+  }
+  return answer;
+}
+
+interface RequestParts {
+  readonly method: string;
+  readonly path: string;
+  readonly contentType: string;
+  readonly body: string;
+  /** The values to save for later requests. */
+  readonly names: readonly string[];
+}
+
+function partsOf(request: string): RequestParts {
+  const { groups } = REQUEST.exec(request) ?? {};
+  if (groups === undefined) throw new Error(`no request: ${request}`);
+  const { method = "", path = "", type = "none", body = "", kept = "" } = groups;
+  const names = kept.split(" ").filter((name) => name !== "");
+  return { method, path, contentType: TYPES[type] ?? type, body, names };
+}
+
+/** Expands saved values, repetitions and escaped newlines. */
+function filled(text: string, kept: ReadonlyMap<string, string>): string {
+  return text
+    .replaceAll(/\$\{(\w+)\}/g, (_, name: string) => kept.get(name) ?? "")
+    .replaceAll(/\{\{(.)\*(\d+)\}\}/g, (_, character: string, count: string) =>
+      character.repeat(Number(count)),
+    )
+    .replaceAll(String.raw`\n`, "\n");
+}
+
+function answered(call: ObjectCall, world: ClusterContext): RecordedResponse {
+  try {
+    return handleCall(call, world);
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    return { code: error.code, body: statusOf(error), warnings: [] };
+  }
+}
+
+function placeOf(url: URL, { catalogue }: ClusterContext): Place {
+  const [root, ...parts] = url.pathname.split("/").filter((part) => part !== "");
+  const [group = "", version = "", ...rest] = root === "api" ? ["", ...parts] : parts;
+  const isWithin = rest[0] === "namespaces" && rest.length > 2 && rest[2] !== "finalize";
+  const namespace = isWithin ? rest[1] : undefined;
+  const [plural = "", name, subresource] = isWithin ? rest.slice(2) : rest;
+  const resource = catalogue.find({ group, version, plural });
+  if (resource === undefined) throw new Error(`no resource ${url.pathname}`);
+  const empty = { namespace: "", name: "", subresource: "" };
+  const named = Object.entries({ namespace, name, subresource }).filter(
+    ([, text]) => text !== undefined,
+  );
+  return { ...empty, ...Object.fromEntries(named), resource, query: url.searchParams };
+}

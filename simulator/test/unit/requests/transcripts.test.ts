@@ -1,0 +1,17 @@
+import { describe, expect, test } from "vitest";
+import { openWorld } from "./cluster-context.ts";
+import { readTranscripts, replayTranscript } from "./transcript.ts";
+
+/**
+ * The transcripts in `talks/` were recorded from kube-apiserver 1.34. `>` starts a request, `<` its
+ * response, and `!` a warning. A request has no response where the simulator differs on purpose.
+ */
+describe.each(readTranscripts())("matches kube-apiserver: $file", ({ talks }) => {
+  const place = { context: openWorld(), kept: new Map<string, string>() };
+  test.each(talks.map((transcript) => [transcript.title, transcript] as const))(
+    "%s",
+    (_, transcript) => {
+      expect(replayTranscript(transcript, place)).toEqual(transcript.turns);
+    },
+  );
+});

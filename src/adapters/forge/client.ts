@@ -1,0 +1,196 @@
+import { ForgeError, SourceError } from "../../core/model/base/errors.ts";
+import { type Json, parseJson } from "../../core/model/object/json.ts";
+import { HttpClient } from "../http/client.ts";
+import { CaFileError, type NetworkSettings } from "../http/connections.ts";
+import { translateNetworkError } from "../http/network-errors.ts";
+import type { HttpResponse } from "../http/response.ts";
+import { forgeErrorText, type ResponseSummary, translateForgeError } from "./errors.ts";
+
+export interface ForgeClientLimits {
+  readonly connectTimeoutMs: number;
+  /** The longest wait for the headers, and between two chunks of the body. */
+  readonly idleTimeoutMs: number;
+  /** For one request, including its redirects. */
+  readonly timeoutMs: number;
+  readonly responseBytesMax: number;
+}
+
+/** How to reach the API of one forge. */
+export interface ForgeAccess extends NetworkSettings {
+  /** The base URL, without a trailing slash. */
+  readonly api: string;
+  /** For messages. */
+  readonly repository: string;
+  /** Read before each request. */
+  readonly readToken: () => Promise<string>;
+  /** The headers that carry the token and name the API's version. */
+  readonly headersOf: (token: string) => Readonly<Record<string, string>>;
+  /** PEM file. */
+  readonly caFile: string | undefined;
+  readonly limits: ForgeClientLimits;
+  /** Epoch milliseconds. */
+  readonly now: () => number;
+}
+
+export interface ForgeRequest {
+  readonly method: "GET" | "POST" | "PATCH" | "PUT";
+  /** Relative to the API's base URL, with a leading slash. */
+  readonly path: string;
+  readonly body?: Json;
+  /** Completes "cannot …" in error messages: `open a pull request`. */
+  readonly action: string;
+}
+
+/** A response with any status. */
+interface ForgeResponse extends ResponseSummary {
+  /** `undefined` if the body is not JSON. */
+  readonly json: Json | undefined;
+}
+
+const REDIRECTS_MAX = 3;
+
+/** Printable ASCII, which is safe in a header. */
+const TOKEN = /^[\x21-\x7e]{1,4096}$/;
+
+/** The JSON API of one forge. Its methods throw `ForgeError`. */
+export class ForgeClient {
+  readonly #access: ForgeAccess;
+  readonly #client: HttpClient;
+
+  constructor(access: ForgeAccess) {
+    this.#access = access;
+    this.#client = new HttpClient({ ...access, connectTimeoutMs: access.limits.connectTimeoutMs });
+  }
+
+  /** Sends the request and returns the JSON of a 2xx response. Throws for any other. */
+  async ask(request: ForgeRequest): Promise<Json> {
+    return this.expect(await this.send(request), request);
+  }
+
+  /** Returns the JSON of a 2xx response. Throws for any other. */
+  expect(response: ForgeResponse, request: ForgeRequest): Json {
+    if (response.status < 200 || response.status >= 300) throw this.errorOf(response, request);
+    if (response.json === undefined) {
+      throw new ForgeError(
+        "bad-answer",
+        `${this.#access.api}: the response (${response.status}) is not JSON: set reports.pullRequest.api to the base URL of the forge's API`,
+      );
+    }
+    return response.json;
+  }
+
+  errorOf(response: ForgeResponse, { action }: ForgeRequest): ForgeError {
+    const { api, repository, now } = this.#access;
+    return translateForgeError(response, { api, repository, action, nowMs: now() });
+  }
+
+  /** Returns the response whatever its status. Redirects are followed only within the API. */
+  async send({ method, path, body }: ForgeRequest): Promise<ForgeResponse> {
+    const { api, limits, headersOf } = this.#access;
+    try {
+      const token = await this.#readToken();
+      const response = await this.#client.send({
+        url: parseUrl(`${api}${path}`),
+        method,
+        headers: {
+          accept: "application/json",
+          ...headersOf(token),
+          ...(body === undefined ? {} : { "content-type": "application/json" }),
+        },
+        body: body === undefined ? undefined : JSON.stringify(body),
+        signal: AbortSignal.timeout(limits.timeoutMs),
+        idleTimeoutMs: limits.idleTimeoutMs,
+        followRedirect: async (each, redirects) => {
+          const target = redirects < REDIRECTS_MAX ? chooseRedirect(each, method, api) : undefined;
+          if (target !== undefined) await this.#readText(each);
+          return target;
+        },
+      });
+      const text = await this.#readText(response);
+      const json = text.trim() === "" ? null : parseJson(text);
+      return {
+        status: response.status,
+        headers: response.joinedHeaders(),
+        json,
+        said: forgeErrorText(json, [token]),
+      };
+    } catch (error) {
+      throw this.#translate(error);
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#client.close();
+  }
+
+  async #readToken(): Promise<string> {
+    const token = await this.#access.readToken();
+    if (TOKEN.test(token)) return token;
+    throw new ForgeError(
+      "unauthorized",
+      `${this.#access.api}: the token contains invalid characters: check reports.pullRequest.tokenFile or tokenEnv`,
+    );
+  }
+
+  async #readText(response: HttpResponse): Promise<string> {
+    const { responseBytesMax: answerBytesMax } = this.#access.limits;
+    const body = await response.read(answerBytesMax);
+    if (body !== undefined) return body.toString("utf8");
+    throw new ForgeError(
+      "bad-answer",
+      `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that reports.pullRequest.api is the base URL of the forge's API`,
+    );
+  }
+
+  /**
+   * Turns errors of the network, the CA file and the token file into `ForgeError`. Internal errors
+   * pass through.
+   */
+  #translate(error: unknown): unknown {
+    if (error instanceof ForgeError) return error;
+    if (error instanceof CaFileError) {
+      const message = `${error.message}: check reports.pullRequest.caFile`;
+      return new ForgeError("unreachable", message, { cause: error.cause });
+    }
+    const networkError =
+      error instanceof SourceError
+        ? error
+        : translateNetworkError(error, this.#access.api, this.#access.httpsProxy);
+    if (networkError === undefined) return error;
+    const { code, message } = networkError;
+    const known = code === "timed-out" || code === "unauthorized" ? code : "unreachable";
+    return new ForgeError(known, message, { cause: error });
+  }
+}
+
+/** Configuration validation accepts some malformed IPv6 addresses. */
+function parseUrl(text: string): URL {
+  if (URL.canParse(text)) return new URL(text);
+  throw new ForgeError(
+    "unreachable",
+    "reports.pullRequest.api is not a valid URL: set it to the base URL of the forge's API",
+  );
+}
+
+/** Most clients turn a POST into a GET on 302, so 302 is followed only for GET. */
+const METHOD_PRESERVING_REDIRECTS = new Set([301, 307, 308]);
+
+/**
+ * The redirect's target if it is within the API, as for a renamed repository. The token must not go
+ * to another origin, or to another path such as a login page.
+ */
+function chooseRedirect(response: HttpResponse, method: string, api: string): URL | undefined {
+  const { status, url } = response;
+  const isFollowed =
+    METHOD_PRESERVING_REDIRECTS.has(status) || (status === 302 && method === "GET");
+  const location = response.joinedHeaders()["location"] ?? "";
+  if (!isFollowed || location === "" || !URL.canParse(location, url.href)) return undefined;
+  const target = new URL(location, url);
+  return isInside(target, new URL(api)) ? target : undefined;
+}
+
+function isInside(target: URL, base: URL): boolean {
+  const folder = `${base.pathname.replace(/\/+$/, "")}/`;
+  const isPlain = target.username === "" && target.password === "";
+  return isPlain && target.origin === base.origin && target.pathname.startsWith(folder);
+}

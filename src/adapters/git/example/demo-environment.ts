@@ -1,0 +1,18 @@
+import { fileURLToPath } from "node:url";
+import type { DemoEnvironment } from "../../../ports/demo-environment.ts";
+import { patchAs } from "../../kubernetes/foreign-patch.ts";
+import { commitEdit, seedRepository } from "./repository.ts";
+
+/** The example manifests that ship with Lockstep, independent of the working directory. */
+export const EXAMPLE_MANIFESTS = fileURLToPath(
+  new URL("../../../../manifests-example", import.meta.url),
+);
+
+export function openDemoEnvironment(folder: string): DemoEnvironment {
+  return {
+    folder,
+    makeRepository: async (at) => seedRepository({ ...at, manifests: EXAMPLE_MANIFESTS }),
+    commitEdit,
+    patchAs,
+  };
+}

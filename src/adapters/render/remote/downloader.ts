@@ -1,0 +1,135 @@
+import { isLoopback } from "../../../core/config/values/network.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { errorCode } from "../../files/errors.ts";
+import { HttpClient } from "../../http/client.ts";
+import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
+import type { RemoteAccess } from "./access.ts";
+
+const REDIRECTS_MAX = 5;
+const BODY_MIB_MAX = 128;
+const CONNECT_TIMEOUT_MS = 10_000;
+
+interface Network extends NetworkSettings {
+  readonly timeoutMs: number;
+}
+
+export interface Download {
+  readonly url: URL;
+  /** The file and line that reference the download. */
+  readonly where: string;
+  readonly accept?: string;
+  /** Replaces the configured credentials, for this URL's origin only. */
+  readonly bearer?: string | undefined;
+}
+
+interface DownloadResponse {
+  readonly url: URL;
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  readonly body: Buffer;
+}
+
+/** GET requests. Every hop of a redirect must be an allowed host, and receives only its own credentials. */
+export class Downloader {
+  readonly #access: RemoteAccess;
+  readonly #network: Network;
+
+  constructor(access: RemoteAccess, network: Network) {
+    this.#access = access;
+    this.#network = network;
+  }
+
+  async read(download: Download): Promise<Buffer> {
+    return bodyOf(await this.get(download), download.where);
+  }
+
+  async get(download: Download): Promise<DownloadResponse> {
+    let { url } = download;
+    for (let hops = 0; hops <= REDIRECTS_MAX; hops += 1) {
+      this.#access.check(url, download.where);
+      const response = await this.#send(url, download);
+      const { location } = response.headers;
+      if (Math.floor(response.status / 100) !== 3 || typeof location !== "string") return response;
+      url = resolveLink(location, url, download.where);
+    }
+    throw downloadError(download, `more than ${REDIRECTS_MAX} redirects`);
+  }
+
+  async #authorization(url: URL, download: Download): Promise<string | undefined> {
+    if (download.bearer !== undefined && url.origin === download.url.origin) {
+      return `Bearer ${download.bearer}`;
+    }
+    const token = await this.#access.tokenFor(url);
+    if (token === undefined) return undefined;
+    if (url.protocol !== "https:" && !isLoopback(url.hostname)) {
+      throw downloadError({ ...download, url }, "credentials are sent only over HTTPS");
+    }
+    const username = this.#access.credentialsFor(url)?.username ?? "token";
+    return `Basic ${Buffer.from(`${username}:${token}`).toString("base64")}`;
+  }
+
+  /** Each hop has its own client and timeout, because the CA file depends on the host. */
+  async #send(url: URL, download: Download): Promise<DownloadResponse> {
+    const { where, accept } = download;
+    const authorization = await this.#authorization(url, download);
+    const caFile = this.#access.caFileFor(url);
+    const client = new HttpClient({
+      ...this.#network,
+      caFile,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    });
+    const signal = AbortSignal.timeout(this.#network.timeoutMs);
+    try {
+      const headers = { accept, authorization };
+      const response = await client.send({ url, method: "GET", headers, signal });
+      const body = await response.read(BODY_MIB_MAX * 2 ** 20);
+      if (body === undefined) {
+        throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
+      }
+      return { url, status: response.status, headers: response.headers, body };
+    } catch (error) {
+      if (error instanceof RenderError) throw error;
+      if (error instanceof CaFileError) {
+        throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
+      }
+      if (signal.aborted) {
+        throw new SourceError("timed-out", `${where}: ${describe(url, "timed out")}`);
+      }
+      const code = errorCode(error) ?? "no connection";
+      throw new SourceError("unreachable", `${where}: ${describe(url, code)}`, error);
+    } finally {
+      await client.close();
+    }
+  }
+}
+
+/** Resolves a link in a server's response. It may not lead from HTTPS to HTTP. */
+export function resolveLink(link: string, url: URL, where: string): URL {
+  const next = URL.canParse(link, url.href) ? new URL(link, url) : undefined;
+  if (next !== undefined && [url.protocol, "https:"].includes(next.protocol)) return next;
+  throw downloadError({ url, where }, "it points to an address that is not HTTPS");
+}
+
+export function bodyOf({ url, status, body }: DownloadResponse, where: string): Buffer {
+  if (status === 200) return body;
+  if (status === 429 || status >= 500) {
+    throw new SourceError("unreachable", `${where}: ${describe(url, `HTTP ${status}`)}`);
+  }
+  const advice =
+    status === 401 || status === 403 ? `; check source.credentials for ${url.host}` : "";
+  throw downloadError({ url, where }, `HTTP ${status}${advice}`);
+}
+
+/**
+ * The error is transient: the server may respond differently later, so the same commit is retried.
+ */
+export function downloadError({ url, where }: Download, reason: string): RenderError {
+  const expected = "a published version that the agent may read";
+  return new RenderError({ where, what: describe(url, reason), expected }, { isTransient: true });
+}
+
+/** Leaves out the user and the query, which can hold credentials. */
+function describe(url: URL, reason: string): string {
+  return `cannot download ${url.origin}${url.pathname}: ${reason}`;
+}

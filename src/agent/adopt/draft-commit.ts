@@ -1,0 +1,107 @@
+import { openSourceText, type SourceText } from "../../core/drift/adopt/built/source-edit.ts";
+import type { SelectedFile } from "../../core/manifests/files/selection.ts";
+import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
+import type { ParsedManifest } from "../../core/manifests/manifest.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { CheckOutOptions } from "../source/checkout.ts";
+import { type Outputs, renderFiles } from "../source/render/outputs.ts";
+import { parseRendered } from "../source/render/parsing.ts";
+import { openSourceCache } from "../source/render/source-cache.ts";
+
+interface FileText {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** A commit with edits in memory, which can be rendered like the commit itself. */
+export class DraftCommit {
+  readonly entries: ReadonlyMap<string, TreeEntry>;
+  readonly #options: CheckOutOptions;
+  readonly #edited = new Map<string, string>();
+  readonly #opened = new Map<string, SourceText | undefined>();
+  #hadOutage = false;
+
+  constructor(entries: readonly TreeEntry[], options: CheckOutOptions) {
+    this.entries = new Map(entries.map((entry) => [entry.path, entry]));
+    this.#options = options;
+  }
+
+  get edited(): ReadonlyMap<string, string> {
+    return this.#edited;
+  }
+
+  /** Whether a render failed with a transient error. */
+  get hadTransientError(): boolean {
+    return this.#hadOutage;
+  }
+
+  /** `undefined` unless the path is a regular file of unencrypted YAML. */
+  async open(path: string): Promise<SourceText | undefined> {
+    const entry = this.entries.get(path);
+    if (entry?.kind === "file" && !this.#opened.has(path)) {
+      this.#opened.set(
+        path,
+        openSourceText(path, await readEditable(this.#options.source, entry.oid)),
+      );
+    }
+    return this.#opened.get(path);
+  }
+
+  keep({ path, text }: FileText): void {
+    this.#edited.set(path, text);
+    this.#opened.set(path, openSourceText(path, text));
+  }
+
+  /** The objects of the builds, with one more file changed for this render only; `undefined` if a build fails. */
+  async render(
+    builds: readonly SelectedFile[],
+    trial?: FileText,
+  ): Promise<readonly ParsedManifest[] | undefined> {
+    const { variables } = this.#options;
+    const { files, problems } = await this.run(builds, trial);
+    if (problems.length > 0 || variables?.ok === false) return undefined;
+    const cache = openSourceCache();
+    const parsed = await Promise.all(
+      files.map(async (file) => parseRendered(file, cache, variables?.value)),
+    );
+    return parsed.every((each) => each.ok)
+      ? parsed.flatMap(({ value }) => value.manifests)
+      : undefined;
+  }
+
+  async run(builds: readonly SelectedFile[], trial?: FileText): Promise<Outputs> {
+    const texts = new Map(this.#edited);
+    if (trial !== undefined) texts.set(trial.path, trial.text);
+    const entries = new Map(this.entries);
+    const blobs = new Map<string, Uint8Array>();
+    for (const [path, text] of texts) {
+      const oid = `draft:${path}`;
+      entries.set(path, { path, kind: "file", oid });
+      blobs.set(oid, Buffer.from(text));
+    }
+    const outputs = await renderFiles("draft", builds, {
+      ...this.#options,
+      // These blob ids do not identify content, and trials must not evict the stack's own renders.
+      cache: openSourceCache(),
+      source: {
+        readRepositoryTree: async () => [...entries.values()],
+        readBytes: async (oid) => blobs.get(oid) ?? this.#options.source.readBytes(oid),
+      },
+    });
+    this.#hadOutage ||= outputs.retryAtMs !== undefined;
+    return outputs;
+  }
+}
+
+/** Only UTF-8 files of up to 4 MiB are edited. */
+export async function readEditable(source: SourcePort, oid: string): Promise<string | undefined> {
+  try {
+    return await source.readText(oid);
+  } catch (error) {
+    if (error instanceof SourceError && ["too-large", "unsupported"].includes(error.code)) {
+      return undefined;
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,272 @@
+import { posix } from "node:path";
+import type {
+  AdoptableDrift,
+  AdoptedDrift,
+  Adoption,
+  UnadoptedDrift,
+  UnadoptedReason,
+} from "../../core/drift/adopt/adoption.ts";
+import { overlayEdits, ownFilesOf } from "../../core/drift/adopt/built/overlay.ts";
+import {
+  compareRenders,
+  type FieldGoal,
+  findGoal,
+  isObjectLost,
+} from "../../core/drift/adopt/built/proof.ts";
+import {
+  lineOfEdit,
+  type SourceEdit,
+  type SourceText,
+} from "../../core/drift/adopt/built/source-edit.ts";
+import { type ChartValues, valuesEdits } from "../../core/drift/adopt/built/values.ts";
+import { findUnadoptable, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
+import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
+import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
+import type { ParsedManifest } from "../../core/manifests/manifest.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { parseJsonText } from "../../core/model/object/json.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { describeCheckOut } from "../source/checkout.ts";
+import type { InputOptions } from "../source/inputs.ts";
+import { selectSource } from "../source/render/files.ts";
+import { openSourceCache } from "../source/render/source-cache.ts";
+import { DraftCommit } from "./draft-commit.ts";
+import { SharedFiles, valuesPath } from "./shared-files.ts";
+
+const TRIALS_PER_FIELD_MAX = 12;
+/** No render starts after this long. */
+const SEARCH_MS_MAX = 120_000;
+
+interface RenderedAdoptionRequest<D extends AdoptableDrift> {
+  readonly setup: StackSetup;
+  readonly inputs: InputOptions;
+  /** The repository, or a working tree. */
+  readonly source: SourcePort;
+  readonly revision: string;
+  readonly drifts: readonly LocatedDrift<D>[];
+  readonly isCancelled?: () => boolean;
+}
+
+export interface RenderedAdoption<D extends AdoptableDrift> extends Adoption<D> {
+  /** Whether a render failed with a transient error, so that another attempt may adopt more. */
+  readonly hadTransientError: boolean;
+}
+
+/**
+ * Adopts drift of objects that kustomize or Helm builds. Each edit is a guess that is kept only if the real program then
+ * renders the live value, and everything else as before.
+ *
+ * @throws {SourceError}
+ */
+export async function adoptRenderedDrift<D extends AdoptableDrift>(
+  request: RenderedAdoptionRequest<D>,
+): Promise<RenderedAdoption<D>> {
+  const { setup, source, revision, drifts } = request;
+  if (drifts.length === 0)
+    return { files: new Map(), edited: [], refused: [], hadTransientError: false };
+  const options = {
+    ...describeCheckOut(setup, { ...setup.ports, source, cache: openSourceCache() }),
+    ...request.inputs,
+  };
+  const markers = setup.renderers.flatMap((each) => each.markers);
+  const { builds } = await selectSource(revision, { ...options, markers });
+  const entries = await source.readRepositoryTree(revision);
+  const draft = new DraftCommit(entries, options);
+  const sharing = await SharedFiles.read(entries, source, setup.stacksOnBranch);
+  const deadlineMs = options.now() + SEARCH_MS_MAX;
+  const search = new EditSearch<D>(
+    { draft, sharing, valuesFiles: options.helm.valuesFiles },
+    () => options.now() > deadlineMs || request.isCancelled?.() === true,
+  );
+  for (const [unit, located] of groupBy(drifts, ({ file }) => renderUnitOf(file))) {
+    await search.run(
+      builds.filter(({ path }) => renderUnitOf(path) === unit),
+      located.map(({ drift }) => drift),
+    );
+  }
+  const edited: AdoptedDrift<D>[] = [];
+  const refused: UnadoptedDrift<D>[] = [];
+  for (const { drift, file } of drifts) {
+    const outcome = search.outcomes.get(drift) ?? "render-failed";
+    if (typeof outcome === "string") refused.push({ drift, reason: outcome, file });
+    else {
+      edited.push({
+        drift,
+        file: outcome.path,
+        line: lineOfEdit(outcome, await draft.open(outcome.path)),
+      });
+    }
+  }
+  return { files: draft.edited, edited, refused, hadTransientError: draft.hadTransientError };
+}
+
+/**
+ * The group of builds that is rendered together: one kustomization, or all charts of the stack,
+ * because they share its values files.
+ */
+function renderUnitOf(file: string): string {
+  return KUSTOMIZATION_FILE.test(file) ? file : "charts";
+}
+
+interface RenderUnit<D> {
+  readonly builds: readonly SelectedFile[];
+  readonly drifts: readonly D[];
+  /** The objects as rendered with the edits accepted so far. */
+  objects: readonly ParsedManifest[];
+}
+
+class EditSearch<D extends AdoptableDrift> {
+  readonly outcomes = new Map<D, SourceEdit | UnadoptedReason>();
+  readonly #repository: Repository;
+  readonly #shouldStop: () => boolean;
+
+  constructor(repository: Repository, shouldStop: () => boolean) {
+    this.#repository = repository;
+    this.#shouldStop = shouldStop;
+  }
+
+  async run(builds: readonly SelectedFile[], drifts: readonly D[]): Promise<void> {
+    const objects = this.#shouldStop() ? [] : await this.#repository.draft.render(builds);
+    if (objects === undefined) return;
+    const unit = { builds, drifts, objects };
+    for (const drift of drifts) {
+      if (!this.outcomes.has(drift)) this.outcomes.set(drift, await this.#adopt(drift, unit));
+    }
+  }
+
+  async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | UnadoptedReason> {
+    if (this.#shouldStop()) return "search-limit";
+    const goal = findGoal(unit.objects, drift);
+    if (typeof goal === "string") return goal;
+    // A working tree may encrypt or substitute what the active revision does not.
+    const reason = findUnadoptable(drift, { manifest: goal.object, includesRights: true });
+    if (reason !== undefined) return reason;
+    const { file } = goal.object.location;
+    const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
+    if (build === undefined) return "no-file";
+    const isOverlay = KUSTOMIZATION_FILE.test(file);
+    const candidates = await (isOverlay ? findOverlayEdits : findValuesEdits)(
+      goal,
+      build,
+      this.#repository,
+    );
+    if (typeof candidates === "string") return candidates;
+    return (
+      (await this.#tryEdits(drift, candidates, unit)) ?? (isOverlay ? "kustomize" : "no-value")
+    );
+  }
+
+  /**
+   * Renders each candidate, and keeps the first that changes only the drifted fields. Returns
+   * `undefined` if no candidate affects the field.
+   */
+  async #tryEdits(
+    drift: D,
+    candidates: Iterable<SourceEdit>,
+    unit: RenderUnit<D>,
+  ): Promise<SourceEdit | UnadoptedReason | undefined> {
+    const { draft } = this.#repository;
+    const tried = new Set<string>();
+    let reason: UnadoptedReason | undefined;
+    for (const edit of candidates) {
+      if (tried.size === TRIALS_PER_FIELD_MAX) break;
+      if (this.#shouldStop()) return "search-limit";
+      if (tried.has(edit.text)) continue;
+      tried.add(edit.text);
+      const after = await draft.render(unit.builds, edit);
+      if (after === undefined) continue;
+      const { adopted, isExact } = compareRenders(unit.objects, after, unit.drifts);
+      if (adopted.includes(drift) && isExact) {
+        draft.keep(edit);
+        unit.objects = after;
+        for (const each of adopted) this.outcomes.set(each, edit);
+        return edit;
+      }
+      if (
+        adopted.includes(drift) ||
+        (KUSTOMIZATION_FILE.test(edit.path) && isObjectLost(after, drift))
+      ) {
+        reason = "side-effects";
+      }
+    }
+    return reason;
+  }
+}
+
+/** The edits to try for a field, or why the build has no file that may be edited. */
+type CandidateEdits = Generator<SourceEdit> | UnadoptedReason;
+
+interface Repository {
+  readonly draft: DraftCommit;
+  readonly sharing: SharedFiles;
+  readonly valuesFiles: readonly string[];
+}
+
+async function findOverlayEdits(
+  goal: FieldGoal,
+  { path }: SelectedFile,
+  { draft, sharing }: Repository,
+): Promise<CandidateEdits> {
+  if (sharing.isBuildShared(path)) return "shared-base";
+  const overlay = await draft.open(path);
+  if (overlay === undefined) return "no-file";
+  const files: SourceText[] = [];
+  for (const own of ownFilesOf(overlay)) {
+    const file = sharing.isFileShared(own, path) ? undefined : await draft.open(own);
+    if (file !== undefined) files.push(file);
+  }
+  return overlayEdits(goal, overlay, files);
+}
+
+async function findValuesEdits(
+  goal: FieldGoal,
+  chart: SelectedFile,
+  repository: Repository,
+): Promise<CandidateEdits> {
+  const file = await findValuesFile(chart.path, repository);
+  if (file === undefined) return "no-values-file";
+  const values = await readValues(chart, repository.draft);
+  return values === undefined ? "render-failed" : valuesEdits(goal, file, values);
+}
+
+/** The last file that is the stack's own and not encrypted. A chart's defaults count only if nothing else uses them. */
+async function findValuesFile(
+  chart: string,
+  { draft, sharing, valuesFiles }: Repository,
+): Promise<SourceText | undefined> {
+  const folder = folderOf(chart);
+  const defaults = posix.join(folder, "values.yaml");
+  const listed = valuesFiles.map((written) => valuesPath(folder, written));
+  const hasOtherEnvironments = [...draft.entries.keys()].some(
+    (path) =>
+      folderOf(path) === folder &&
+      /values[^/]*\.ya?ml$/.test(path) &&
+      path !== defaults &&
+      !listed.includes(path),
+  );
+  for (const path of listed.length === 0 ? [defaults] : listed.toReversed()) {
+    const isShared =
+      sharing.isFileShared(path, chart) ||
+      (path === defaults && (hasOtherEnvironments || sharing.isBuildShared(chart)));
+    const file = isShared ? undefined : await draft.open(path);
+    if (file !== undefined) return file;
+  }
+  return undefined;
+}
+
+/** An extra template makes Helm print the merged values, which include the defaults of downloaded dependencies. */
+async function readValues(
+  chart: SelectedFile,
+  draft: DraftCommit,
+): Promise<ChartValues | undefined> {
+  const path = posix.join(folderOf(chart.path), "templates/zz-lockstep-values.yaml");
+  const { files } = await draft.run([chart], {
+    path,
+    text: "values: {{ toJson .Values | b64enc }}\n",
+  });
+  const output = files.find((each) => each.path === path);
+  const [, encoded = ""] = /^values: (\S+)/m.exec(output?.text ?? "") ?? [];
+  const parsed = parseJsonText(Buffer.from(encoded, "base64").toString());
+  return parsed && { merged: parsed.value, hasSecrets: output?.secrets !== undefined };
+}

@@ -1,0 +1,114 @@
+import { posix } from "node:path";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { KUSTOMIZATION_FILE } from "../../core/manifests/files/selection.ts";
+import {
+  folderOf,
+  foldersAbove,
+  isWithin,
+  normalizeFolder,
+  type TreeEntry,
+} from "../../core/manifests/files/source-tree.ts";
+import { parseYaml } from "../../core/manifests/yaml/parser.ts";
+import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { readEditable } from "./draft-commit.ts";
+
+/** Finds the files of a repository that more than one build reads. */
+export class SharedFiles {
+  /** The kustomizations, charts and symlinks that name each path. */
+  readonly #users = new Map<string, Set<TreeEntry>>();
+  readonly #others: readonly StackConfig[];
+
+  /** @param others The other stacks that follow the same branch. */
+  static async read(
+    entries: readonly TreeEntry[],
+    source: SourcePort,
+    others: readonly StackConfig[],
+  ): Promise<SharedFiles> {
+    const sharing = new SharedFiles(others);
+    for (const entry of entries.filter(mayRefer)) {
+      const text = (await readEditable(source, entry.oid)) ?? "";
+      for (const reference of entry.kind === "symlink" ? [text] : referencesIn(entry.path, text)) {
+        const path = normalizeFolder(posix.join(folderOf(entry.path), reference));
+        sharing.#users.set(path, (sharing.#users.get(path) ?? new Set<TreeEntry>()).add(entry));
+      }
+    }
+    return sharing;
+  }
+
+  private constructor(others: readonly StackConfig[]) {
+    this.#others = others;
+  }
+
+  /**
+   * Whether another build or stack uses a kustomization or chart. `build` is the path of its main
+   * file.
+   */
+  isBuildShared(build: string): boolean {
+    return (
+      this.#isUsed(folderOf(build), build) ||
+      this.#isUsed(build, build) ||
+      foldersAbove(build).some((folder) =>
+        [...(this.#users.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
+      ) ||
+      this.#others.some(({ source }) => isWithin(build, normalizeFolder(source.path)))
+    );
+  }
+
+  /** Whether something besides that build reads a patch, a resource or a values file. */
+  isFileShared(path: string, build: string): boolean {
+    return (
+      this.#isUsed(path, build) ||
+      this.#others.some(({ source, helm }) => {
+        const folder = normalizeFolder(source.path);
+        const chart = isWithin(build, folder) ? folderOf(build) : folder;
+        return helm.valuesFiles.some((reference) => valuesPath(chart, reference) === path);
+      })
+    );
+  }
+
+  #isUsed(path: string, build: string): boolean {
+    return [...(this.#users.get(path) ?? [])].some((user) => user.path !== build);
+  }
+}
+
+/** The path of an entry of `helm.valuesFiles` in the repository. */
+export function valuesPath(chartFolder: string, reference: string): string {
+  return posix.join(reference.startsWith("/") ? "." : chartFolder, reference);
+}
+
+function mayRefer({ kind, path }: TreeEntry): boolean {
+  return (
+    kind === "symlink" ||
+    (kind === "file" && (KUSTOMIZATION_FILE.test(path) || posix.basename(path) === "Chart.yaml"))
+  );
+}
+
+/** Fields of a kustomization that hold paths, or lists of entries that do. */
+const PATH_FIELDS =
+  /^(?:resources|bases|components|generators|transformers|patches\w*|path|helmCharts|valuesFile|additionalValuesFiles|\w+Generator|files)$/;
+
+function referencesIn(path: string, text: string): readonly string[] {
+  const [document] = parseYaml(text);
+  const root = document?.value ?? null;
+  if (!KUSTOMIZATION_FILE.test(path)) {
+    return listAt(root, "dependencies").flatMap((each) => [
+      `charts/${textAt(each, "name")}`,
+      ...(/^file:\/\/(.+)/.exec(textAt(each, "repository") ?? "")?.slice(1) ?? []),
+    ]);
+  }
+  const home = textAt(root, "helmGlobals", "chartHome") ?? "charts";
+  return [
+    ...pathsIn(root),
+    ...listAt(root, "helmCharts").map((each) => `${home}/${textAt(each, "name")}`),
+  ];
+}
+
+function pathsIn(value: Json): readonly string[] {
+  // A generator's file may be written as `key=path`.
+  if (typeof value === "string") return [value, value.slice(value.indexOf("=") + 1)];
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap(([key, member]) =>
+    Array.isArray(value) || PATH_FIELDS.test(key) ? pathsIn(member) : [],
+  );
+}

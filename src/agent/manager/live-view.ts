@@ -1,0 +1,144 @@
+import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { maskCredentials } from "../../core/model/base/masking.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import type {
+  PageDocument,
+  PageStack,
+  PassRecord,
+  PassStepRecord,
+} from "../../core/report/page-document.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { describeGraph } from "../../core/rollout/graph/document.ts";
+import type { Graph } from "../../core/rollout/graph/model/edge.ts";
+import type { PassStep } from "../apply/executor.ts";
+import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
+
+/** The stacks as of their last passes, for the status page. It is kept in memory only. */
+export interface LiveView {
+  read(): PageDocument;
+  /** Calls back after each pass. @returns the stop function. */
+  watch(onChange: () => void): () => void;
+}
+
+/** The live view, and the method that updates it. */
+export interface LiveViewStore {
+  readonly view: LiveView;
+  /** Records the stack's current status, and the outcome of a pass if there is one. */
+  take(stack: Reconciler, outcome: PassOutcome | undefined): void;
+}
+
+export function openLiveViewStore(
+  config: AgentConfig,
+  stacks: readonly StackConfig[],
+): LiveViewStore {
+  const views = new Map(stacks.map((each) => [each.name, initialView(each)] as const));
+  const listeners = new Set<() => void>();
+  const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
+  return {
+    view: {
+      read: () => ({ cluster: config.cluster.name, stacks: [...views.values()] }),
+      watch(onChange) {
+        listeners.add(onChange);
+        return () => {
+          listeners.delete(onChange);
+        };
+      },
+    },
+    take(stack, outcome) {
+      const { name } = stack.setup.config;
+      const before = views.get(name) ?? initialView(stack.setup.config);
+      views.set(name, {
+        ...before,
+        status: stack.status,
+        edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
+        ...(outcome && {
+          lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
+          passes: recordHistory(before.passes, outcome),
+        }),
+      });
+      for (const onChange of listeners) onChange();
+    },
+  };
+}
+
+function initialView({ name, mode, source }: StackConfig): PageStack {
+  return {
+    status: emptyStatus(name),
+    mode,
+    source: {
+      url: maskCredentials(source.url),
+      branch: source.branch,
+      tag: source.tag,
+      semver: source.semver,
+      commit: source.commit,
+      path: source.path,
+    },
+    lastPassAt: "",
+    edges: [],
+    passes: [],
+  };
+}
+
+/** The number of passes that are kept for each stack. */
+const RECORDS_MAX = 50;
+/** The number of steps that are kept for each pass. */
+const STEPS_MAX = 50;
+
+/**
+ * Adds a pass to the history, which is sorted newest first. A pass that changed nothing only
+ * increments a counter on the previous record, so that idle passes do not push out the others.
+ */
+export function recordHistory(
+  history: readonly PassRecord[],
+  outcome: PassOutcome,
+): readonly PassRecord[] {
+  const record = recordOf(outcome);
+  const [last, ...earlier] = history;
+  if (last !== undefined && outcome.steps.length === 0 && isSame(last, record)) {
+    return [{ ...last, quietPasses: last.quietPasses + 1 }, ...earlier];
+  }
+  return [record, ...history].slice(0, RECORDS_MAX);
+}
+
+function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): PassRecord {
+  const written = steps.filter(({ kind }) => kind === "written");
+  const reverted = written.filter(({ why }) => why === "revert").length;
+  const acknowledged = written.filter(({ why }) => why === "answer").length;
+  return {
+    at: new Date(startedAtMs).toISOString(),
+    durationMs,
+    revision: status.revision,
+    inSync: status.inSync,
+    steps: steps.slice(0, STEPS_MAX).map(recordStep),
+    counts: {
+      applied: written.length - reverted - acknowledged,
+      reverted,
+      refused: steps.filter(({ kind }) => kind === "refused").length,
+      held: withoutReady(status.objects).filter(({ blockers }) => blockers.length > 0).length,
+    },
+    quietPasses: 0,
+  };
+}
+
+function recordStep({ id, why, kind }: PassStep): PassStepRecord {
+  if (kind === "refused") return { id, done: "refused" };
+  if (kind === "conflict") return { id, done: "conflicted" };
+  return { id, done: DONE[why] };
+}
+
+const DONE = {
+  create: "created",
+  change: "changed",
+  revert: "reverted",
+  prune: "deleted",
+  recreate: "deleted",
+  answer: "answered",
+  release: "released",
+  restart: "restarted",
+  record: "noted",
+} as const;
+
+function isSame(a: PassRecord, b: PassRecord): boolean {
+  return a.revision === b.revision && a.inSync === b.inSync && a.counts.held === b.counts.held;
+}

@@ -1,0 +1,275 @@
+import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { explainStandby } from "../../core/report/messages/stack-state.ts";
+import type { LeasePort } from "../../ports/lease-port.ts";
+import type { SchedulePort } from "../../ports/schedule-port.ts";
+import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
+import { warnOnApiError } from "../runtime/errors.ts";
+import { pause, Timer } from "../runtime/timers.ts";
+import type { StackBalancer } from "./balancer.ts";
+
+/** How often a running pass is checked for a change that makes "in sync" untrue. */
+const CHECK_MS = 1_000;
+
+/** How long the first fetch may take before the status reports that the stack is not enforced. */
+const FIRST_FETCH_MS = 10_000;
+
+export interface RunOptions {
+  readonly signal: AbortSignal;
+  readonly schedule: SchedulePort;
+  /** Without a Lease, this process is the only writer. */
+  readonly lease: LeasePort | undefined;
+  /** Shares the stacks with other replicas. Without it, a free Lease is always acquired. */
+  readonly balancer?: StackBalancer | undefined;
+  /** The caller has more to write, and releases the Lease itself. */
+  readonly keepsLease?: boolean;
+  /** Called after each pass, and without an outcome when the status changes during one. */
+  readonly onStatus: (status: StackStatus, outcome?: PassOutcome) => void;
+  /** Checked after each pass. */
+  readonly isDone?: (outcome: PassOutcome) => boolean;
+}
+
+/**
+ * Runs a stack until the signal aborts. Git is fetched concurrently with the passes, so a new
+ * commit stops a running pass between two steps.
+ */
+export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
+  const { elector, queue, requests, setup, source } = stack;
+  const { lease, balancer } = options;
+  const ended = new AbortController();
+  const { signal } = ended;
+  function wake(): void {
+    source.fetches.fire();
+    queue.requestPass();
+  }
+  function end(): void {
+    ended.abort();
+    wake();
+  }
+  options.signal.addEventListener("abort", end, { once: true });
+  const stops = [
+    setup.ports.source.watch(() => source.fetches.fire()),
+    options.schedule.repeat(setup.config.schedule, wake),
+  ];
+  requests.enable();
+  try {
+    if (lease !== undefined) await renew(stack, lease, balancer);
+    // Fetch before the first pass, so that an older revision is not applied.
+    source.fetches.fire();
+    const fetched = source.fetches.wait().then(async () => fetchTip(stack));
+    await Promise.all([
+      fetched.then(async () => fetchLoop(stack, signal)),
+      awaitFirstFetch(stack, fetched, options)
+        .then(async () => passLoop(stack, options, signal))
+        .finally(end),
+      // A sync ends with the rollout, so it cannot observe the healthy period that a promotion
+      // needs.
+      options.isDone === undefined ? stack.promoter.run(signal) : undefined,
+      stack.planning.external.poll(signal, () => queue.requestPass()),
+      lease &&
+        elector.repeat(async () => {
+          await renew(stack, lease, balancer);
+          if (balancer !== undefined) await rebalance(stack, lease, balancer);
+        }, signal),
+    ]);
+  } finally {
+    end();
+    options.signal.removeEventListener("abort", end);
+    for (const stop of stops) stop();
+    await requests.disable();
+    if (elector.isLeader) await flushStatus(stack);
+    if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
+  }
+}
+
+async function renew(
+  { elector, queue, setup, watchdog }: Reconciler,
+  lease: LeasePort,
+  balancer: StackBalancer | undefined,
+): Promise<void> {
+  const limited = balancer && { hold: async (name: string) => balancer.hold(lease, name) };
+  const before = elector.otherHolder;
+  await watchdog.guard("lease", async () => elector.tryAcquire(limited ?? lease));
+  const holder = elector.otherHolder;
+  if (holder === before) return;
+  queue.requestPass();
+  const stack = setup.config.name;
+  if (holder === undefined) {
+    setup.ports.log.info("acquired the stack's Lease; this agent is now the leader", { stack });
+  } else setup.ports.log.info(explainStandby(), { stack, holder });
+}
+
+/**
+ * Hands the stack to another replica if this one leads too many. A busy stack stays, so that none
+ * of our writes arrives after one of the next leader.
+ */
+async function rebalance(
+  stack: Reconciler,
+  lease: LeasePort,
+  balancer: StackBalancer,
+): Promise<void> {
+  const { elector, setup, status } = stack;
+  if (!elector.isLeader || !balancer.hasSurplus || !stack.isIdle) return;
+  await warnOnApiError(setup.ports.log, setup.config.name, async () => {
+    // The next leader continues from the stored state, which includes the reports that are still to be written.
+    await stack.recorder.flush();
+    if (
+      stack.isIdle &&
+      stack.status === status &&
+      balancer.shed(stackObjectName(setup.config.name))
+    ) {
+      await elector.handOver(lease, async () => stack.flush());
+    }
+  });
+}
+
+async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promise<void> {
+  await watchdog.guard("source", async () => source.fetch());
+  if (errors.has("source") || source.desired === undefined) queue.requestPass();
+}
+
+/**
+ * No pass runs before the first fetch ends. If that is slow, the previous leader's status is marked
+ * as outdated.
+ */
+async function awaitFirstFetch(
+  stack: Reconciler,
+  fetched: Promise<void>,
+  { onStatus }: RunOptions,
+): Promise<void> {
+  const { config, ports } = stack.setup;
+  const timer = new Timer(ports.clock);
+  let reported: Promise<void> | undefined;
+  timer.set(FIRST_FETCH_MS, () => {
+    if (!stack.elector.isLeader) return;
+    reported = warnOnApiError(ports.log, config.name, async () => {
+      if (!(await stack.withdrawStoredStatus())) return;
+      onStatus(stack.status);
+      await stack.recorder.flush();
+    });
+  });
+  try {
+    await fetched;
+  } finally {
+    timer.stop();
+    await reported;
+  }
+}
+
+async function fetchLoop(stack: Reconciler, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await stack.source.fetches.wait();
+    if (!signal.aborted) await fetchTip(stack);
+  }
+}
+
+async function passLoop(
+  stack: Reconciler,
+  options: RunOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { queue, setup } = stack;
+  const { clock } = setup.ports;
+  const limit = new PassRateLimit();
+  const timer = new Timer(clock);
+  queue.requestPass();
+  while (!signal.aborted) {
+    await queue.wait();
+    timer.stop();
+    if (signal.aborted) break;
+    const outcome = await runPass(stack, options);
+    options.onStatus(outcome.status, outcome);
+    if (options.isDone?.(outcome) === true) break;
+    limit.note(outcome, clock.now());
+    const atMs = outcome.requeues ? clock.now() + limit.requeueDelayMs : outcome.requeueAtMs;
+    if (atMs !== undefined) timer.set(atMs - clock.now(), () => queue.requestPass());
+    await pause(clock, limit.pauseMs, signal);
+  }
+  timer.stop();
+}
+
+/** Runs a pass, and withdraws "in sync" during it as soon as a change is known. */
+async function runPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
+  const timer = new Timer(stack.setup.ports.clock);
+  let flushed: Promise<void> | undefined;
+  function check(): void {
+    if (!stack.withdrawInSync()) return timer.set(CHECK_MS, check);
+    onStatus(stack.status);
+    flushed = flushStatus(stack);
+  }
+  timer.set(CHECK_MS, check);
+  try {
+    return await stack.pass();
+  } finally {
+    timer.stop();
+    await flushed;
+  }
+}
+
+async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {
+  await warnOnApiError(setup.ports.log, setup.config.name, async () => recorder.flush());
+}
+
+/** The pause between passes, which merges a burst of events. */
+const PAUSE_MS = 20;
+
+/** The pause while another client keeps writing against us. */
+const CONTENDED_PAUSE_MS = 1_000;
+
+/**
+ * The number of consecutive passes that may requeue without a successful write before the loop
+ * slows down.
+ */
+const FUTILE_PASSES_MAX = 5;
+
+const FUTILE_DELAY_MS_MAX = 10_000;
+
+/**
+ * The number of passes per window that may only repeat earlier reverts before the loop slows down.
+ */
+const REPEATS_MAX = 60;
+
+const WINDOW_MS = 60_000;
+
+/** Slows the loop down in a fight. Edits of many different objects are all reverted at full speed. */
+class PassRateLimit {
+  /** Oldest first. */
+  readonly #revertedAtMs = new Map<string, number>();
+  #repeatsAtMs: readonly number[] = [];
+  #futilePasses = 0;
+
+  get pauseMs(): number {
+    return this.#repeatsAtMs.length > REPEATS_MAX || this.#futilePasses > FUTILE_PASSES_MAX
+      ? CONTENDED_PAUSE_MS
+      : PAUSE_MS;
+  }
+
+  /** The delay for a pass that the previous one requested. */
+  get requeueDelayMs(): number {
+    return Math.min(
+      Math.max(0, this.#futilePasses - FUTILE_PASSES_MAX) * CONTENDED_PAUSE_MS,
+      FUTILE_DELAY_MS_MAX,
+    );
+  }
+
+  note({ steps, requeues }: Pick<PassOutcome, "steps" | "requeues">, nowMs: number): void {
+    const written = steps.filter(({ kind }) => kind === "written");
+    this.#futilePasses = requeues && written.length === 0 ? this.#futilePasses + 1 : 0;
+    for (const [id, atMs] of this.#revertedAtMs) {
+      if (nowMs - atMs < WINDOW_MS) break;
+      this.#revertedAtMs.delete(id);
+    }
+    const reverts = written.filter(({ why }) => why === "revert");
+    const isRepeat =
+      written.length > 0 &&
+      steps.every(({ why }) => why === "revert" || why === "answer") &&
+      reverts.every(({ id }) => this.#revertedAtMs.has(id));
+    for (const { id } of reverts) {
+      this.#revertedAtMs.delete(id);
+      this.#revertedAtMs.set(id, nowMs);
+    }
+    this.#repeatsAtMs = [...this.#repeatsAtMs, ...(isRepeat ? [nowMs] : [])].filter(
+      (atMs) => nowMs - atMs < WINDOW_MS,
+    );
+  }
+}

@@ -1,0 +1,130 @@
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { Heartbeat, LeasePort } from "../../ports/lease-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import { pause } from "../runtime/timers.ts";
+
+const HEARTBEAT_MS = 2_000;
+/** Shorter than a Lease, so that the shares have grown by the time a dead replica's Leases expire. */
+const EXPIRY_MS = 8_000;
+
+interface MembershipOptions {
+  readonly lease: Pick<LeasePort, "replicaId" | "writeHeartbeats">;
+  readonly clock: ClockPort;
+  readonly log: LogPort;
+  readonly group: string;
+  readonly countReadable: () => number;
+  readonly onPeerWebhook: () => void;
+}
+
+interface Peer extends Heartbeat {
+  readonly id: string;
+  /** When its heartbeat was seen to change, on our clock: clocks of different machines are never compared. */
+  readonly seenAtMs: number;
+  /** A heartbeat that was seen only once may be a dead replica's last. */
+  readonly hasChanged: boolean;
+}
+
+/** Tracks which replicas run the same stacks. It only guides the sharing; the stacks' Leases decide who writes. */
+export class Membership {
+  readonly #options: MembershipOptions;
+  #peers: readonly Peer[] = [];
+  #readAtMs = 0;
+  #sequence = 0;
+  #webhooks = 0;
+  #isFailing = false;
+
+  constructor(options: MembershipOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The number of stacks that this replica should lead. The shares of all replicas add up to
+   * `total`, and differ by at most one.
+   */
+  shareOf(total: number): number {
+    const peers = this.#livePeers();
+    const rank = peers.filter(({ id }) => id < this.#options.lease.replicaId).length;
+    return Math.ceil((total - rank) / (peers.length + 1));
+  }
+
+  /** Whether all other replicas are running, and can read as many sources as this one. */
+  get arePeersReady(): boolean {
+    const { clock, countReadable } = this.#options;
+    const own = countReadable();
+    return this.#livePeers().every(
+      ({ hasChanged, seenAtMs, readable }) =>
+        hasChanged && clock.now() - seenAtMs < 2 * HEARTBEAT_MS && readable >= own,
+    );
+  }
+
+  /** A webhook reaches one replica, but another one may lead the stack. */
+  relayWebhook(): void {
+    this.#webhooks += 1;
+  }
+
+  /** Sends heartbeats until the signal aborts, then leaves the group. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, lease } = this.#options;
+    while (!signal.aborted) {
+      await pause(clock, HEARTBEAT_MS, signal);
+      if (!signal.aborted) await this.beat();
+    }
+    await this.#write(new Map([[lease.replicaId, undefined]]));
+  }
+
+  async beat(): Promise<void> {
+    const { clock, countReadable, group, lease, onPeerWebhook } = this.#options;
+    this.#sequence += 1;
+    const expired = this.#peers.filter(({ seenAtMs }) => this.#readAtMs - seenAtMs >= EXPIRY_MS);
+    const changes = new Map<string, Heartbeat | undefined>(
+      expired.map(({ id }) => [id, undefined]),
+    );
+    changes.set(lease.replicaId, {
+      group,
+      sequence: this.#sequence,
+      readable: countReadable(),
+      webhooks: this.#webhooks,
+    });
+    const heartbeats = await this.#write(changes);
+    if (heartbeats === undefined) return;
+    this.#readAtMs = clock.now();
+    const known = new Map(this.#peers.map((peer) => [peer.id, peer]));
+    this.#peers = [...heartbeats]
+      .filter(([id]) => id !== lease.replicaId)
+      .map(([id, heartbeat]) => {
+        const before = known.get(id);
+        if (before?.sequence === heartbeat.sequence) return before;
+        return { ...heartbeat, id, seenAtMs: this.#readAtMs, hasChanged: before !== undefined };
+      });
+    if (this.#livePeers().some(({ id, webhooks }) => webhooks !== (known.get(id)?.webhooks ?? 0))) {
+      onPeerWebhook();
+    }
+  }
+
+  #livePeers(): readonly Peer[] {
+    const { clock, group } = this.#options;
+    return this.#peers.filter(
+      (peer) => peer.group === group && clock.now() - peer.seenAtMs < EXPIRY_MS,
+    );
+  }
+
+  async #write(
+    changes: ReadonlyMap<string, Heartbeat | undefined>,
+  ): Promise<ReadonlyMap<string, Heartbeat> | undefined> {
+    try {
+      const heartbeats = await this.#options.lease.writeHeartbeats(changes);
+      this.#isFailing = false;
+      return heartbeats;
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+      if (!this.#isFailing) {
+        this.#options.log.warn(`cannot balance stacks between replicas: ${error.message}`, {
+          code: error.code,
+        });
+      }
+      this.#isFailing = true;
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import { repositoryKey } from "../../core/config/values/git.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import { Timer, throttle } from "../runtime/timers.ts";
+
+/** The shortest time between two fetches that webhooks cause. */
+const SOURCE_INTERVAL_MS = 250;
+
+/** Longer, because forges limit API requests. */
+const FORGE_INTERVAL_MS = 10_000;
+
+/** Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch, so a replay does no harm. */
+export class WebhookRouter {
+  /** Called for each webhook that concerns a stack. */
+  onAccepted: (() => void) | undefined;
+  readonly #routes = new Set<{
+    readonly repository: string | undefined;
+    readonly refreshPreviews: () => void;
+    readonly triggers: readonly (() => void)[];
+  }>();
+
+  /** @returns a function that removes the stack. */
+  add(
+    { pullRequests, setup, source }: Pick<Reconciler, "pullRequests" | "setup" | "source">,
+    refreshPreviews: () => void = () => undefined,
+  ): () => void {
+    const timers = [new Timer(setup.ports.clock), new Timer(setup.ports.clock)] as const;
+    const route = {
+      repository: repositoryKey(setup.config.source.url),
+      refreshPreviews,
+      triggers: [
+        refreshPreviews,
+        throttle(timers[0], SOURCE_INTERVAL_MS, () => source.fetches.fire()),
+        throttle(timers[1], FORGE_INTERVAL_MS, () => pullRequests.refresh()),
+      ],
+    };
+    this.#routes.add(route);
+    return () => {
+      this.#routes.delete(route);
+      for (const timer of timers) timer.stop();
+    };
+  }
+
+  /** For a webhook that another replica received. */
+  refreshPreviews(): void {
+    for (const route of this.#routes) route.refreshPreviews();
+  }
+
+  /** Triggers the stacks of these repositories, or all stacks if none of them is a URL. @returns how many. */
+  trigger(repositories: readonly string[]): number {
+    const keys = new Set(repositories.map(repositoryKey));
+    keys.delete(undefined);
+    const routes = [...this.#routes].filter(
+      ({ repository }) => keys.size === 0 || keys.has(repository),
+    );
+    for (const trigger of routes.flatMap(({ triggers }) => triggers)) trigger();
+    if (routes.length > 0) this.onAccepted?.();
+    return routes.length;
+  }
+}

@@ -1,0 +1,104 @@
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import type { Mode } from "../../../core/model/base/mode.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { idOf } from "../../../core/model/object/live-object.ts";
+import {
+  apiVersionOf,
+  type ObjectId,
+  objectKey,
+  parseKind,
+  parseObjectId,
+} from "../../../core/model/object/object-id.ts";
+import { ANY_KIND, applySetId } from "../../../core/plan/inventory/apply-set.ts";
+import { isMember } from "../../../core/plan/inventory/membership.ts";
+import {
+  readStoredState,
+  stateConfigMapId,
+} from "../../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../../core/plan/inventory/status-text.ts";
+import { modeIn } from "../../../core/plan/model/mode.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import { memberLabel } from "../../runtime/selections.ts";
+
+/** An object of a stack that is no longer in Git. */
+interface Orphan extends ObjectId {
+  /** The mode in the object's annotation. */
+  readonly ownMode?: Mode | undefined;
+}
+
+/** A stack's objects and recorded kinds in the cluster, apart from the objects in Git. */
+export interface StackOrphans {
+  readonly leaving: readonly Orphan[];
+  /** The kinds in the inventory. */
+  readonly recordedKinds?: readonly string[];
+}
+
+interface Options {
+  readonly agent: AgentConfig["agent"];
+  readonly cluster: ClusterPort;
+  readonly sha256: (text: string) => string;
+}
+
+/**
+ * Finds a stack's orphans without running it. The stored status can be late or lost, and that of a large stack leaves objects out,
+ * so members are listed too. @throws {ClusterError}
+ */
+export async function findOrphans(
+  stack: StackConfig,
+  { manifests }: Pick<DesiredState, "manifests">,
+  { agent, cluster, sha256 }: Options,
+): Promise<StackOrphans> {
+  const ids = [stack.name, ...stack.renamedFrom].map((name) =>
+    stateConfigMapId(name, agent.namespace),
+  );
+  const observed = await cluster.readMany(ids.map((id) => ({ id, apiVersion: "v1" })));
+  const states = [...observed.values()].flatMap((each) =>
+    each.kind === "present" ? [readStoredState(each.object)] : [],
+  );
+  const inStatus = states
+    .flatMap(({ status }) => readStatus(status) ?? [])
+    .flatMap(({ objects, orphans }) => [...objects, ...orphans])
+    .flatMap(({ id }) => parseObjectId(id) ?? []);
+  const [own = "", ...earlier] = ids.map((id) => applySetId(id, sha256));
+  const label = memberLabel(own, ...earlier);
+  const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
+  const kinds = states.length > 0 ? recordedKinds : (await cluster.findKindsOf(label)).kinds;
+  const lists = await Promise.all(kinds.map(async (kind) => listKind(kind, label, cluster)));
+  // A member can be forged, and one in an unrelated namespace must not widen the roles.
+  const namespaces = new Set([
+    "",
+    agent.namespace,
+    stack.namespace,
+    ...manifests.map(({ id }) => id.namespace),
+    ...states.flatMap(({ scope }) => scope.namespaces),
+  ]);
+  const { name: manager, renamedFrom } = agent;
+  const owner = { applySetId: own, earlierSets: new Set(earlier), manager, renamedFrom };
+  const listed = lists
+    .flat()
+    .filter((live) => namespaces.has(idOf(live).namespace) && isMember(live, owner))
+    .map((live) => ({ ...idOf(live), ownMode: modeIn(live) }));
+  const members = new Map([...inStatus, ...listed].map((each) => [objectKey(each), each]));
+  for (const { id } of manifests) members.delete(objectKey(id));
+  return { leaving: [...members.values()], recordedKinds };
+}
+
+/** Empty if the list fails, as it does for `check` in the agent's pod. The stored status still counts. */
+async function listKind(
+  text: string,
+  labelSelector: string,
+  cluster: ClusterPort,
+): Promise<readonly JsonObject[]> {
+  const { group, kind } = parseKind(text);
+  try {
+    const served = kind === ANY_KIND ? undefined : await cluster.findKind({ group, kind });
+    if (served === undefined) return [];
+    const apiVersion = apiVersionOf(served);
+    return await cluster.list({ apiVersion, kind, namespace: "", name: "", labelSelector });
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return [];
+  }
+}

@@ -1,0 +1,457 @@
+import { maySee } from "../../../core/config/access/policy.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
+import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
+import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import type { Mode } from "../../../core/model/base/mode.ts";
+import { type JsonObject, objectAt, textAt } from "../../../core/model/object/json.ts";
+import { isBuiltInKind } from "../../../core/model/object/kind-family.ts";
+import {
+  apiVersionOf,
+  groupOf,
+  kindKey,
+  type ObjectId,
+  objectKey,
+  parseKind,
+} from "../../../core/model/object/object-id.ts";
+import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
+import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
+import { chooseMode, modeIn } from "../../../core/plan/model/mode.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
+import { USED_BY_PODS } from "../../../core/plan/prune/pod-use.ts";
+import {
+  findDependentKinds,
+  indexAssociations,
+} from "../../../core/rollout/graph/associations/association-index.ts";
+import { findVersionGated } from "../../../core/rollout/graph/unversioned.ts";
+import { compileHealth } from "../../../core/rollout/health/configured-rules.ts";
+import { findWorkloadNamespaces, namespacesOf } from "../../../core/rollout/owned/scope.ts";
+import { OWNED_KINDS } from "../../../core/rollout/pods/owner-index.ts";
+import { findRelated } from "../../../core/rollout/pods/related.ts";
+import { podSelectionOf } from "../../../core/rollout/pods/selector.ts";
+import {
+  compileTemplates,
+  restartChoice,
+  templateOf,
+} from "../../../core/rollout/restart/rules.ts";
+import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
+import { POD_CONTROLLERS } from "../../reconcile/planning/pod-users.ts";
+import { kindKeyOf } from "../../runtime/selections.ts";
+import { inputsSecretId } from "../../source/input-history.ts";
+import type { StackOrphans } from "./orphans.ts";
+
+type Kind = Pick<ObjectId, "group" | "kind">;
+
+/** The inputs from which a stack's permissions are computed. */
+export interface StackContent extends StackOrphans {
+  readonly stack: StackConfig;
+  readonly desired: Pick<DesiredState, "manifests" | "graph">;
+}
+
+/** By `Kind.group`. */
+export type Resources = ReadonlyMap<string, ResourceNames>;
+
+export interface StackPermissions {
+  readonly agent: readonly Permission[];
+  /** What `stacks[].serviceAccount` needs. Empty without one. */
+  readonly tenant: readonly Permission[];
+}
+
+/** Verbs on a kind. Without a namespace in the whole cluster, and without a name on every object. */
+interface AccessRule extends Kind {
+  readonly verbs: readonly string[];
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly isOptional?: boolean;
+}
+
+const READ = ["get", "list", "watch"];
+const WATCH = ["list", "watch"];
+const APPLY = ["create", "patch"];
+
+const SECRET = parseKind("Secret");
+const LEASE = parseKind("Lease.coordination.k8s.io");
+const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
+
+/**
+ * The permissions for the requests that the agent sends for one stack. Kinds missing from `resources` need none.
+ *
+ * @param others The stacks of the same configuration.
+ */
+export function permissionsOf(
+  content: StackContent,
+  agent: AgentConfig["agent"],
+  resources: Resources,
+  others: readonly StackContent[] = [],
+): StackPermissions {
+  const { stack, desired } = content;
+  const references = desired.manifests.flatMap((each) => restartNeeds(each, stack));
+  const own = [
+    ...stateNeeds(content, agent.namespace, references.length > 0),
+    ...definitionNeeds(content, resources),
+  ];
+  const objects = [
+    ...desired.manifests.flatMap((each) => [
+      ...objectNeeds(each, stack),
+      ...workloadNeeds(each, stack),
+      ...grantNeeds(each),
+    ]),
+    ...references,
+    ...relatedNeeds(content),
+    ...ownedNeeds(content, resources),
+    ...orphanNeeds(content),
+    ...dependencyNeeds(content),
+    ...unreadyNeeds(content),
+    ...podUserNeeds(content),
+    ...downgradeNeeds(content),
+    ...tenantDependentNeeds(content, others),
+    ...parameterNeeds(content),
+  ];
+  if (stack.serviceAccount === undefined) {
+    return { agent: expand([...own, ...objects], resources), tenant: [] };
+  }
+  own.push({ ...parseKind("ServiceAccount"), ...stack.serviceAccount, verbs: ["impersonate"] });
+  return { agent: expand(own, resources), tenant: expand(objects, resources) };
+}
+
+/** Names come from Git, and must not become wildcards. */
+function expand(needs: readonly AccessRule[], resources: Resources): readonly Permission[] {
+  return needs.flatMap(({ verbs, group, kind, namespace = "", name = "", isOptional = false }) => {
+    const resource = resources.get(kindKey({ group, kind }));
+    if (resource === undefined || `${group}${resource.plural}`.includes("*")) return [];
+    return verbs.map((verb) => ({
+      // A RoleBinding to a ClusterRole is authorized in the binding's namespace.
+      namespace: resource.isNamespaced || verb === "bind" ? namespace : "",
+      group,
+      resource: resource.plural,
+      name,
+      verb,
+      isOptional,
+    }));
+  });
+}
+
+function stateNeeds(
+  { stack, desired }: StackContent,
+  namespace: string,
+  hasRestarts: boolean,
+): readonly AccessRule[] {
+  const state = stateConfigMapId(stack.name, namespace);
+  const hasInputs =
+    stack.substitute !== undefined ||
+    desired.manifests.some(({ rendering }) => rendering !== undefined);
+  const needs: AccessRule[] = [
+    { ...state, verbs: [...READ, ...APPLY] },
+    { ...LEASE, namespace, verbs: ["get", ...APPLY] },
+  ];
+  if (hasRestarts) needs.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
+  if (hasInputs) needs.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
+  // RBAC cannot limit a POST by name.
+  if (hasRestarts || hasInputs) needs.push({ ...SECRET, namespace, verbs: ["create"] });
+  for (const earlier of stack.renamedFrom.map((name) => stateConfigMapId(name, namespace))) {
+    const ids = [earlier, inputsSecretId(earlier), { ...earlier, ...LEASE }];
+    needs.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
+  }
+  return needs;
+}
+
+/**
+ * A CRD shows whether its kind reports `observedGeneration`. Lists of CRDs and APIServices
+ * distinguish a removed API from an unavailable one.
+ */
+function definitionNeeds(
+  { desired, leaving: orphans, recordedKinds = [] }: StackContent,
+  resources: Resources,
+): readonly AccessRule[] {
+  const members = [...desired.manifests.map(({ id }) => id), ...orphans];
+  const targets = desired.graph.edges.map(({ target }) => target);
+  const custom = [...members, ...targets].filter(isCustomKind);
+  // Without the lists, a member's kind that is no longer served holds every prune.
+  const isOptional = ![...members, ...recordedKinds.map(parseKind)].some(isCustomKind);
+  if (isOptional && custom.length === 0) return [];
+  return [
+    { ...CRD, verbs: ["list"], isOptional },
+    { ...parseKind("APIService.apiregistration.k8s.io"), verbs: ["list"], isOptional },
+    ...custom.flatMap((id) => {
+      const plural = resources.get(kindKey(id))?.plural;
+      const name = `${plural}.${id.group}`;
+      return plural === undefined ? [] : { ...CRD, name, verbs: ["get"], isOptional: true };
+    }),
+  ];
+}
+
+function isCustomKind(kind: Kind): boolean {
+  return !isBuiltInKind(stubOf({ ...kind, namespace: "", name: "" }));
+}
+
+/** Observed objects need `create` and `patch` too: RBAC treats a dry run as a write. */
+function objectNeeds(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
+  const { id } = manifest;
+  const mode = modeInStack(id, modeIn(manifest.body), stack);
+  const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
+  const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
+  return [
+    ...readNeeds(id),
+    { ...id, name: isNamed ? id.name : "", verbs: writes },
+    { ...parseKind("Event"), namespace: id.namespace || "default", verbs: APPLY, isOptional: true },
+  ];
+}
+
+function modeInStack(id: ObjectId, own: Mode | undefined, stack: StackConfig): Mode {
+  const modes = new Map(stack.modes.map((each) => [each.kind, each.mode]));
+  return chooseMode(id, own, { mode: stack.mode, modes }).mode;
+}
+
+/** Hooks and recreation delete objects even when pruning is off. */
+function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[] {
+  const isProtected = isProtectedKind(kind) && !prune.kinds.includes(kindKey(kind));
+  return isProtected || mode === "off" || mode === "observe" ? [] : ["delete"];
+}
+
+function workloadNeeds({ id, body }: Manifest, { ownership }: StackConfig): readonly AccessRule[] {
+  return [
+    ...podNeeds(id, body),
+    ...watchNeeds(id, autoscalerKindsOf(id, body, ownership.autoscalers)),
+  ];
+}
+
+function podNeeds(id: ObjectId, body: JsonObject): readonly AccessRule[] {
+  const pods = podSelectionOf(body);
+  if (pods === undefined) return [];
+  return watchNeeds(
+    id,
+    (pods.hasReplicaSets ? ["Pod", "ReplicaSet.apps"] : ["Pod"]).map(parseKind),
+  );
+}
+
+/**
+ * A claim's StorageClass shows whether it binds late, and a custom resource's pods may show its
+ * running version.
+ */
+function relatedNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
+  const { versionPaths } = compileHealth(stack.health);
+  const gated = findVersionGated(desired.graph.edges);
+  return desired.manifests.flatMap(({ id, body }): readonly AccessRule[] => {
+    if (kindKey(id) === "PersistentVolumeClaim") {
+      return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH }];
+    }
+    const hasPods = podSelectionOf(body, versionPaths) !== undefined;
+    const { sources = [] } = findRelated(body, versionPaths, gated.has(objectKey(id))) ?? {};
+    const related = sources.map(({ apiVersion, kind, namespace }) => ({
+      group: groupOf(apiVersion),
+      kind,
+      namespace,
+      verbs: WATCH,
+      // A gate stays closed while a custom resource's running version is unknown.
+      isOptional: !isCustomKind(id),
+    }));
+    return hasPods ? [...watchNeeds(id, [parseKind("Pod")]), ...related] : related;
+  });
+}
+
+/**
+ * A custom resource's health depends on the workloads that it owns. Intermediate owners are usually
+ * in the resource's API group.
+ */
+function ownedNeeds({ stack, desired }: StackContent, resources: Resources): readonly AccessRule[] {
+  const { health } = compileHealth(stack.health);
+  const ids = desired.manifests.map(({ id }) => id);
+  const targets = desired.graph.edges
+    .filter((each) => !each.informational)
+    .map(({ target }) => target);
+  const namespaces = namespacesOf(ids);
+  const workloads = OWNED_KINDS.map(({ apiVersion, kind }) => ({
+    group: groupOf(apiVersion),
+    kind,
+  }));
+  const byGroup = groupBy([...resources.keys()].map(parseKind), ({ group }) => group);
+  return uniqueBy([...ids, ...targets], (id) => `${kindKey(id)} ${id.namespace}`).flatMap((id) =>
+    findWorkloadNamespaces(stubOf(id), namespaces, health).flatMap((namespace) => {
+      const links = (byGroup.get(id.group) ?? []).filter(({ kind }) => kind !== id.kind);
+      return [
+        ...[...workloads, ...links].map((kind) => ({ ...kind, namespace, verbs: WATCH })),
+        { ...parseKind("Event"), namespace: id.namespace || "default", verbs: ["list"] },
+      ].map((need) => ({ ...need, isOptional: true }));
+    }),
+  );
+}
+
+function watchNeeds({ namespace }: ObjectId, kinds: readonly Kind[]): readonly AccessRule[] {
+  return namespace === ""
+    ? []
+    : kinds.map(({ group, kind }) => ({ group, kind, namespace, verbs: WATCH }));
+}
+
+function stubOf({ group, kind, namespace, name }: ObjectId): JsonObject {
+  return {
+    apiVersion: apiVersionOf({ group, version: "v1" }),
+    kind,
+    metadata: { namespace, name },
+  };
+}
+
+function restartNeeds(
+  manifest: Manifest,
+  { secrets, associations }: StackConfig,
+): readonly AccessRule[] {
+  const { id, body } = manifest;
+  if (secrets.watch === "off" || restartChoice(body) === "off") return [];
+  const template = templateOf(id, { templates: compileTemplates(secrets) });
+  const ofPods = template === undefined ? [] : findConfigSources(body, template, secrets);
+  const ofOperator = findOperatorSources(manifest, indexAssociations(associations));
+  return [...ofPods, ...ofOperator].map(({ kind }) => ({
+    group: "",
+    kind,
+    namespace: id.namespace,
+    verbs: READ,
+  }));
+}
+
+/**
+ * An account that has all permissions of a role may grant them without these verbs;
+ * `hasAllPermissionsOfRole` tests that.
+ *
+ * @see
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
+ */
+function grantNeeds({ id, body }: Manifest): readonly AccessRule[] {
+  if (id.group !== RBAC_GROUP) return [];
+  if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"] }];
+  const [kind, name] = [textAt(body, "roleRef", "kind"), textAt(body, "roleRef", "name")];
+  return kind && name ? [{ ...id, kind, name, verbs: ["bind"] }] : [];
+}
+
+/** Without these, installing again right after a commit would take away the permission to prune. */
+function orphanNeeds({ stack, leaving: orphans }: StackContent): readonly AccessRule[] {
+  return orphans.flatMap(({ ownMode, ...id }) => {
+    const mode = modeInStack(id, ownMode, stack);
+    const verbs = deleteVerbs(id, { ...stack, mode });
+    return [...readNeeds(id), ...podNeeds(id, stubOf(id)), { ...id, verbs }];
+  });
+}
+
+/** A cluster-scoped object can be watched by name, but then a restarted agent cannot find it as an orphan. */
+function readNeeds(id: ObjectId): readonly AccessRule[] {
+  const wholeKind = { ...id, name: "", verbs: READ };
+  return id.namespace === ""
+    ? [
+        { ...id, verbs: READ },
+        { ...wholeKind, isOptional: true },
+      ]
+    : [wholeKind];
+}
+
+function dependencyNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
+  const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
+  const targets = desired.graph.edges.filter(
+    ({ informational, target }) => !informational && !inGit.has(objectKey(target)),
+  );
+  return [
+    ...targets.flatMap(({ target }) => readinessNeeds(target, stack)),
+    ...(stack.substitute?.from ?? []).map(({ kind, name, namespace = stack.namespace }) => ({
+      group: "",
+      kind,
+      namespace,
+      name,
+      verbs: READ,
+    })),
+  ];
+}
+
+/** An unready custom resource holds a prune until the pods show that they do not use the orphan. */
+function unreadyNeeds({ desired, leaving: orphans }: StackContent): readonly AccessRule[] {
+  const ids = desired.manifests.map(({ id }) => id);
+  if (!ids.some(isCustomKind)) return [];
+  const namespaces = new Set([...ids, ...orphans].map(({ namespace }) => namespace));
+  namespaces.delete("");
+  return [...namespaces].map((namespace) => ({ ...parseKind("Pod"), namespace, verbs: ["list"] }));
+}
+
+/**
+ * Before a prune, the agent checks whether any pod uses the object. Without these permissions, it
+ * checks only the stack's own rollouts.
+ */
+function podUserNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
+  if (!stack.prune.isEnabled) return [];
+  const used = [...desired.manifests.map(({ id }) => id), ...orphans].filter((id) =>
+    USED_BY_PODS.has(kindKey(id)),
+  );
+  const kinds = ["Pod", ...POD_CONTROLLERS.map(kindKeyOf)].map(parseKind);
+  return [...new Set(used.map(({ namespace }) => namespace))].flatMap((namespace) =>
+    kinds.map((kind) => ({ ...kind, namespace, verbs: ["list"], isOptional: true })),
+  );
+}
+
+/** A downgrade waits until the kinds that can refer to its object are read in each namespace of the stack. */
+function downgradeNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
+  const ids = desired.manifests.map(({ id }) => id);
+  const used = new Set([...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace));
+  const allowed = stack.allow?.namespaces ?? [];
+  return [...new Set(ids.map(kindKey))]
+    .flatMap((kind) => findDependentKinds(kind, stack.associations))
+    .map((kind) => ({ ...parseKind(kind), verbs: READ }))
+    .flatMap((need) => [
+      ...[...used].map((namespace) => ({ ...need, namespace })),
+      ...(allowed.length > 0 ? allowed : [""]).map((namespace) => ({
+        ...need,
+        namespace,
+        isOptional: true,
+      })),
+    ]);
+}
+
+/** A stack reads its dependents in other stacks with its own identity, even if those stacks are tenants. */
+function tenantDependentNeeds(
+  { stack, desired }: StackContent,
+  others: readonly StackContent[],
+): readonly AccessRule[] {
+  const tenants = others.filter(
+    ({ stack: other }) =>
+      other.serviceAccount !== undefined && other.name !== stack.name && maySee(stack, other),
+  );
+  if (tenants.length === 0) return [];
+  const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
+  return tenants
+    .flatMap((each) => each.desired.graph.edges)
+    .filter(({ informational, target }) => !informational && inGit.has(objectKey(target)))
+    .flatMap(({ dependent }) => readinessNeeds(dependent, stack));
+}
+
+/** The permissions to assess the readiness of an object outside the stack. */
+function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly AccessRule[] {
+  const hasPods = podSelectionOf(stubOf(id), compileHealth(health).versionPaths) !== undefined;
+  return [
+    { ...id, verbs: READ },
+    ...podNeeds(id, stubOf(id)),
+    ...(hasPods ? watchNeeds(id, [parseKind("Pod")]) : []),
+  ];
+}
+
+/**
+ * To write an admission policy or its binding, a user must be able to read its parameters. For a
+ * policy, the API server checks the literal name `*`, which grants access to no real object.
+ *
+ * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/registry/admissionregistration
+ */
+function parameterNeeds({ desired }: StackContent): readonly AccessRule[] {
+  const all = desired.manifests.filter(({ id }) => id.group === "admissionregistration.k8s.io");
+  return all.flatMap(({ id, body }): readonly AccessRule[] => {
+    const kind = textAt(body, "spec", "paramKind", "kind");
+    if (kind === undefined) return [];
+    const group = groupOf(textAt(body, "spec", "paramKind", "apiVersion") ?? "");
+    const refs = all
+      .filter((each) => each.id.kind === `${id.kind}Binding`)
+      .filter((each) => textAt(each.body, "spec", "policyName") === id.name)
+      .flatMap((each) => objectAt(each.body, "spec", "paramRef") ?? []);
+    return [
+      { group, kind, name: "*", verbs: ["get"] },
+      ...refs.map((ref) => {
+        const [namespace = "", name = ""] = [textAt(ref, "namespace"), textAt(ref, "name")];
+        return { group, kind, namespace, name, verbs: [name === "" ? "list" : "get"] };
+      }),
+    ];
+  });
+}

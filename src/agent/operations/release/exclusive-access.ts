@@ -1,0 +1,60 @@
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { readStatus } from "../../../core/plan/inventory/status-text.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { LogPort } from "../../../ports/log-port.ts";
+import { pause } from "../../runtime/timers.ts";
+import { LeaderElector } from "../../state/leader-elector.ts";
+import { readStatusJson, type StackToRelease } from "./state.ts";
+
+const POLL_MS = 500;
+
+interface ExclusiveAccessOptions {
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+  readonly log: LogPort;
+  /** Whether a running agent's status shows that it no longer manages the objects. */
+  readonly isIgnoredByAgent: (status: StackStatus) => boolean;
+}
+
+/**
+ * Runs a release when no agent can take the objects back: while this process holds the Lease, or
+ * once its holder ignores them.
+ *
+ * @param work Must call its argument before each write.
+ * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.
+ */
+export async function withExclusiveAccess<Result>(
+  stack: StackToRelease,
+  options: ExclusiveAccessOptions,
+  work: (assertLeader: () => void) => Promise<Result>,
+): Promise<Result> {
+  const { clock, lease } = stack.ports;
+  const elector = new LeaderElector({
+    stack: stack.name,
+    clock,
+    log: options.log,
+    onChange: () => undefined,
+  });
+  function assertLeader(): void {
+    if (!elector.isLeader) {
+      throw new ClusterError(
+        "conflict",
+        `stack ${stack.name}: lost the Lease to ${elector.otherHolder ?? "a time-out"}`,
+      );
+    }
+  }
+  const deadlineMs = clock.now() + options.timeoutMs;
+  for (;;) {
+    const state = await elector.acquire(lease);
+    if (state.kind === "held") return elector.whileLeading(lease, async () => work(assertLeader));
+    const status = readStatus(await readStatusJson(stack));
+    if (status !== undefined && options.isIgnoredByAgent(status)) return work(() => undefined);
+    if (clock.now() >= deadlineMs || options.signal.aborted) {
+      throw new ClusterError(
+        "conflict",
+        `stack ${stack.name}: nothing was released, because ${state.holder} still syncs the stack and would manage the objects again; set their mode to off, or stop that agent`,
+      );
+    }
+    await pause(clock, POLL_MS, options.signal);
+  }
+}

@@ -1,0 +1,220 @@
+import { dequal } from "dequal";
+import type { PromoteConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { AgentError, SourceError } from "../../core/model/base/errors.ts";
+import { maskCredentials } from "../../core/model/base/masking.ts";
+import { formatTime } from "../../core/model/base/time.ts";
+import {
+  findPromotedTogether,
+  haveSameCommits,
+  withDependencies,
+} from "../../core/plan/stacks/related.ts";
+import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import type { PromotionStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { isOff, withoutReady } from "../../core/report/documents/status-predicates.ts";
+import {
+  describePromotionRequest,
+  explainPromotion,
+} from "../../core/report/messages/promotion.ts";
+import type { ForgePort } from "../../ports/forge-port.ts";
+import type { PromotionPort } from "../../ports/promotion-port.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
+import { pause } from "../runtime/timers.ts";
+import type { OtherStacks } from "../stacks/other-stacks.ts";
+import type { PublisherContext } from "./context.ts";
+
+const CHECK_MS = 1_000;
+/** Reading other stacks may take requests. */
+const CHECK_OTHERS_MS = 5_000;
+const BACKOFF: Backoff = { firstMs: 60_000 };
+/** If the health is unknown for this long, the healthy period starts again. */
+const UNKNOWN_MS_MAX = 30_000;
+
+interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
+  readonly otherStacks: Pick<OtherStacks, "readStatus">;
+}
+
+type Outcome = Omit<PromotionStatus, "branch" | "commit">;
+
+interface Target extends PromoteConfig {
+  readonly git: PromotionPort;
+}
+
+/**
+ * Promotes the active revision once it has been healthy for `promote.after`. Only time observed by
+ * this leader counts.
+ */
+export class Promoter {
+  readonly #parts: Parts;
+  readonly #target: Target | undefined;
+  /** The other stacks that must be healthy. */
+  readonly #others: readonly StackConfig[];
+  #status: PromotionStatus | undefined;
+  #healthy: { readonly commit: string; readonly sinceMs: number; seenAtMs: number } | undefined;
+  #retryAtMs = 0;
+
+  constructor(parts: Parts) {
+    const { config, ports, stacks } = parts.setup;
+    const together = findPromotedTogether(config, stacks);
+    const git = together[0]?.name === config.name ? ports.promotion : undefined;
+    this.#parts = parts;
+    this.#target = git && config.promote && { ...config.promote, git };
+    this.#others = withDependencies(together, stacks).slice(1);
+  }
+
+  get status(): PromotionStatus | undefined {
+    return this.#status;
+  }
+
+  /** A commit is promoted once, so that a restart does not undo a rollback of the branch. */
+  restore(stored: PromotionStatus | undefined): void {
+    this.#healthy = undefined;
+    this.#status = isDone(stored) && stored?.branch === this.#target?.branch ? stored : undefined;
+  }
+
+  /** Called after each pass, so that a short unhealthy period between two checks is not missed. */
+  notePass(): void {
+    if (this.#healthy === undefined) return;
+    if (findObstacle(this.#parts.currentStatus(), this.#healthy.commit) !== undefined) {
+      this.#healthy = undefined;
+    }
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const target = this.#target;
+    if (target === undefined) return;
+    const { elector, setup } = this.#parts;
+    while (!signal.aborted) {
+      const commit = this.#parts.currentStatus().revision;
+      const isPending = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
+      if (!elector.isLeader) this.#healthy = undefined;
+      else if (isPending) {
+        const outcome = await this.#check(target, commit);
+        if (outcome !== undefined) this.#report({ branch: target.branch, commit, ...outcome });
+      }
+      await pause(
+        setup.ports.clock,
+        this.#others.length === 0 ? CHECK_MS : CHECK_OTHERS_MS,
+        signal,
+      );
+    }
+  }
+
+  /** @returns `undefined` if there is nothing new to report. */
+  async #check(target: Target, commit: string): Promise<Outcome | undefined> {
+    const { clock } = this.#parts.setup.ports;
+    try {
+      const { reason, isKnown } = await this.#assess(commit);
+      if (reason !== undefined) {
+        this.#healthy = undefined;
+        return { state: "held", reason };
+      }
+      if (!isKnown) return undefined;
+      const nowMs = clock.now();
+      if (this.#healthy?.commit !== commit || nowMs - this.#healthy.seenAtMs > UNKNOWN_MS_MAX) {
+        this.#healthy = { commit, sinceMs: nowMs, seenAtMs: nowMs };
+      }
+      this.#healthy.seenAtMs = nowMs;
+      const dueAtMs = this.#healthy.sinceMs + target.afterMs;
+      if (nowMs < dueAtMs) return { state: "waiting", dueAt: formatTime(dueAtMs) };
+      if (nowMs < this.#retryAtMs && this.#status?.commit === commit) return undefined;
+      return await this.#promote(target, commit).finally(() => {
+        // Passes kept checking the health during the push, so a slow push does not restart the
+        // healthy period.
+        if (this.#healthy !== undefined) this.#healthy.seenAtMs = clock.now();
+      });
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error;
+      this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
+      return { state: "failed", reason: maskCredentials(error.message) };
+    }
+  }
+
+  async #assess(
+    commit: string,
+  ): Promise<{ readonly reason: string | undefined; readonly isKnown: boolean }> {
+    const { otherStacks, setup } = this.#parts;
+    const others = await Promise.all(
+      this.#others.map(async (stack) => {
+        const { status } = await otherStacks.readStatus(stack);
+        return { status, wanted: haveSameCommits(stack, setup.config) ? commit : status.revision };
+      }),
+    );
+    const all = [{ status: this.#parts.currentStatus(), wanted: commit }, ...others];
+    return {
+      reason: all.flatMap(({ status, wanted }) => findObstacle(status, wanted) ?? [])[0],
+      isKnown: all.every(({ status }) => rolloutOf(status) !== undefined),
+    };
+  }
+
+  async #promote(target: Target, commit: string): Promise<Outcome | undefined> {
+    const { branch, git, head } = target;
+    const { elector, setup } = this.#parts;
+    const mayPush = (): boolean =>
+      elector.isLeader &&
+      this.#healthy?.commit === commit &&
+      this.#parts.currentStatus().rollout === "complete";
+    if (head === undefined) {
+      return (await git.fastForward(branch, commit, mayPush)) ? { state: "promoted" } : undefined;
+    }
+    const isMerged = await git.contains(branch, commit);
+    if (isMerged === undefined) {
+      throw new SourceError("not-found", `the branch ${branch} does not exist; create it`);
+    }
+    if (isMerged) return { state: "promoted" };
+    const forge = setup.ports.proposals?.forge;
+    // A pull request from the source branch would grow by commits that have not been tested.
+    if (forge === undefined || !(await git.fastForward(head, commit, mayPush))) return undefined;
+    return { state: "proposed", url: await this.#propose(forge, { ...target, head }, commit) };
+  }
+
+  /** @returns the pull request's URL. */
+  async #propose(
+    forge: ForgePort,
+    { head, branch: base, afterMs }: Target & { readonly head: string },
+    commit: string,
+  ): Promise<string> {
+    const { clusterName: cluster, config } = this.#parts.setup;
+    const stacks = [config, ...this.#others].map(({ name }) => name);
+    const content = describePromotionRequest({ commit, cluster, stacks, afterMs });
+    const found = await forge.findPullRequest({ head, base });
+    if (found?.body.includes(commit) === true) return found.url;
+    if (found?.state !== "open") {
+      return (await forge.createPullRequest({ head, base, ...content })).url;
+    }
+    await forge.updatePullRequest(found.number, content);
+    return found.url;
+  }
+
+  #report(status: PromotionStatus): void {
+    if (dequal(status, this.#status)) return;
+    const { queue, setup } = this.#parts;
+    this.#status = status;
+    if (status.state !== "held") {
+      const level = status.state === "failed" ? "warn" : "info";
+      setup.ports.log[level](explainPromotion(status), {
+        stack: setup.config.name,
+        commit: status.commit,
+      });
+    }
+    queue.requestPass();
+  }
+}
+
+function isDone(status: PromotionStatus | undefined): boolean {
+  return status?.state === "promoted" || status?.state === "proposed";
+}
+
+/**
+ * Returns why a stack blocks the promotion. A skipped object counts as in sync, but has not tested
+ * the commit.
+ */
+function findObstacle(status: StackStatus, commit: string): string | undefined {
+  const stack = `stack ${status.name}`;
+  if (status.suspended !== undefined) return `${stack} is suspended`;
+  if (status.revision !== commit) return `${stack} is at another commit`;
+  if (status.rollout === "incomplete") return `${stack} is not rolled out and healthy`;
+  if (status.rollout === "pruning") return `${stack} has not finished pruning`;
+  const isSkipped =
+    isOff(status) || withoutReady(status.objects).some(({ skip }) => skip !== undefined);
+  return isSkipped ? `${stack} has skipped objects` : undefined;
+}

@@ -1,0 +1,270 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Adoption } from "../../../core/drift/adopt/adoption.ts";
+import { classifyDrifts, type LocatedDrift } from "../../../core/drift/adopt/eligibility.ts";
+import { joinAdoptions } from "../../../core/drift/adopt/plan.ts";
+import {
+  identityOf,
+  type ProposalList,
+  type ProposedChange,
+  type ProposedDrift,
+  type StoredProposals,
+} from "../../../core/drift/proposals/proposal.ts";
+import { type NewestAdoption, planNewest } from "../../../core/drift/proposals/pull-request.ts";
+import {
+  findProposalBudget,
+  largestStoredText,
+  spendProposalBudget,
+} from "../../../core/drift/proposals/storage.ts";
+import { dropProposals } from "../../../core/drift/proposals/tracking.ts";
+import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { takeFitting } from "../../../core/model/base/encoding.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import { compareText } from "../../../core/model/base/text.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
+import { readEditable } from "../../adopt/draft-commit.ts";
+import { adoptRenderedDrift } from "../../adopt/rendered-adoption.ts";
+import type { PublisherContext } from "../context.ts";
+import type { ReportPublisher } from "../reports.ts";
+
+/** The state of the drift pull request. `PullRequestPublisher` owns it, and lends it to one update at a time. */
+export interface PullRequestState {
+  book: StoredProposals["book"];
+  notes: StoredProposals["notes"];
+  /** The inputs of the last update. `undefined` if the forge has to be read again. */
+  published: PullRequestInputs | undefined;
+  /** The open pull request. */
+  pullRequest: PullRequestStatus | undefined;
+  /** The pull request is not changed before this time. */
+  dueAtMs: number;
+  /**
+   * The number and state of the newest pull request. If the forge shows something else, a user has
+   * changed it.
+   */
+  newest: string;
+  /** The last edits of overlays and values files, so that polling the forge starts no render. */
+  built?: {
+    readonly desired: DesiredState;
+    readonly drifts: readonly LocatedDrift<ProposedDrift>[];
+    readonly adoption: Adoption<ProposedDrift>;
+  };
+}
+
+export interface PullRequestContext
+  extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
+  readonly reports: Pick<ReportPublisher, "files">;
+  readonly proposal: PullRequestState;
+}
+
+/** The edits to propose for a commit. */
+export interface PlannedEdits extends NewestAdoption {
+  /** The commit that the edits are based on. The stack's revision may change meanwhile. */
+  readonly revision: string;
+  readonly published: Pick<PullRequestInputs, "wanted" | "answered">;
+}
+
+/**
+ * The most characters that are parsed for one pull request, including those parsed to verify edits.
+ * This takes up to half a minute.
+ */
+const READ_CHARACTERS_MAX = 32 * 1024 * 1024;
+
+/** Reasons which show that a later commit has settled the drifted field. */
+const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
+
+/**
+ * Plans the edits for all proposals that were not declined, and drops those that Git has settled.
+ *
+ * @returns `undefined` while the tip is not the active revision, because the tip may settle some of
+ * them.
+ * @throws {SourceError}
+ */
+export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
+  const { proposal } = context;
+  const { desired, tip } = context.source;
+  if (desired === undefined || desired.revision !== tip) return undefined;
+  const wanted = withoutDeclined(proposal.book);
+  const { adoption, later: deferred } = await planFiles(
+    context,
+    desired,
+    wanted.map(({ drift }) => drift),
+  );
+  const resolved = adoption.refused.filter(({ reason }) => RESOLVED_REASONS.has(reason));
+  const resolvedIds = new Set(resolved.map(({ drift }) => identityOf(drift)));
+  proposal.book = dropProposals(proposal.book, resolvedIds);
+  return {
+    revision: desired.revision,
+    adoption: { ...adoption, refused: adoption.refused.filter((each) => !resolved.includes(each)) },
+    later: deferred,
+    published: { wanted: proposalsKey(dropProposals(wanted, resolvedIds)), answered: resolvedIds },
+  };
+}
+
+/**
+ * Plans edits file by file, starting with the newest drift, until the pull request is full. Drift
+ * that cannot be adopted does not count against the limit.
+ *
+ * @param drifts Oldest first.
+ */
+async function planFiles(
+  context: PullRequestContext,
+  desired: DesiredState,
+  drifts: readonly ProposedDrift[],
+): Promise<NewestAdoption> {
+  const { manifests, revision } = desired;
+  const read = openManifestFiles(context, revision);
+  const drifted = new Set(drifts.map(({ id }) => objectKey(id)));
+  const named = manifests.filter(({ id }) => drifted.has(objectKey(id)));
+  const inFile = groupBy(named, ({ location: place }) => place.file);
+  const hidden = context.source.privateValues;
+  const includesRights = context.setup.rules.proposesPermissions;
+  const { plain, built, refused } = classifyDrifts(drifts, named, {
+    includesRights,
+    findPrivate: (drift) => drift.withheld ?? hidden.find(drift),
+  });
+  const byFile = groupBy(plain.toReversed(), ({ file }) => file);
+  const parts: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
+  const budget = { left: READ_CHARACTERS_MAX };
+  let capacity = findProposalBudget(context.proposal.book);
+  let deferred = 0;
+  for (const [file, newest] of byFile) {
+    if (capacity.offers === 0 || budget.left < 0) {
+      deferred += newest.length;
+      continue;
+    }
+    const text = await read(file);
+    const files = new Map(text === undefined ? [] : [[file, text]]);
+    budget.left -= text?.length ?? 0;
+    const part = planNewest(
+      {
+        manifests: inFile.get(file) ?? [],
+        files,
+        drifts: newest.map(({ drift }) => drift).toReversed(),
+        includesRights,
+        budget,
+      },
+      capacity,
+    );
+    capacity = spendProposalBudget(
+      capacity,
+      part.adoption.edited.map(({ drift }) => drift),
+    );
+    deferred += part.later;
+    parts.push(part.adoption);
+  }
+  const fitting = takeFitting(
+    built.toReversed().slice(0, capacity.offers),
+    capacity.bytes,
+    ({ drift }) => largestStoredText(drift),
+  );
+  parts.push(await planRenderedEdits(context, desired, fitting));
+  return {
+    adoption: joinAdoptions(parts, drifts),
+    later: deferred + built.length - fitting.length,
+  };
+}
+
+async function planRenderedEdits(
+  { proposal, setup, source, elector }: PullRequestContext,
+  desired: DesiredState,
+  unsorted: readonly LocatedDrift<ProposedDrift>[],
+): Promise<Adoption<ProposedDrift>> {
+  const drifts = unsorted.toSorted((a, b) => compareText(identityOf(a.drift), identityOf(b.drift)));
+  const known = proposal.built;
+  if (known?.desired === desired && isDeepStrictEqual(known.drifts, drifts)) {
+    // Callers look drifts up by identity, and a pass may have replaced them with equal objects.
+    const current = new Map(known.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]));
+    const { files, edited, refused } = known.adoption;
+    return {
+      files,
+      edited: edited.map((each) => ({ ...each, drift: current.get(each.drift) ?? each.drift })),
+      refused: refused.map((each) => ({ ...each, drift: current.get(each.drift) ?? each.drift })),
+    };
+  }
+  const adoption = await adoptRenderedDrift({
+    setup,
+    drifts,
+    inputs: source.inputs.applied,
+    source: setup.ports.source,
+    revision: desired.revision,
+    isCancelled: () => !elector.isLeader,
+  });
+  if (drifts.length > 0) assertLeader(elector);
+  if (!adoption.hadTransientError) proposal.built = { desired, drifts, adoption };
+  return adoption;
+}
+
+/**
+ * Returns a reader for the files of a commit. It gives `undefined` for a missing file, a symlink or
+ * a file that is too large.
+ *
+ * @throws {SourceError}
+ */
+function openManifestFiles(
+  context: PullRequestContext,
+  revision: string,
+): (path: string) => Promise<string | undefined> {
+  const { source } = context.setup.ports;
+  let entries: Promise<readonly TreeEntry[]> | undefined;
+  return async (path) => {
+    entries ??= source.readTree(revision);
+    const found = (await entries).find((entry) => entry.path === path);
+    return found?.kind === "file" ? await readEditable(source, found.oid) : undefined;
+  };
+}
+
+/** The inputs from which a pull request is built. */
+export interface PullRequestInputs {
+  /** The active revision. Empty if it is not the tip, in which case nothing can be proposed. */
+  readonly revision: string;
+  /** The files on the report branch. */
+  readonly report: ReadonlyMap<string, string>;
+  readonly wanted: string;
+  /**
+   * The `identityOf` each drift that Git has settled at this revision. A pass may still find it,
+   * for example in a held object.
+   */
+  readonly answered: ReadonlySet<string>;
+}
+
+/**
+ * Whether the pull request was built from the current inputs, so that an update would change
+ * nothing.
+ */
+export function isUpToDate(context: PullRequestContext): boolean {
+  const { published } = context.proposal;
+  if (published === undefined) return false;
+  const now = currentInputs(context, published.answered);
+  return (
+    published.revision === now.revision &&
+    published.report === now.report &&
+    published.wanted === now.wanted
+  );
+}
+
+export function currentInputs(
+  { source: { desired, tip }, reports, proposal }: PullRequestContext,
+  resolved: ReadonlySet<string> = new Set(),
+): PullRequestInputs {
+  return {
+    revision: desired?.revision === tip ? tip : "",
+    report: reports.files,
+    wanted: proposalsKey(dropProposals(withoutDeclined(proposal.book), resolved)),
+    answered: resolved,
+  };
+}
+
+function withoutDeclined(proposals: ProposalList): readonly ProposedChange[] {
+  return proposals.filter(({ isDeclined }) => !isDeclined);
+}
+
+function proposalsKey(proposals: readonly ProposedChange[]): string {
+  return proposals.map(({ drift, state }) => `${state} ${identityOf(drift)}`).join("\n");
+}
+
+/** @throws {SourceError} */
+export function assertLeader({ isLeader }: PullRequestContext["elector"]): void {
+  if (!isLeader) throw new SourceError("lost-race", "another process now holds the stack's Lease");
+}

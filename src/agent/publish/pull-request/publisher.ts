@@ -1,0 +1,218 @@
+import type { UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
+import {
+  NO_NOTES,
+  type ProposedDrift,
+  withholdValues,
+  withoutValues,
+} from "../../../core/drift/proposals/proposal.ts";
+import { parseProposals, serializeProposals } from "../../../core/drift/proposals/storage.ts";
+import { type DriftScan, updateProposals } from "../../../core/drift/proposals/tracking.ts";
+import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
+import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
+import { Timer } from "../../runtime/timers.ts";
+import type { PublisherContext } from "../context.ts";
+import type { ReportPublisher } from "../reports.ts";
+import { isUpToDate, type PullRequestContext, type PullRequestState } from "./edits.ts";
+import { labelPullRequest, scheduleNextUpdate, updatePullRequest } from "./update.ts";
+
+const BACKOFF: Backoff = { firstMs: 30_000 };
+
+/** The delay after a branch moved during an update. */
+const RACE_RETRY_MS = 1_000;
+
+/** The number of consecutive lost races that are tolerated before an error is reported. */
+const LOST_RACES_MAX = 5;
+
+type Context = Omit<PublisherContext, "currentStatus">;
+
+/** Keeps the stack's drift pull request up to date, one update at a time. While the forge is down, the changes wait. */
+export class PullRequestPublisher {
+  readonly #context: Context;
+  readonly #timer: Timer;
+  readonly #proposal: PullRequestState = {
+    book: [],
+    notes: NO_NOTES,
+    published: undefined,
+    pullRequest: undefined,
+    dueAtMs: 0,
+    newest: "",
+  };
+  readonly #updateContext: PullRequestContext;
+  #delivery: Promise<void> | undefined;
+  #needsDelivery = false;
+  /** Whether to read the forge even though no change is due yet. */
+  #needsRead = false;
+  #isRestored = false;
+  #lostRaces = 0;
+  #retryAtMs = 0;
+  #timerAtMs = Infinity;
+
+  constructor(context: Context, reports: Pick<ReportPublisher, "files">) {
+    const { elector, setup, source, state } = context;
+    this.#context = context;
+    this.#timer = new Timer(setup.ports.clock);
+    this.#updateContext = { elector, setup, source, state, reports, proposal: this.#proposal };
+  }
+
+  get proposal(): Readonly<PullRequestState> {
+    return this.#proposal;
+  }
+
+  /** The proposals as stored in the state ConfigMap. */
+  get storedText(): string {
+    return serializeProposals(this.#proposal);
+  }
+
+  /** Continues from the stored proposals, if there is a state ConfigMap. */
+  restore(text: string | undefined): void {
+    this.#proposal.published = undefined;
+    if (text === undefined) return;
+    const { book, notes } = parseProposals(text);
+    Object.assign(this.#proposal, { book, notes });
+    this.#isRestored = book.length > 0;
+    if (notes.ownCloses === 0) return;
+    this.#proposal.newest = `${notes.closed} closed`;
+    // A wrong clock may have stored a future time.
+    scheduleNextUpdate(this.#updateContext, Math.min(notes.closedAtMs, this.#now()));
+    this.#needsRead = true;
+  }
+
+  publish({ found, judged }: Omit<DriftScan, "nowMs">): void {
+    const { proposalRules: offerRules, ports } = this.#context.setup;
+    if (ports.proposals === undefined) return;
+    if (this.#isRestored) this.#withholdRestored();
+    const redacted = found.map((each) => withholdValues(each, this.#findPrivate(each.drift)));
+    this.#proposal.book = updateProposals(
+      this.#proposal.book,
+      { found: redacted, judged, nowMs: this.#now() },
+      offerRules,
+    );
+    if (isUpToDate(this.#updateContext)) return;
+    this.#needsDelivery = true;
+    this.#start();
+  }
+
+  /** After a webhook, the forge is read at once. Changes keep their rate limit. */
+  refresh(): void {
+    if (this.#context.setup.ports.proposals === undefined) return;
+    this.#proposal.published = undefined;
+    this.#needsRead = true;
+    this.#context.queue.requestPass();
+  }
+
+  /** Waits until the update is done, has failed or is due later. */
+  async settle(): Promise<void> {
+    while (this.#delivery !== undefined) await this.#delivery;
+  }
+
+  stop(): void {
+    this.#timerAtMs = Infinity;
+    this.#timer.stop();
+  }
+
+  #findPrivate(drift: ProposedDrift): UnadoptedReason | undefined {
+    const { setup, source } = this.#context;
+    const reason = source.privateValues.find(drift);
+    return reason ?? (setup.config.reports.values ? undefined : "values-off");
+  }
+
+  /** An earlier release, or a run with other settings, may have stored values that are withheld now. */
+  #withholdRestored(): void {
+    this.#isRestored = false;
+    this.#proposal.book = this.#proposal.book.map((entry) => {
+      const reason = entry.drift.withheld ?? this.#findPrivate(entry.drift);
+      return reason === undefined ? entry : { ...entry, drift: withoutValues(entry.drift, reason) };
+    });
+  }
+
+  #start(): void {
+    if (this.#delivery !== undefined) return;
+    if (!this.#context.elector.isLeader) return this.#retry(BACKOFF.firstMs);
+    const dueInMs =
+      Math.max(this.#needsRead ? 0 : this.#proposal.dueAtMs, this.#retryAtMs) - this.#now();
+    if (dueInMs > 0) return this.#schedule(dueInMs);
+    this.stop();
+    this.#needsDelivery = false;
+    this.#needsRead = false;
+    this.#delivery = this.#deliver()
+      .catch((error: unknown) => this.#fail(error))
+      .finally(() => {
+        this.#delivery = undefined;
+        if (this.#needsDelivery) this.#start();
+      });
+  }
+
+  async #deliver(): Promise<void> {
+    const { errors, queue, setup } = this.#context;
+    const before = { ...this.#proposal };
+    const outcome = await updatePullRequest(this.#updateContext);
+    this.#lostRaces = outcome === "lost" ? this.#lostRaces + 1 : 0;
+    if (this.#lostRaces > LOST_RACES_MAX) {
+      throw new SourceError(
+        "lost-race",
+        "its head or base branch keeps changing during the update",
+      );
+    }
+    if (outcome === "lost") return this.#retry(RACE_RETRY_MS);
+    if (outcome === "changed") scheduleNextUpdate(this.#updateContext, this.#now());
+    await labelPullRequest(this.#updateContext);
+    const { book, notes, pullRequest, dueAtMs } = this.#proposal;
+    // The next pass updates the status and the state ConfigMap.
+    if (
+      errors.clear("forge") ||
+      book !== before.book ||
+      notes !== before.notes ||
+      pullRequest !== before.pullRequest
+    ) {
+      queue.requestPass();
+    }
+    const { everyMs } = setup.config.reports;
+    if (outcome === "early") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
+    // Keep polling, because a user may close, merge or reopen the pull request without a webhook.
+    else if (pullRequest !== undefined || book.some((each) => each.isDeclined)) {
+      this.#schedule(everyMs);
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (!(error instanceof AgentError)) throw error;
+    const { errors, queue } = this.#context;
+    const { pullRequest } = this.#proposal;
+    const subject =
+      pullRequest === undefined ? "the pull request" : `pull request ${pullRequest.number}`;
+    if (
+      errors.set("forge", {
+        code: error.code,
+        message: `cannot update ${subject}: ${error.message}`,
+      })
+    ) {
+      queue.requestPass();
+    }
+    this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: this.#now(), error });
+    this.#retry(this.#retryAtMs - this.#now());
+  }
+
+  #retry(delayMs: number): void {
+    this.#proposal.published = undefined;
+    this.#schedule(delayMs);
+  }
+
+  /** Never postpones the timer: waiting to make a change must not delay reading the forge. */
+  #schedule(delayMs: number): void {
+    const atMs = this.#now() + delayMs;
+    if (this.#timerAtMs <= atMs) return;
+    this.#timerAtMs = atMs;
+    this.#timer.set(delayMs, () => {
+      this.#timerAtMs = Infinity;
+      // A timer can fire slightly before the clock reaches its time.
+      if (this.#proposal.dueAtMs <= atMs) this.#proposal.dueAtMs = 0;
+      if (this.#retryAtMs <= atMs) this.#retryAtMs = 0;
+      this.#needsRead = true;
+      this.#start();
+    });
+  }
+
+  #now(): number {
+    return this.#context.setup.ports.clock.now();
+  }
+}

@@ -1,0 +1,208 @@
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import {
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+  versionOf,
+} from "../../../core/model/object/object-id.ts";
+import type { Observation } from "../../../core/model/object/observation.ts";
+import type { Query } from "../../../core/plan/model/plan.ts";
+import type {
+  DryRunResult,
+  EarlierManifest,
+  FoundDependents,
+  ListedPods,
+  ProbeResult,
+} from "../../../core/plan/model/snapshot.ts";
+import type { VersionPaths } from "../../../core/rollout/graph/declared-version.ts";
+import { quoteLastWarning } from "../../../core/rollout/owned/warning-event.ts";
+import {
+  labelSelectorText,
+  type PodSelection,
+  podSelectionOf,
+} from "../../../core/rollout/pods/selector.ts";
+import type { ConfigSourceRead } from "../../../core/rollout/restart/source-view.ts";
+import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
+import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import { type ClusterCache, NO_FACTS } from "../../cache/cluster-cache.ts";
+import type { OwnedLists } from "../../cache/owned-lists.ts";
+import { listRelated } from "../../cache/related.ts";
+import { podSelection } from "../../runtime/selections.ts";
+import type { StackPorts } from "../../runtime/setup.ts";
+import { listPodsAndControllers } from "./pod-users.ts";
+
+export type QueryResult = { readonly object: ObjectKey } & (
+  | { readonly ask: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }
+  | { readonly ask: "source"; readonly value: ConfigSourceRead }
+  | { readonly ask: "dependents"; readonly value: FoundDependents }
+  | { readonly ask: "siblings" }
+  | { readonly ask: "pods"; readonly key: string; readonly value: ListedPods }
+  | { readonly ask: "warning"; readonly key: string; readonly value: string }
+  | { readonly ask: "at-version"; readonly key: string; readonly value: Observation }
+  | { readonly ask: "dry-run"; readonly key: string; readonly value: DryRunResult }
+  | { readonly ask: "probe"; readonly key: string; readonly value: ProbeResult }
+  | { readonly ask: "manifest-at"; readonly key: string; readonly value: EarlierManifest }
+);
+
+export type QueryOf<Type extends Query["ask"]> = Extract<Query, { readonly ask: Type }>;
+
+export type ClusterQuery = QueryOf<
+  "object" | "at-version" | "source" | "rollout" | "pods" | "warning" | "dry-run" | "probe"
+>;
+
+type Ports = Pick<StackPorts, "cluster" | "clock">;
+
+/** What is needed to find the other objects that belong to a rollout. */
+interface RolloutScope {
+  readonly paths: VersionPaths;
+  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
+  readonly lists: OwnedLists;
+  /** The agent's own names, under which it records Events. */
+  readonly managers: readonly string[];
+}
+
+/** Runs a query about one object. An API error is returned as part of the result. */
+export async function queryCluster(
+  query: ClusterQuery,
+  ports: Ports,
+  scope: RolloutScope,
+): Promise<QueryResult> {
+  const { cluster } = ports;
+  const { ask, ref } = query;
+  const object = objectKey(ref.id);
+  switch (ask) {
+    case "object":
+      return { ask, object, value: await read(ref, cluster) };
+    case "rollout":
+      return { ask: "object", object, ...(await readRollout(ref, ports, scope)) };
+    case "source": {
+      const observed = await read(ref, cluster);
+      const observation =
+        observed.kind === "not-served"
+          ? ({ kind: "unreadable", reason: "the cluster does not serve its kind" } as const)
+          : observed;
+      return { ask, object, value: { isFresh: true, observation } };
+    }
+    case "at-version":
+      return { ask, object, key: query.key, value: await read(ref, cluster) };
+    case "pods":
+      return {
+        ask,
+        object,
+        key: query.key,
+        value: await listPodsAndControllers(query.key, cluster),
+      };
+    case "warning":
+      return { ask, object, key: query.key, value: await readWarning(query, cluster, scope) };
+    case "dry-run":
+      return { ask, object, key: query.key, value: await dryRun(query, cluster) };
+    case "probe":
+      return { ask, object, key: query.key, value: await probe(query, cluster) };
+  }
+}
+
+async function read(ref: ObjectRef, cluster: ClusterPort): Promise<Observation> {
+  return cluster.read(ref).catch(asUnreadable);
+}
+
+function asUnreadable(error: unknown): Observation {
+  if (!(error instanceof ClusterError)) throw error;
+  return { kind: "unreadable", reason: error.message };
+}
+
+async function readRollout(
+  ref: ObjectRef,
+  { cluster, clock }: Ports,
+  { paths, cache, lists }: RolloutScope,
+): Promise<{ readonly value: Observation; readonly rollout?: RolloutStatus }> {
+  const readAtMs = clock.now();
+  try {
+    const served = await cluster.findKind({
+      group: ref.id.group,
+      kind: ref.id.kind,
+      version: versionOf(ref.apiVersion),
+    });
+    const value = await cluster.read(ref);
+    if (value.kind !== "present") return { value };
+    const { object } = value;
+    const pods = await readPods(ref, podSelectionOf(object, paths), cluster);
+    const wanted = cache.relatedOf(objectKey(ref.id), object);
+    const related = wanted && (await listRelated(wanted, cluster));
+    return {
+      value,
+      rollout: {
+        object,
+        ...pods,
+        related,
+        owned: await cache.readOwned(object, lists),
+        facts: served?.facts ?? NO_FACTS,
+        readAtMs,
+        source: "fresh",
+      },
+    };
+  } catch (error) {
+    return { value: asUnreadable(error) };
+  }
+}
+
+async function readPods(
+  ref: ObjectRef,
+  wanted: PodSelection | undefined,
+  cluster: ClusterPort,
+): Promise<Pick<RolloutStatus, "pods" | "replicaSets">> {
+  if (wanted === undefined) return { pods: [], replicaSets: [] };
+  const labelSelector = labelSelectorText(wanted.selector);
+  const { namespace } = ref.id;
+  const [pods, replicaSets] = await Promise.all([
+    cluster.list({ ...podSelection("Pod", namespace), labelSelector }),
+    wanted.hasReplicaSets
+      ? cluster.list({ ...podSelection("ReplicaSet", namespace), labelSelector })
+      : [],
+  ]);
+  return { pods, replicaSets };
+}
+
+async function readWarning(
+  { ref, uid }: QueryOf<"warning">,
+  cluster: ClusterPort,
+  { managers }: RolloutScope,
+): Promise<string> {
+  try {
+    const events = await cluster.list({
+      apiVersion: "v1",
+      kind: "Event",
+      // Events about cluster-scoped objects are in the default namespace.
+      namespace: ref.id.namespace || "default",
+      labelSelector: "",
+      name: "",
+      fieldSelector: `involvedObject.uid=${uid},type=Warning`,
+    });
+    return quoteLastWarning(events, managers);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return `its Events could not be listed (${error.code})`;
+  }
+}
+
+export async function dryRun(
+  { ref, body }: Pick<QueryOf<"dry-run">, "ref" | "body">,
+  cluster: ClusterPort,
+): Promise<DryRunResult> {
+  try {
+    const { object } = await cluster.apply({ ref, body, isDryRun: true });
+    return { kind: "accepted", object };
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    const { code, message, retry } = error;
+    return { kind: "refused", refusal: { code, message, retry } };
+  }
+}
+
+async function probe({ ref, body }: QueryOf<"probe">, cluster: ClusterPort): Promise<ProbeResult> {
+  try {
+    return { kind: "clean", object: await cluster.probeCreate({ ref, body }) };
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return { kind: "impossible", retry: error.retry, message: error.message };
+  }
+}

@@ -1,0 +1,183 @@
+import pLimit from "p-limit";
+import { maySee } from "../../../core/config/access/policy.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { mayDeclareVersion, WORKLOAD_KINDS } from "../../../core/model/object/kind-family.ts";
+import { idOf, labelOf } from "../../../core/model/object/live-object.ts";
+import {
+  apiVersionOf,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+  parseKind,
+} from "../../../core/model/object/object-id.ts";
+import { APPLY_SET_KEYS, type ApplySetScope } from "../../../core/plan/inventory/apply-set.ts";
+import { readStoredState, toolOf } from "../../../core/plan/inventory/state-config-map.ts";
+import type { FoundDependents, UnlistedKind } from "../../../core/plan/model/snapshot.ts";
+import { findDependentKinds } from "../../../core/rollout/graph/associations/association-index.ts";
+import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
+import { memberLabel } from "../../runtime/selections.ts";
+import type { OtherStackSetup, StackSetup } from "../../runtime/setup.ts";
+import type { StateStore } from "../../state/store.ts";
+
+/** A kind with more objects counts as a failed list. */
+const OBJECTS_MAX = 20_000;
+
+/** One kind to list. */
+interface Search {
+  readonly cluster: ScopedCluster;
+  readonly kind: string;
+  readonly labelSelector: string;
+  /** If set, these namespaces are searched too, and a forbidden list is skipped instead of holding the downgrade. */
+  readonly wherePermitted?: readonly string[];
+}
+
+type OwnState = Pick<StateStore, "memberSets" | "current">;
+
+/**
+ * Finds the objects that may depend on targets whose version is about to go down: kinds that can refer to a target, and members of
+ * other stacks, which may have a `lockstep.dev/after` annotation.
+ */
+export async function searchDependents(
+  setup: StackSetup,
+  state: OwnState,
+  targets: readonly ObjectId[],
+): Promise<ReadonlyMap<ObjectKey, FoundDependents>> {
+  const { cluster } = setup.ports;
+  const limit = pLimit(setup.concurrency);
+  async function run(searches: readonly Search[]): Promise<FoundDependents> {
+    return join(await limit.map(searches, search));
+  }
+  const kinds = [...new Set(targets.map(kindKey))];
+  const others = await findMemberSearches(setup, state, kinds);
+  const members = await run(others.searches);
+  const ofOthers = members.objects.filter(
+    (each) => !state.memberSets.includes(labelOf(each, CONTROL_KEYS.partOf) ?? ""),
+  );
+  const byKind = new Map<string, FoundDependents>();
+  for (const target of kinds) {
+    const referring = findDependentKinds(target, setup.rules.associations);
+    const found = await run(referring.map((kind) => ({ cluster, kind, labelSelector: "" })));
+    const listFailures = [...others.unseen, ...members.unseen];
+    byKind.set(target, join([found, { objects: ofOthers, unseen: listFailures }]));
+  }
+  return new Map(targets.map((id) => [objectKey(id), byKind.get(kindKey(id)) ?? join([])]));
+}
+
+interface MemberSearches {
+  readonly searches: readonly Search[];
+  /** Set if state ConfigMaps could not be read, although that is permitted. */
+  readonly unseen: readonly UnlistedKind[];
+}
+
+/**
+ * State ConfigMaps record the kinds of each stack. Generated roles cannot list them, so the other stacks of the configuration are
+ * read by name, and members of other installations are searched for among the kinds that this stack may list anyway.
+ */
+async function findMemberSearches(
+  setup: StackSetup,
+  state: OwnState,
+  targetKinds: readonly string[],
+): Promise<MemberSearches> {
+  const { cluster } = setup.ports;
+  const labelSelector = CONTROL_KEYS.partOf;
+  function canDepend(kind: string): boolean {
+    return mayDeclareVersion(kind) || setup.rules.versionPaths.has(kind);
+  }
+  try {
+    const visible = setup.otherStacks.filter(({ config }) => maySee(setup.config, config));
+    const { objects: states, isComplete } = await cluster.listPermitted({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      namespace: "",
+      name: "",
+      labelSelector: APPLY_SET_KEYS.id,
+    });
+    const known = new Set([...state.memberSets, ...visible.map(({ applySetId }) => applySetId)]);
+    // Only Lockstep reads the annotation, so the sets of other tools are left out.
+    const foreign = states
+      .filter((each) => toolOf(each) === "lockstep")
+      .filter((each) => !known.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
+      .flatMap((each) => readStoredState(each).scope.kinds);
+    const guessed = [...WORKLOAD_KINDS, ...(state.current?.content.scope.kinds ?? [])];
+    const searches: Search[] = [...new Set(isComplete ? foreign : [...foreign, ...guessed])]
+      .filter(canDepend)
+      .map((kind) => ({
+        cluster,
+        kind,
+        labelSelector,
+        ...(!isComplete && { wherePermitted: [] }),
+      }));
+    const ofOtherStacks = await pLimit(setup.concurrency).map(visible, async (other) => {
+      const scope = await readScope(other, setup);
+      const { config, applySetId } = other;
+      const referring = targetKinds.flatMap((each) =>
+        findDependentKinds(each, config.associations).filter((kind) => scope.kinds.includes(kind)),
+      );
+      const otherCluster = setup.clusterFor(config);
+      return [...new Set([...scope.kinds.filter(canDepend), ...referring])].map((kind) => ({
+        cluster: otherCluster,
+        kind,
+        labelSelector: memberLabel(applySetId, ...other.earlierSets),
+        wherePermitted: scope.namespaces,
+      }));
+    });
+    return { searches: [...searches, ...ofOtherStacks.flat()], unseen: [] };
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return { searches: [], unseen: [listFailureOf("ConfigMap", error)] };
+  }
+}
+
+/** @throws {ClusterError} */
+async function readScope(
+  { stateId }: OtherStackSetup,
+  { ports }: StackSetup,
+): Promise<ApplySetScope> {
+  const observed = await ports.ownCluster.read({ id: stateId, apiVersion: "v1" });
+  return observed.kind === "present"
+    ? readStoredState(observed.object).scope
+    : { kinds: WORKLOAD_KINDS, namespaces: [] };
+}
+
+/** A kind that is not served has no objects. */
+async function search(wanted: Search): Promise<FoundDependents> {
+  const { cluster, labelSelector, wherePermitted } = wanted;
+  const groupKind = parseKind(wanted.kind);
+  try {
+    const served = await cluster.findKind(groupKind);
+    if (served === undefined) return join([]);
+    const apiVersion = apiVersionOf(served);
+    const selection = { apiVersion, kind: groupKind.kind, namespace: "", name: "", labelSelector };
+    const objects =
+      wherePermitted === undefined
+        ? await cluster.list(selection)
+        : (await cluster.listPermitted(selection, wherePermitted)).objects;
+    if (objects.length <= OBJECTS_MAX) return { objects, unseen: [] };
+    const reason = `there are more than ${OBJECTS_MAX}`;
+    return { objects: [], unseen: [{ ...groupKind, reason, isForbidden: false }] };
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    if (error.code === "unknown-kind") return join([]);
+    return { objects: [], unseen: [listFailureOf(wanted.kind, error)] };
+  }
+}
+
+function listFailureOf(kind: string, { message, code }: ClusterError): UnlistedKind {
+  return { ...parseKind(kind), reason: message, isForbidden: code === "forbidden" };
+}
+
+/** Searches overlap. */
+function join(all: readonly FoundDependents[]): FoundDependents {
+  const objects: readonly JsonObject[] = all.flatMap((each) => each.objects);
+  return {
+    objects: uniqueBy(objects, (each) => objectKey(idOf(each))),
+    unseen: uniqueBy(
+      all.flatMap((each) => each.unseen),
+      kindKey,
+    ),
+  };
+}

@@ -1,0 +1,49 @@
+import pLimit from "p-limit";
+import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
+import { type ObjectPlan } from "../../../core/plan/model/plan.ts";
+import { preflightKey } from "../../../core/plan/model/snapshot.ts";
+import { diffChange } from "../../../core/report/diff/change.ts";
+import {
+  type ObjectStatus,
+  type StackStatus,
+} from "../../../core/report/documents/status-document.ts";
+import { type StackSetup } from "../../runtime/setup.ts";
+import { dryRun } from "./cluster-queries.ts";
+import { type PlannedPass } from "./planner-state.ts";
+
+/** Adds field diffs to the status of a preview. A change that the plan did not dry-run is dry-run here. */
+export async function addDiffs(
+  status: StackStatus,
+  { plan, snapshot }: PlannedPass,
+  { ports, rules, concurrency }: StackSetup,
+  secrets: SecretValues,
+): Promise<StackStatus> {
+  async function describe({ ref, pending }: ObjectPlan): Promise<Partial<ObjectStatus>> {
+    if (pending?.step === undefined) return {};
+    const { step, live } = pending;
+    const result =
+      live &&
+      (snapshot.dryRuns.get(preflightKey(objectKey(ref.id), step.desiredHash)) ??
+        (await dryRun({ ref, body: step.desired }, ports.cluster)));
+    return diffChange(
+      { ...pending, step },
+      result?.kind === "accepted" ? result.object : undefined,
+      { manager: rules.manager, secrets },
+    );
+  }
+  const details = new Map<string, Partial<ObjectStatus>>(
+    await pLimit(concurrency).map(
+      plan.active,
+      async (each) => [objectKey(each.ref.id), await describe(each)] as const,
+    ),
+  );
+  return {
+    ...status,
+    objects: status.objects.map((each) => ({
+      ...each,
+      ...details.get(each.id),
+      ...(each.restartsPods === true ? { restartsPods: true } : {}),
+    })),
+  };
+}

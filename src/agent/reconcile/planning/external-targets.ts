@@ -1,0 +1,144 @@
+import { isDeepStrictEqual } from "node:util";
+import pLimit from "p-limit";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { resourceVersionOf } from "../../../core/model/object/live-object.ts";
+import {
+  type ExternalStatus,
+  type ExternalTarget,
+  externalKey,
+} from "../../../core/rollout/versions/external.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import { pause } from "../../runtime/timers.ts";
+
+/** Per stack. */
+const TARGETS_MAX = 100;
+
+const CONCURRENCY = 16;
+
+/** A result younger than this can open a gate without another request. */
+const FRESH_MS = 5_000;
+
+const POLL_MS_MIN = 100;
+
+const UNPOLLED = { answer: { kind: "unpolled" }, secretVersion: "" } as const;
+
+type PollResult = Omit<ExternalStatus, "source">;
+
+interface Polled {
+  readonly target: ExternalTarget;
+  readonly askedAtMs: number;
+  readonly rollout: PollResult;
+}
+
+/** The versions of targets outside the cluster. They cannot be watched, so they are polled. */
+export class ExternalTargets {
+  readonly #setup: StackSetup;
+  /** By `externalKey`. */
+  readonly #targets = new Map<string, Polled>();
+
+  constructor(setup: StackSetup) {
+    this.#setup = setup;
+  }
+
+  /** The cached results. Sends no request. */
+  read(): Map<string, ExternalStatus> {
+    const { config, ports } = this.#setup;
+    const freshAfterMs = ports.clock.now() - Math.min(FRESH_MS, config.external.pollMs);
+    return new Map(
+      [...this.#targets].map(([key, { rollout: result, askedAtMs: polledAtMs }]) => [
+        key,
+        { ...result, source: polledAtMs > freshAfterMs ? "fresh" : "cache" },
+      ]),
+    );
+  }
+
+  async ask(
+    targets: readonly ExternalTarget[],
+    signal?: AbortSignal,
+  ): Promise<ReadonlyMap<string, ExternalStatus>> {
+    return new Map(
+      await pLimit(CONCURRENCY).map(
+        targets,
+        async (target) =>
+          [
+            externalKey(target),
+            { ...(await this.#pollOne(target, signal)), source: "fresh" },
+          ] as const,
+      ),
+    );
+  }
+
+  /** Stops polling all other targets. */
+  retain(targets: readonly ExternalTarget[]): void {
+    const wanted = new Set(targets.map(externalKey));
+    for (const key of this.#targets.keys()) if (!wanted.has(key)) this.#targets.delete(key);
+  }
+
+  /** Polls until the signal aborts, and calls `onChange` when a result changes. */
+  async poll(signal: AbortSignal, onChange: () => void): Promise<void> {
+    const { allow, pollMs } = this.#setup.config.external;
+    const { clock } = this.#setup.ports;
+    while (allow.length > 0 && !signal.aborted) {
+      const oldestMs = Math.min(
+        clock.now(),
+        ...[...this.#targets.values()].map(({ askedAtMs: polledAtMs }) => polledAtMs),
+      );
+      await pause(clock, Math.max(POLL_MS_MIN, oldestMs + pollMs - clock.now()), signal);
+      if (signal.aborted) return;
+      const due = [...this.#targets].filter(
+        ([, { askedAtMs: polledAtMs }]) => clock.now() - polledAtMs >= pollMs,
+      );
+      const results = await this.ask(
+        due.map(([, { target }]) => target),
+        signal,
+      );
+      if (
+        due.some(
+          ([key, { rollout: result }]) =>
+            !isDeepStrictEqual(result.answer, results.get(key)?.answer),
+        )
+      ) {
+        onChange();
+      }
+    }
+  }
+
+  async #pollOne(target: ExternalTarget, signal: AbortSignal | undefined): Promise<PollResult> {
+    const key = externalKey(target);
+    const polledAtMs = this.#setup.ports.clock.now();
+    if (!this.#targets.has(key)) {
+      if (this.#targets.size >= TARGETS_MAX) {
+        return { answer: { kind: "unreachable", fault: "too-many" }, secretVersion: "" };
+      }
+      // It counts against the limit while its request runs.
+      this.#targets.set(key, { target, askedAtMs: polledAtMs, rollout: UNPOLLED });
+    }
+    const result = await this.#request(target, signal);
+    this.#targets.set(key, { target, askedAtMs: polledAtMs, rollout: result });
+    return result;
+  }
+
+  /** The Secret is read each time, so that a change to it counts at once. */
+  async #request(
+    { ref, kind }: ExternalTarget,
+    signal: AbortSignal | undefined,
+  ): Promise<PollResult> {
+    const { config, ports } = this.#setup;
+    try {
+      const observed = await ports.cluster.read(ref);
+      if (observed.kind !== "present") return UNPOLLED;
+      const answer = await ports.external.ask({
+        kind,
+        secret: observed.object,
+        allow: config.external.allow,
+        endpoints: config.external.endpoints,
+        signal,
+      });
+      return { answer, secretVersion: resourceVersionOf(observed.object) };
+    } catch (error) {
+      // The edge to the Secret reports the API error.
+      if (!(error instanceof ClusterError)) throw error;
+      return UNPOLLED;
+    }
+  }
+}

@@ -1,0 +1,131 @@
+import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
+import { put } from "../../../core/model/base/collections.ts";
+import type { ObjectKey } from "../../../core/model/object/object-id.ts";
+import { readFights, renderFights } from "../../../core/plan/inventory/fight-text.ts";
+import {
+  EMPTY_STORED_STATE,
+  type StoredState,
+} from "../../../core/plan/inventory/state-config-map.ts";
+import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+
+export type StoredFights = Pick<StoredState, "fights" | "restarts">;
+
+/** The planner's history of each object, and the part of it that the state ConfigMap stores. */
+export class HistoryStore {
+  readonly #onChange: (key: ObjectKey) => void;
+  readonly #entries = new Map<ObjectKey, ObjectHistory>();
+  /** The few entries with a fight, restarts, a finished Job or a backoff. */
+  readonly #withState = new Map<ObjectKey, ObjectHistory>();
+  #stored: StoredFights = EMPTY_STORED_STATE;
+  #plannedAtMs = 0;
+
+  constructor(onChange: (key: ObjectKey) => void) {
+    this.#onChange = onChange;
+  }
+
+  get entries(): ReadonlyMap<ObjectKey, ObjectHistory> {
+    return this.#entries;
+  }
+
+  get fights(): ReadonlyMap<ObjectKey, ObjectFights> {
+    return this.#select(({ fights }) => fights.whole && fights);
+  }
+
+  get endedJobs(): StoredState["endedJobs"] {
+    return this.#select(({ ended }) => ended);
+  }
+
+  get retryTimesMs(): Iterable<number> {
+    return this.#select(({ refused }) => refused?.retryAtMs).values();
+  }
+
+  /** A single restart of a workload is not worth storing. */
+  get storedFights(): StoredFights {
+    const repeated = this.#select(({ restarts }) =>
+      (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
+    );
+    return { fights: renderFights(this.fights), restarts: renderFights(repeated) };
+  }
+
+  /** Whether a rejected write is about to be retried, because a prune may have freed its port, name or quota, or a webhook may be repaired. */
+  get isRetrying(): boolean {
+    return [...this.#withState.values()].some(
+      ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > this.#plannedAtMs,
+    );
+  }
+
+  /** Marks the retries that were due at this time as planned. */
+  notePlanned(atMs: number): void {
+    this.#plannedAtMs = atMs;
+  }
+
+  set(key: ObjectKey, entry: ObjectHistory | undefined): void {
+    if (!put(this.#entries, key, entry)) return;
+    const hasState =
+      entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
+    put(this.#withState, key, hasState && entry);
+    this.#onChange(key);
+  }
+
+  /** Continues from what an earlier run or another leader stored. */
+  restore(status: StackStatus | undefined, { endedJobs }: StoredState): void {
+    if (status !== undefined) {
+      for (const key of this.#entries.keys()) this.set(key, undefined);
+      for (const object of status.objects) {
+        this.#update(object.id, () => ({
+          appliedRevision: object.appliedRevision,
+          ownMode: ownModeOf(object),
+          unappliedMark: object.unappliedMark,
+        }));
+      }
+      for (const { id, mode, unappliedMark } of status.orphans) {
+        this.#update(id, () => ({ ownMode: mode, unappliedMark }));
+      }
+      this.#stored = EMPTY_STORED_STATE;
+    }
+    for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));
+  }
+
+  /** Merges fights and restarts that another process stored. For each object the newer record wins. */
+  mergeFights(texts: StoredFights): void {
+    for (const part of ["fights", "restarts"] as const) {
+      if (texts[part] === this.#stored[part]) continue;
+      for (const [id, stored] of readFights(texts[part])) {
+        this.#update(id, (known) =>
+          lastOf(stored) > lastOf(known[part]) ? { [part]: stored } : {},
+        );
+      }
+    }
+    this.noteStored(texts);
+  }
+
+  noteStored({ fights, restarts }: StoredFights): void {
+    this.#stored = { fights, restarts };
+  }
+
+  #update(id: string, change: (known: ObjectHistory) => Partial<ObjectHistory>): void {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a stored key; an invalid one is never looked up
+    const key = id as ObjectKey;
+    const known = this.#entries.get(key) ?? NO_HISTORY;
+    this.set(key, { ...known, ...change(known) });
+  }
+
+  #select<Value>(
+    valueOf: (entry: ObjectHistory) => Value | undefined,
+  ): ReadonlyMap<ObjectKey, Value> {
+    const values = new Map<ObjectKey, Value>();
+    for (const [key, entry] of this.#withState) put(values, key, valueOf(entry));
+    return values;
+  }
+}
+
+function lastOf({ whole }: ObjectFights): number {
+  return whole?.lastMs ?? -1;
+}
+
+/** The status of a stack that is off does not show the modes of its objects. */
+function ownModeOf({ mode, modeFrom }: StackStatus["objects"][number]): ObjectHistory["ownMode"] {
+  if (modeFrom === "stack" && mode === "off") return undefined;
+  return modeFrom === "object" ? mode : "none";
+}

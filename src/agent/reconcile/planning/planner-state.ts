@@ -1,0 +1,294 @@
+import { setImmediate } from "node:timers/promises";
+import { RETRY_KEY } from "../../../core/manifests/hooks/state.ts";
+import { put } from "../../../core/model/base/collections.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
+import { findHistoryUpdates } from "../../../core/plan/history.ts";
+import { Receipts } from "../../../core/plan/inventory/receipts.ts";
+import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import type { Plan } from "../../../core/plan/model/plan.ts";
+import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
+import type { Planner } from "../../../core/plan/planner.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { findUnmanagedBlockers } from "../../../core/report/status/waits.ts";
+import type { ClusterCache } from "../../cache/cluster-cache.ts";
+import type { RevisionIndex } from "../../cache/revision-index.ts";
+import { scopeOfKey } from "../../runtime/selections.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import type { WorkQueue } from "../../runtime/work-queue.ts";
+import type { ActiveRevision, SourceTracker } from "../../source/tracker.ts";
+import type { StackDependencies } from "../../stacks/dependencies.ts";
+import type { OtherStacks } from "../../stacks/other-stacks.ts";
+import type { StateStore } from "../../state/store.ts";
+import type { QueryResult } from "./cluster-queries.ts";
+import { ExternalTargets } from "./external-targets.ts";
+import { GeneratedValues } from "./generated-values.ts";
+import type { HistoryStore } from "./history-store.ts";
+import { PodUsers } from "./pod-users.ts";
+import { ofType, type QueryParts, QueryRunner } from "./query-runner.ts";
+import { SnapshotBuilder } from "./snapshot-builder.ts";
+
+/** Rounds of queries in one pass: reads, earlier commits, dry runs, probes, fresh reads, and a spare for each. */
+const ROUNDS_MAX = 12;
+
+/**
+ * A full plan of a large stack takes seconds. It yields to the event loop after this many objects,
+ * so that Leases, probes and other stacks keep running.
+ */
+const OBJECTS_PER_YIELD = 200;
+
+/**
+ * The content whose keyed digest seals receipts. It has no kind, so that digest appears on no
+ * workload and stays secret.
+ */
+const NO_CONTENT = {};
+
+interface Parts extends QueryParts {
+  readonly source: SourceTracker;
+  readonly state: StateStore;
+  readonly otherStacks: Pick<OtherStacks, "describe" | "invalidate" | "refresh">;
+  readonly dependencies: StackDependencies;
+  readonly cache: ClusterCache;
+  readonly queue: WorkQueue;
+  readonly planner: Pick<Planner, "planInSteps">;
+}
+
+export interface PlannedPass {
+  readonly plan: Plan;
+  /** Its maps are valid until the next pass begins. */
+  readonly snapshot: Snapshot;
+  readonly index: RevisionIndex;
+}
+
+interface PlanOptions {
+  readonly mayWrite: boolean;
+  readonly isSinglePass: boolean;
+  /** Objects with a write whose outcome has not been recorded yet. */
+  readonly writing?: readonly ObjectKey[];
+}
+
+/**
+ * Drives the planner: observes the cluster, runs its queries, and keeps the state that lasts
+ * between passes.
+ */
+export class PlannerState {
+  readonly external: ExternalTargets;
+  readonly receipts: Receipts;
+  readonly #setup: StackSetup;
+  readonly #parts: Parts;
+  readonly #queries: QueryRunner;
+  readonly #builder = new SnapshotBuilder();
+  readonly #generated = new GeneratedValues();
+  readonly #podUsers = new PodUsers();
+  /** Objects in Git that exist without being members. No member watch shows them. */
+  readonly #unmanaged = new Map<ObjectKey, ObjectRef>();
+  /** Objects outside the stack that hold one of its writes. */
+  #blocking: readonly ObjectRef[] = [];
+  /** Objects that changed since `learn` last ran. */
+  readonly #touched = new Set<ObjectKey>();
+  #needsFullPlan = true;
+  #isQuerying = false;
+  #revision = "";
+  #seenConfirmation = "";
+
+  constructor(setup: StackSetup, parts: Parts) {
+    this.#setup = setup;
+    this.#parts = parts;
+    this.#queries = new QueryRunner(setup, parts);
+    this.receipts = new Receipts(setup.ports.digest, [setup.version, setup.rules]);
+    this.external = new ExternalTargets(setup);
+  }
+
+  get memory(): HistoryStore {
+    return this.#builder.memory;
+  }
+
+  get isQuerying(): boolean {
+    return this.#isQuerying;
+  }
+
+  /** Whether the last plan held an object because of a slow request. */
+  get hasSlowObjects(): boolean {
+    return this.#builder.held.size > 0;
+  }
+
+  restore(status: StackStatus | undefined, stored: StoredState): void {
+    this.memory.restore(status, stored);
+    this.receipts.restore(stored.receipts);
+    this.#needsFullPlan = true;
+  }
+
+  /** @throws {ClusterError} */
+  async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
+    const { cache, otherStacks } = this.#parts;
+    const { index, ...first } = await this.#observe(active, options);
+    let snapshot: Snapshot = first;
+    let plan = await this.#planOnce(snapshot);
+    try {
+      this.#isQuerying = true;
+      for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
+        const [{ answers: queryResults, slow }, external] = await Promise.all([
+          this.#queries.answer(plan.queries),
+          this.external.ask(
+            ofType(plan.queries, "external").map(({ ref, kind }) => ({ ref, kind })),
+          ),
+        ]);
+        this.#add(queryResults, slow);
+        if (plan.queries.some(({ ask }) => ask === "stacks")) {
+          snapshot = {
+            ...snapshot,
+            stackWaits: await this.#parts.dependencies.read(active.desired, options.isSinglePass),
+          };
+        }
+        if (external.size > 0) {
+          snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };
+        }
+        if (queryResults.some(({ ask }) => ask === "siblings")) {
+          snapshot = { ...snapshot, siblings: otherStacks.describe(cache.orphans) };
+        }
+        plan = await this.#planOnce(snapshot);
+      }
+    } finally {
+      this.#isQuerying = false;
+    }
+    return { plan, snapshot, index };
+  }
+
+  /** Updates the history from a complete plan and the outcomes of its steps. */
+  learn(
+    { plan, snapshot, index }: PlannedPass,
+    results: Parameters<typeof findHistoryUpdates>[1],
+  ): void {
+    this.external.retain(plan.outside);
+    this.#podUsers.note(plan, snapshot.nowMs);
+    this.memory.notePlanned(snapshot.nowMs);
+    for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
+      this.memory.set(key, entry);
+      this.receipts.note(key, entry);
+    }
+    for (const { ref, step, drifts } of plan.active) {
+      if (step === undefined && drifts.length > 0) {
+        this.#builder.keepDriftDryRuns(objectKey(ref.id));
+      }
+    }
+    const watched = new Set(this.#watchedByName().map(({ id }) => objectKey(id)));
+    for (const key of [...this.#touched, ...this.#unmanaged.keys()]) {
+      const ref = index.refs.get(key);
+      const observed = snapshot.observations.get(key);
+      const isUnmanaged =
+        observed?.kind === "present" &&
+        labelOf(observed.object, CONTROL_KEYS.partOf) !== snapshot.rules.applySetId &&
+        results.get(key)?.kind !== "written";
+      put(this.#unmanaged, key, isUnmanaged ? ref : undefined);
+      if (ref === undefined && !snapshot.members.has(key)) this.#builder.forget(key);
+    }
+    this.#touched.clear();
+    this.#blocking = findUnmanagedBlockers(plan, snapshot);
+    // An object may change before its watch starts, and no event would report that.
+    if (this.#watchedByName().some(({ id }) => !watched.has(objectKey(id)))) {
+      this.#parts.queue.requestPass();
+    }
+  }
+
+  #watchedByName(): readonly ObjectRef[] {
+    return [...this.#unmanaged.values(), ...this.#blocking];
+  }
+
+  async #observe(
+    active: ActiveRevision,
+    options: PlanOptions,
+  ): Promise<Snapshot & Pick<PlannedPass, "index">> {
+    const { cache, otherStacks, requests, state } = this.#parts;
+    const { ports, rules } = this.#setup;
+    const { desired, unknownKinds } = active;
+    const observed = await cache.observe(desired, {
+      unknownKinds,
+      unmanaged: this.#watchedByName(),
+      mayWrite: options.mayWrite,
+    });
+    const nowMs = ports.clock.now();
+    const { writing = [] } = options;
+    this.#builder.begin(observed, nowMs);
+    this.#add(this.#queries.takeLateResults(), [...requests.heldKeys, ...writing]);
+    if (desired.revision !== this.#revision) {
+      this.#revision = desired.revision;
+      this.#builder.forgetOtherStacks();
+      otherStacks.invalidate();
+    }
+    const { content, live } = await state.read();
+    const { changed, ...cluster } = observed;
+    // A slow create of an object that has left Git may produce a member that no watch shows yet.
+    const pendingCreates = writing.filter(
+      (key) => !observed.index.refs.has(key) && !observed.members.has(key),
+    );
+    return {
+      ...cluster,
+      ...this.#builder.parts,
+      unlisted: new Map([
+        ...observed.unlisted,
+        ...pendingCreates.map(
+          (key) => [scopeOfKey(key).kind, `a write to ${key} has not been answered yet`] as const,
+        ),
+      ]),
+      nowMs,
+      rules,
+      digest: ports.digest,
+      memos: cache.memos,
+      desired,
+      unparsed: active.leftOut.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
+      podUsers: this.#podUsers.read(cache.watches, changed.size > 0, nowMs),
+      isSinglePass: options.isSinglePass,
+      isSuspended: state.suspension !== undefined,
+      siblings: otherStacks.describe(cache.orphans),
+      stackWaits: this.#parts.dependencies.begin(desired),
+      confirmedPrune: active.confirmsPrune
+        ? desired.revision
+        : await this.#checkConfirmation(content.confirmedPrune),
+      hooks: { state: content.hooks, retry: live && annotationOf(live, RETRY_KEY) },
+      hasReceipt: this.receipts.open(
+        this.#parts.source.inputs.keySecret ?? observed.sources?.keys?.digest(NO_CONTENT),
+      ),
+      external: this.external.read(),
+    };
+  }
+
+  /** A prune confirmation for another commit may be for a tip that has not been fetched yet. */
+  async #checkConfirmation(commit: string): Promise<string> {
+    const isNew = !["", this.#revision, this.#seenConfirmation].includes(commit);
+    this.#seenConfirmation = commit;
+    if (isNew) await this.#parts.source.fetch();
+    return commit;
+  }
+
+  #add(queryResults: readonly QueryResult[], slow: readonly ObjectKey[]): void {
+    const { cache } = this.#parts;
+    const nowMs = this.#setup.ports.clock.now();
+    for (const result of queryResults) {
+      this.#builder.add(result, nowMs);
+      if (result.ask === "source") cache.noteReferenceRead(result.object, result.value);
+      if (result.ask === "object" && result.value.kind === "absent") {
+        cache.noteAbsent(result.object);
+      }
+      if (result.ask === "manifest-at") this.#generated.noteEarlier(result.key, result.value);
+    }
+    for (const key of slow) {
+      this.#builder.hold(key);
+      cache.noteReferenceRead(key, undefined);
+    }
+  }
+
+  async #planOnce(snapshot: Snapshot): Promise<Plan> {
+    const changed = this.#builder.takeChanged();
+    const input = this.#generated.withLiveValues(snapshot, changed);
+    for (const key of changed) this.#touched.add(key);
+    const isFull = this.#needsFullPlan;
+    this.#needsFullPlan = false;
+    const steps = this.#parts.planner.planInSteps(input, isFull ? "all" : changed);
+    for (let count = 1; ; count += 1) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      if (count % OBJECTS_PER_YIELD === 0) await setImmediate();
+    }
+  }
+}

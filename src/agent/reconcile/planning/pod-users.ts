@@ -1,0 +1,85 @@
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { isTerminating, uidOf } from "../../../core/model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
+import type { Plan } from "../../../core/plan/model/plan.ts";
+import type { ListedPods, PodUser } from "../../../core/plan/model/snapshot.ts";
+import { POD_USE_RECHECK_MS } from "../../../core/plan/prune/pod-use.ts";
+import { isFinished } from "../../../core/rollout/pods/owned.ts";
+import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import type { Watches } from "../../cache/watches.ts";
+import { type KindAtVersion, podSelection, scopeOfKey } from "../../runtime/selections.ts";
+
+/**
+ * The kinds that create pods. Of several that use an orphan, the status names the first in this
+ * order.
+ */
+export const POD_CONTROLLERS: readonly KindAtVersion[] = [
+  { apiVersion: "apps/v1", kind: "Deployment" },
+  { apiVersion: "apps/v1", kind: "ReplicaSet" },
+  { apiVersion: "apps/v1", kind: "StatefulSet" },
+  { apiVersion: "apps/v1", kind: "DaemonSet" },
+  { apiVersion: "batch/v1", kind: "CronJob" },
+  { apiVersion: "batch/v1", kind: "Job" },
+];
+
+/** The pods of a namespace, then those of their controllers that we may list. */
+export async function listPodsAndControllers(
+  namespace: string,
+  cluster: ClusterPort,
+): Promise<ListedPods> {
+  const selection = podSelection("Pod", namespace);
+  try {
+    // Controllers are read first: a pod that one of them creates in between then shows in the second read.
+    const controllers = await Promise.all(
+      POD_CONTROLLERS.map(async (kind) =>
+        cluster.list({ ...selection, ...kind }).catch(ifForbidden),
+      ),
+    );
+    return [...(await cluster.list(selection)), ...controllers.flat()];
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return error.code === "forbidden" ? "forbidden" : "unreadable";
+  }
+}
+
+function ifForbidden(error: unknown): readonly JsonObject[] {
+  if (error instanceof ClusterError && error.code === "forbidden") return [];
+  throw error;
+}
+
+/** Remembers the pod or controller that holds each orphan, so that a lasting hold does not list a namespace in every pass. */
+export class PodUsers {
+  #held = new Map<ObjectKey, { readonly user: PodUser; readonly listedAtMs: number }>();
+
+  note({ orphans }: Plan, nowMs: number): void {
+    const before = this.#held;
+    this.#held = new Map();
+    for (const { ref, user } of orphans) {
+      if (user === undefined) continue;
+      const key = objectKey(ref.id);
+      this.#held.set(key, { user, listedAtMs: before.get(key)?.listedAtMs ?? nowMs });
+    }
+  }
+
+  /**
+   * Returns the users that still hold an orphan. A watched pod holds it until it stops. Any other
+   * user holds it for a short time, and only while the stack is unchanged.
+   */
+  read(watches: Watches, hasStackChanged: boolean, nowMs: number): ReadonlyMap<ObjectKey, PodUser> {
+    for (const [key, { user, listedAtMs }] of this.#held) {
+      const { kind, namespace } = scopeOfKey(user.key);
+      const watch = kind === "Pod" ? watches.stateOf(podSelection(kind, namespace)) : undefined;
+      const isCurrent =
+        watch?.kind === "synced"
+          ? isRunning(watch.objects.get(user.key), user.uid)
+          : !hasStackChanged && nowMs - listedAtMs < POD_USE_RECHECK_MS;
+      if (!isCurrent) this.#held.delete(key);
+    }
+    return new Map([...this.#held].map(([key, { user }]) => [key, user]));
+  }
+}
+
+function isRunning(pod: JsonObject | undefined, uid: string): boolean {
+  return pod !== undefined && uidOf(pod) === uid && !isFinished(pod) && !isTerminating(pod);
+}

@@ -1,0 +1,268 @@
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
+import type { Query } from "../../../core/plan/model/plan.ts";
+import { manifestAtKey } from "../../../core/plan/model/snapshot.ts";
+import type { ClusterCache } from "../../cache/cluster-cache.ts";
+import { OwnedLists } from "../../cache/owned-lists.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import { SLOW_REASON, type SlowRequests } from "../../runtime/slow-requests.ts";
+import type { SourceTracker } from "../../source/tracker.ts";
+import type { OtherStacks } from "../../stacks/other-stacks.ts";
+import type { StateStore } from "../../state/store.ts";
+import {
+  type ClusterQuery,
+  type QueryOf,
+  type QueryResult,
+  queryCluster,
+} from "./cluster-queries.ts";
+import { searchDependents } from "./dependents.ts";
+
+/** More reads than this are sent as one batch, which the adapter may turn into a LIST. */
+const SINGLE_READS_MAX = 16;
+
+/** How long a slow read extends the wait for the next read of the same object. */
+const EXTENSION_MS = 120_000;
+
+/** Longer than for the API server, because earlier commits have to be fetched and rendered. */
+const GIT_WAIT_MS = 10_000;
+
+export interface QueryParts {
+  readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlier">;
+  readonly state: Pick<StateStore, "memberSets" | "current">;
+  readonly otherStacks: Pick<OtherStacks, "refresh">;
+  readonly requests: SlowRequests;
+  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
+}
+
+/** Runs the planner's queries against the cluster, Git and the other stacks. */
+export class QueryRunner {
+  readonly #setup: StackSetup;
+  readonly #parts: QueryParts;
+  readonly #lateResults: QueryResult[] = [];
+  readonly #extensions = new Map<
+    ObjectKey,
+    { readonly waitMs: number; readonly untilMs: number }
+  >();
+
+  constructor(setup: StackSetup, parts: QueryParts) {
+    this.#setup = setup;
+    this.#parts = parts;
+  }
+
+  /** Returns the results that arrived after their pass had continued without them. */
+  takeLateResults(): readonly QueryResult[] {
+    const nowMs = this.#setup.ports.clock.now();
+    for (const [key, { untilMs }] of this.#extensions) {
+      if (untilMs < nowMs) this.#extensions.delete(key);
+    }
+    return this.#lateResults.splice(0);
+  }
+
+  /** @returns the results, and the objects whose request is slow. */
+  async answer(
+    queries: readonly Query[],
+  ): Promise<{ readonly answers: readonly QueryResult[]; readonly slow: readonly ObjectKey[] }> {
+    const reads = ofType(queries, "object");
+    const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
+    const singles = [
+      ...(isBatch ? [] : reads),
+      ...ofType(queries, "at-version", "source", "rollout", "pods", "warning", "dry-run", "probe"),
+    ];
+    const slow: ObjectKey[] = [];
+    const held = new Set(this.#parts.requests.heldKeys);
+    const earlier = ofType(queries, "manifest-at");
+    const unreachable = earlier.filter(({ ref }) => held.has(objectKey(ref.id))).map(asUnreachable);
+    const lists = new OwnedLists(this.#setup.ports.cluster);
+    const runOne = async (query: ClusterQuery): Promise<QueryResult | undefined> => {
+      const key = objectKey(query.ref.id);
+      const result = held.has(key) ? undefined : await this.#queryCluster(query, lists);
+      if (result === undefined) slow.push(key);
+      return result;
+    };
+    const results = await Promise.all([
+      this.#readMany(isBatch ? reads : [], runOne),
+      mapConcurrently(singles, this.#setup.concurrency, runOne),
+      this.#queryGitWithTimeout(
+        earlier.filter(({ ref }) => !held.has(objectKey(ref.id))),
+        slow,
+      ),
+      this.#queryOtherStacks(ofType(queries, "siblings"), slow),
+      this.#queryDependents(ofType(queries, "dependents"), slow),
+    ]);
+    return {
+      answers: [...unreachable, ...results.flat()].filter((each) => each !== undefined),
+      slow,
+    };
+  }
+
+  async #queryCluster(query: ClusterQuery, lists: OwnedLists): Promise<QueryResult | undefined> {
+    const { ports, rules } = this.#setup;
+    const key = objectKey(query.ref.id);
+    return this.#parts.requests.run({
+      keys: [key],
+      waitMs: this.#extensions.get(key)?.waitMs,
+      send: async () =>
+        queryCluster(query, ports, {
+          paths: rules.versionPaths,
+          cache: this.#parts.cache,
+          lists,
+          managers: [rules.manager, ...rules.renamedFrom],
+        }),
+      onLate: (result, durationMs) => {
+        // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.
+        if (isSuccessfulRead(result)) this.#extendWait(key, durationMs);
+        else this.#lateResults.push(result);
+      },
+    });
+  }
+
+  async #readMany(
+    queries: readonly QueryOf<"object">[],
+    runOne: (query: ClusterQuery) => Promise<QueryResult | undefined>,
+  ): Promise<readonly QueryResult[]> {
+    const refs = queries.map(({ ref }) => ref);
+    const observed = await this.#setup.ports.cluster.readMany(refs, async (ref) => {
+      const result = await runOne({ ask: "object", ref });
+      return result?.ask === "object" ? result.value : { kind: "unreadable", reason: SLOW_REASON };
+    });
+    return [...observed].map(([object, value]) => ({ ask: "object", object, value }));
+  }
+
+  async #queryGitWithTimeout(
+    queries: readonly QueryOf<"manifest-at">[],
+    slow: ObjectKey[],
+  ): Promise<readonly QueryResult[]> {
+    return this.#runBatch(queries, slow, {
+      waitMs: GIT_WAIT_MS,
+      send: async () => this.#queryGit(queries),
+      keepsLateResult: () => true,
+    });
+  }
+
+  async #queryGit(queries: readonly QueryOf<"manifest-at">[]): Promise<readonly QueryResult[]> {
+    const { source } = this.#parts;
+    // Another process may have applied that commit because it is ahead of us. If the tip moved, this pass writes nothing.
+    await source.fetch();
+    const results: QueryResult[] = [];
+    for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
+      const wanted = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
+      const found = await source.readEarlier(commit, wanted);
+      for (const [object, digest] of wanted) {
+        const value = typeof found === "string" ? found : (found.get(object) ?? "lost");
+        results.push({
+          ask: "manifest-at",
+          object,
+          key: manifestAtKey(object, commit, digest),
+          value,
+        });
+      }
+    }
+    return results;
+  }
+
+  async #queryOtherStacks(
+    queries: readonly QueryOf<"siblings">[],
+    slow: ObjectKey[],
+  ): Promise<readonly QueryResult[]> {
+    const { otherStacks, source } = this.#parts;
+    const revision = source.desired?.revision;
+    return this.#runBatch(queries, slow, {
+      waitMs: GIT_WAIT_MS,
+      send: async () => {
+        await otherStacks.refresh();
+        return queries.map(({ ask, ref }) => ({ ask, object: objectKey(ref.id) }));
+      },
+      // A later commit may have moved the objects.
+      keepsLateResult: () => source.desired?.revision === revision,
+    });
+  }
+
+  async #queryDependents(
+    queries: readonly QueryOf<"dependents">[],
+    slow: ObjectKey[],
+  ): Promise<readonly QueryResult[]> {
+    return this.#runBatch(queries, slow, {
+      send: async () => {
+        const found = await searchDependents(
+          this.#setup,
+          this.#parts.state,
+          queries.map(({ ref }) => ref.id),
+        );
+        return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));
+      },
+      // A late result may close the gate, but not open it.
+      keepsLateResult: (result) => result.ask === "dependents" && result.value.unseen.length > 0,
+    });
+  }
+
+  /**
+   * Sends one request for several objects. If it is slow, they are added to `slow`. If a late
+   * result is not kept, the next pass repeats the query.
+   */
+  async #runBatch(
+    queries: readonly Query[],
+    slow: ObjectKey[],
+    request: {
+      readonly waitMs?: number;
+      readonly send: () => Promise<readonly QueryResult[]>;
+      readonly keepsLateResult: (result: QueryResult) => boolean;
+    },
+  ): Promise<readonly QueryResult[]> {
+    const keys = queries.map(({ ref }) => objectKey(ref.id));
+    const [first] = keys;
+    if (first === undefined) return [];
+    const results = await this.#parts.requests.run({
+      keys,
+      waitMs: request.waitMs ?? this.#extensions.get(first)?.waitMs,
+      send: request.send,
+      onLate: (late, durationMs) => {
+        for (const result of late) {
+          if (request.keepsLateResult(result)) this.#lateResults.push(result);
+          else this.#extendWait(result.object, durationMs);
+        }
+      },
+    });
+    if (results === undefined) for (const key of keys) slow.push(key);
+    return results ?? [];
+  }
+
+  #extendWait(key: ObjectKey, durationMs: number): void {
+    const untilMs = this.#setup.ports.clock.now() + EXTENSION_MS;
+    this.#extensions.set(key, { waitMs: 2 * durationMs, untilMs });
+  }
+}
+
+export function ofType<Type extends Query["ask"]>(
+  queries: readonly Query[],
+  ...types: readonly Type[]
+): readonly QueryOf<Type>[] {
+  return queries.filter((each): each is QueryOf<Type> => types.some((type) => type === each.ask));
+}
+
+/** The result for an object that already has a slow request. */
+function asUnreachable({ ask, ref, commit, digest }: QueryOf<"manifest-at">): QueryResult {
+  const object = objectKey(ref.id);
+  return { ask, object, key: manifestAtKey(object, commit, digest), value: "unreachable" };
+}
+
+function isSuccessfulRead(result: QueryResult): boolean {
+  if (result.ask === "pods") return result.value !== "unreadable";
+  if (result.ask === "source") return result.value.observation.kind !== "unreadable";
+  return result.ask === "object" && result.value.kind !== "unreadable";
+}
+
+/** Unlike p-limit, this creates no promise for an item until its turn, and a first sync has thousands. */
+async function mapConcurrently<Item, Result>(
+  items: readonly Item[],
+  concurrency: number,
+  map: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  const next = items.values();
+  await Promise.all(
+    items.slice(0, concurrency).map(async () => {
+      for (const item of next) results.push(await map(item));
+    }),
+  );
+  return results;
+}

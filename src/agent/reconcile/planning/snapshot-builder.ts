@@ -1,0 +1,280 @@
+import { put } from "../../../core/model/base/collections.ts";
+import type { ObjectKey } from "../../../core/model/object/object-id.ts";
+import type { Observation } from "../../../core/model/object/observation.ts";
+import {
+  type DryRunResult,
+  type EarlierManifest,
+  type FoundDependents,
+  isPreflightKey,
+  type ListedPods,
+  type ProbeResult,
+  RECREATE_PROBE_PREFIX,
+  type Snapshot,
+  type StackCheck,
+} from "../../../core/plan/model/snapshot.ts";
+import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
+import type { ObservedState } from "../../cache/cluster-cache.ts";
+import { SLOW_REASON } from "../../runtime/slow-requests.ts";
+import type { QueryResult } from "./cluster-queries.ts";
+import { HistoryStore } from "./history-store.ts";
+
+/** A rejected dry run is repeated after this time, because its cause, such as a policy, can go away without an event. */
+const REJECTED_MS = 60_000;
+
+/** The Events of a stalled object are read again by the first pass after this time. */
+const WARNING_MS = 300_000;
+
+/** How long to wait before trying an unreadable commit again. */
+const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
+
+type KeyedParts = Pick<
+  Snapshot,
+  | "observations"
+  | "readings"
+  | "freshlyRead"
+  | "heard"
+  | "dependents"
+  | "earlier"
+  | "dryRuns"
+  | "probes"
+  | "versions"
+  | "pods"
+  | "warnings"
+  | "memory"
+>;
+
+/**
+ * Builds the planner's input for each object from the cache and the query results, and records
+ * which objects changed.
+ */
+export class SnapshotBuilder {
+  #changed = new Set<ObjectKey>();
+  readonly #markChanged = (key: ObjectKey): void => {
+    this.#changed.add(key);
+  };
+  readonly memory = new HistoryStore(this.#markChanged);
+  readonly #earlier = new QueryResults<EarlierManifest>(this.#markChanged);
+  readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
+  readonly #probes = new QueryResults<ProbeResult>(this.#markChanged);
+  readonly #versions = new QueryResults<Observation>(this.#markChanged);
+  readonly #warnings = new QueryResults<string>(this.#markChanged);
+  readonly #allResults = [
+    this.#earlier,
+    this.#dryRuns,
+    this.#probes,
+    this.#versions,
+    this.#warnings,
+  ];
+  readonly #dependents = new Map<ObjectKey, FoundDependents>();
+  readonly #pods = new Map<string, ListedPods>();
+  readonly #checked = new Map<ObjectKey, StackCheck>();
+  readonly #observations = new Map<ObjectKey, Observation>();
+  readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
+  readonly #fresh = new Set<ObjectKey>();
+  /** Objects with a slow request. */
+  readonly #held = new Set<ObjectKey>();
+  /** Objects with an entry that is valid for this pass only. */
+  readonly #overlaid = new Set<ObjectKey>();
+
+  get parts(): KeyedParts {
+    return {
+      observations: this.#observations,
+      readings: this.#rolloutStatuses,
+      freshlyRead: this.#fresh,
+      heard: this.#checked,
+      dependents: this.#dependents,
+      earlier: this.#earlier.values,
+      dryRuns: this.#dryRuns.values,
+      probes: this.#probes.values,
+      versions: this.#versions.values,
+      pods: this.#pods,
+      warnings: this.#warnings.values,
+      memory: this.memory.entries,
+    };
+  }
+
+  get held(): ReadonlySet<ObjectKey> {
+    return this.#held;
+  }
+
+  /**
+   * Starts a pass, so that earlier reads no longer count as fresh. A held object keeps its dry
+   * runs, so that it makes progress even if each one is slow.
+   */
+  begin(observed: ObservedState, nowMs: number): void {
+    for (const results of this.#allResults) results.expire(nowMs, this.#held);
+    for (const key of [...this.#overlaid, ...observed.changed]) {
+      put(this.#observations, key, observed.observations.get(key));
+      put(this.#rolloutStatuses, key, observed.readings.get(key));
+      const checked = this.#checked.get(key);
+      if (checked?.isFromThisPass === true)
+        this.#checked.set(key, { ...checked, isFromThisPass: false });
+      this.#changed.add(key);
+    }
+    for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents, this.#pods]) {
+      each.clear();
+    }
+  }
+
+  takeChanged(): Set<ObjectKey> {
+    const changed = this.#changed;
+    this.#changed = new Set();
+    return changed;
+  }
+
+  /**
+   * Marks an object with a slow request as unreadable, so that it is not written and opens no gate.
+   */
+  hold(key: ObjectKey): void {
+    this.#held.add(key);
+    this.#observations.set(key, { kind: "unreadable", reason: SLOW_REASON });
+    this.#rolloutStatuses.delete(key);
+    this.#fresh.add(key);
+    this.#overlay(key);
+  }
+
+  add(result: QueryResult, nowMs: number): void {
+    const { object } = result;
+    switch (result.ask) {
+      case "object":
+        return this.#addRead(result);
+      case "dependents":
+        this.#dependents.set(object, result.value);
+        break;
+      case "siblings":
+        this.#checked.set(object, { atMs: nowMs, isFromThisPass: true });
+        break;
+      case "pods":
+        this.#pods.set(result.key, result.value);
+        break;
+      case "source":
+        break;
+      case "warning":
+        return this.#warnings.set(result, nowMs + WARNING_MS);
+      case "at-version":
+        return this.#versions.set(result, result.value.kind === "unreadable" ? 0 : Infinity);
+      case "dry-run":
+        return this.#dryRuns.set(result, isCacheableRejection(result) ? nowMs + REJECTED_MS : 0);
+      case "probe":
+        return this.#probes.set(result, isCacheableProbe(result) ? Infinity : 0);
+      case "manifest-at":
+        return this.#earlier.set(
+          result,
+          typeof result.value === "string" ? nowMs + MISSING_MS[result.value] : Infinity,
+        );
+    }
+    this.#overlay(object);
+  }
+
+  #addRead({ object, value, rollout }: Extract<QueryResult, { ask: "object" }>): void {
+    if (this.#held.has(object)) return;
+    this.#observations.set(object, value);
+    if (rollout !== undefined) this.#rolloutStatuses.set(object, rollout);
+    this.#fresh.add(object);
+    this.#overlay(object);
+  }
+
+  /**
+   * Keeps the dry runs of drift that is not reverted. They are valid until the object's next
+   * version.
+   */
+  keepDriftDryRuns(object: ObjectKey): void {
+    this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));
+  }
+
+  /** The other stacks have to be checked again after each commit. */
+  forgetOtherStacks(): void {
+    for (const key of this.#checked.keys()) this.#changed.add(key);
+    this.#checked.clear();
+  }
+
+  forget(object: ObjectKey): void {
+    for (const results of this.#allResults) results.forget(object);
+  }
+
+  #overlay(key: ObjectKey): void {
+    this.#overlaid.add(key);
+    this.#changed.add(key);
+  }
+}
+
+/** An accepted dry run and a rejected preflight are stored in the object's history instead. */
+function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolean {
+  return value.kind === "refused" && value.refusal.retry !== "after-wait" && !isPreflightKey(key);
+}
+
+/** A probe that leads to a delete must be fresh. */
+function isCacheableProbe({ key, value }: KeyedResult<ProbeResult>): boolean {
+  return (
+    (value.kind === "clean" || value.retry !== "after-wait") &&
+    !key.startsWith(RECREATE_PROBE_PREFIX)
+  );
+}
+
+interface KeyedResult<Value> {
+  readonly object: ObjectKey;
+  readonly key: string;
+  readonly value: Value;
+}
+
+/**
+ * The most results that are kept for one object. The oldest is dropped first, and queried again if
+ * needed.
+ */
+const PER_OBJECT_MAX = 4;
+
+/** The results of one type of query. Each belongs to one object and has its own expiry. */
+class QueryResults<Value> {
+  readonly #onChange: (object: ObjectKey) => void;
+  readonly #values = new Map<string, Value>();
+  readonly #byObject = new Map<ObjectKey, readonly string[]>();
+  readonly #expiring = new Map<string, { readonly object: ObjectKey; readonly untilMs: number }>();
+
+  constructor(onChange: (object: ObjectKey) => void) {
+    this.#onChange = onChange;
+  }
+
+  get values(): ReadonlyMap<string, Value> {
+    return this.#values;
+  }
+
+  /** @param untilMs 0 for this pass only. */
+  set({ object, key, value }: KeyedResult<Value>, untilMs: number): void {
+    const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
+    this.#byObject.set(object, others.concat(key));
+    this.#values.set(key, value);
+    put(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
+    // The running pass may still need the results above the limit, so they expire only after it.
+    const permanent = others.filter((each) => !this.#expiring.has(each));
+    for (const old of permanent.slice(0, -PER_OBJECT_MAX)) {
+      this.#expiring.set(old, { object, untilMs: 0 });
+    }
+    this.#onChange(object);
+  }
+
+  /** Removes the expiry of an object's matching results. */
+  keep(object: ObjectKey, matches: (key: string, value: Value) => boolean): void {
+    for (const key of (this.#byObject.get(object) ?? []).slice(-PER_OBJECT_MAX)) {
+      const value = this.#values.get(key);
+      if (value !== undefined && matches(key, value)) this.#expiring.delete(key);
+    }
+  }
+
+  expire(nowMs: number, except: ReadonlySet<ObjectKey>): void {
+    for (const [key, { object, untilMs }] of this.#expiring) {
+      if (untilMs <= nowMs && !except.has(object)) this.#delete(object, key);
+    }
+  }
+
+  forget(object: ObjectKey): void {
+    for (const key of this.#byObject.get(object) ?? []) this.#delete(object, key);
+  }
+
+  #delete(object: ObjectKey, key: string): void {
+    const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
+    put(this.#byObject, object, others.length === 0 ? undefined : others);
+    this.#values.delete(key);
+    this.#expiring.delete(key);
+    this.#onChange(object);
+  }
+}

@@ -1,0 +1,182 @@
+import { put } from "../../../core/model/base/collections.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import type { ObjectId, ObjectKey } from "../../../core/model/object/object-id.ts";
+import type {
+  ClusterPort,
+  ResourceWatch,
+  Selection,
+  WatchHandler,
+  WatchState,
+} from "../../../ports/cluster-port.ts";
+
+/** One namespace, or one cluster-scoped object, of a selection. */
+export interface WatchPart {
+  readonly selection: Selection;
+  /**
+   * Whether Git has objects in this part. A part that is not required is skipped if it is
+   * forbidden.
+   */
+  readonly isRequired: boolean;
+}
+
+interface FallbackOptions {
+  readonly cluster: Pick<ClusterPort, "watch">;
+  readonly onChange: WatchHandler;
+  readonly findParts: () => readonly WatchPart[];
+  readonly mayWatchAll: boolean;
+}
+
+type Edits = NonNullable<ReturnType<NonNullable<WatchState["edits"]>["get"]>>;
+
+/**
+ * Watches a kind cluster-wide. If RBAC forbids that, it watches the stack's namespaces or named
+ * objects one by one.
+ */
+export class FallbackWatch implements ResourceWatch {
+  readonly selection: Selection;
+  readonly #options: FallbackOptions;
+  #clusterWide: ResourceWatch | undefined;
+  /** By namespace or name. */
+  readonly #parts = new Map<string, ResourceWatch>();
+  readonly #skipped = new Map<string, WatchState>();
+  readonly #objects = new Map<ObjectKey, JsonObject>();
+  readonly #gone = new Map<ObjectKey, JsonObject>();
+  readonly #edits = new Map<ObjectKey, Edits>();
+  /**
+   * The least healthy state among the parts. `undefined` while the cluster-wide watch is in use.
+   */
+  #worstState: WatchState | undefined;
+  #version = 0;
+
+  constructor(selection: Selection, options: FallbackOptions) {
+    this.selection = selection;
+    this.#options = options;
+    if (options.mayWatchAll) this.#clusterWide = this.#watch(selection);
+    this.#update();
+  }
+
+  /** Whether it is synced without covering the whole cluster. */
+  get isPartial(): boolean {
+    return this.#worstState?.kind === "synced";
+  }
+
+  state(): WatchState {
+    const version = this.#version;
+    if (this.#worstState === undefined && this.#clusterWide !== undefined) {
+      return { ...this.#clusterWide.state(), version };
+    }
+    return {
+      kind: "synced",
+      reason: "",
+      changedAtMs: 0,
+      ...this.#worstState,
+      objects: this.#objects,
+      gone: this.#gone,
+      edits: this.#edits,
+      version,
+      resourceVersion: "",
+      resourceVersionAt: this.#resourceVersionAt,
+    };
+  }
+
+  /** Call this when the parts may have changed. */
+  rescope(): void {
+    if (
+      this.#worstState !== undefined ||
+      this.#clusterWide === undefined ||
+      isForbidden(this.#clusterWide.state())
+    ) {
+      this.#changed(undefined);
+    }
+  }
+
+  relist(): void {
+    this.#skipped.clear();
+    for (const watch of [this.#clusterWide, ...this.#parts.values()]) watch?.relist();
+  }
+
+  stop(): void {
+    for (const watch of [this.#clusterWide, ...this.#parts.values()]) watch?.stop();
+  }
+
+  readonly #resourceVersionAt = (id: ObjectId): string =>
+    this.#parts.get(partKey(id))?.state().resourceVersion ?? "";
+
+  #watch(selection: Selection): ResourceWatch {
+    const watch = this.#options.cluster.watch(selection, (key) => {
+      if (key !== undefined && watch !== this.#clusterWide) this.#copy(key, watch.state());
+      this.#changed(key);
+    });
+    return watch;
+  }
+
+  #changed(key: ObjectKey | undefined): void {
+    if (key === undefined) this.#update();
+    this.#version += 1;
+    this.#options.onChange(key);
+  }
+
+  #update(): void {
+    const isSplit = this.#clusterWide === undefined || isForbidden(this.#clusterWide.state());
+    this.#watchParts(isSplit ? this.#options.findParts() : []);
+    if (this.#parts.size === 0 && this.#options.mayWatchAll) {
+      this.#clusterWide ??= this.#watch(this.selection);
+    }
+    const states = [...this.#parts.values()].map((watch) => watch.state());
+    this.#worstState =
+      states.find(({ kind }) => kind === "syncing") ??
+      states.find(({ kind }) => kind !== "synced") ??
+      states[0];
+    if (this.#clusterWide === undefined) this.#worstState ??= [...this.#skipped.values()][0];
+    for (const map of [this.#objects, this.#gone, this.#edits]) map.clear();
+    for (const state of states) {
+      for (const key of [...state.objects.keys(), ...state.gone.keys()]) this.#copy(key, state);
+    }
+    if (!this.isPartial) return;
+    // Retrying would fill the audit log with denied requests.
+    this.#clusterWide?.stop();
+    this.#clusterWide = undefined;
+  }
+
+  #watchParts(parts: readonly WatchPart[]): void {
+    const unwanted = new Set(this.#parts.keys());
+    for (const { selection, isRequired } of parts) {
+      const key = partKey(selection);
+      if (!isRequired && this.#skipped.has(key)) continue;
+      const watch = this.#parts.get(key) ?? this.#watch(selection);
+      this.#parts.set(key, watch);
+      const state = watch.state();
+      if (isRequired || !isForbidden(state) || state.objects.size > 0) {
+        unwanted.delete(key);
+        this.#skipped.delete(key);
+      } else {
+        unwanted.add(key);
+        this.#skipped.set(key, state);
+      }
+    }
+    for (const key of unwanted) {
+      this.#parts.get(key)?.stop();
+      this.#parts.delete(key);
+    }
+  }
+
+  #copy(key: ObjectKey, from: WatchState): void {
+    put(this.#objects, key, from.objects.get(key));
+    put(this.#edits, key, from.edits?.get(key));
+    put(this.#gone, key, from.gone.get(key));
+    const [oldest] = this.#gone.keys();
+    if (oldest !== undefined && this.#gone.size > GONE_PER_PART_MAX * this.#parts.size) {
+      this.#gone.delete(oldest);
+    }
+  }
+}
+
+const GONE_PER_PART_MAX = 100;
+
+export function isForbidden({ kind, code }: WatchState): boolean {
+  return kind === "unreadable" && code === "forbidden";
+}
+
+function partKey({ namespace, name }: Pick<ObjectId, "namespace" | "name">): string {
+  return namespace === "" ? `/${name}` : namespace;
+}

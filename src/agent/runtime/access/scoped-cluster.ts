@@ -1,0 +1,356 @@
+import type { AccessPolicy } from "../../../core/config/access/policy.ts";
+import type { Warning } from "../../../core/manifests/manifest.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { POLICY_DENIAL } from "../../../core/model/base/stored-phrases.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import {
+  groupOf,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../../core/model/object/object-id.ts";
+import type { Observation } from "../../../core/model/object/observation.ts";
+import type { ErrorStatus } from "../../../core/report/documents/status-document.ts";
+import type {
+  ClusterPort,
+  KindSearchResult,
+  ResourceWatch,
+  Selection,
+  WatchHandler,
+  WatchState,
+} from "../../../ports/cluster-port.ts";
+import { FallbackWatch, isForbidden, type WatchPart } from "./fallback-watch.ts";
+
+/**
+ * The most cluster-scoped objects of one kind that are watched by name. Above it, the stack needs
+ * permission to list the kind.
+ */
+const NAMES_MAX = 500;
+
+/**
+ * The cluster as one stack may use it. Enforces the stack's policy, and where RBAC forbids a cluster-wide list, uses the
+ * stack's own namespaces instead.
+ */
+export class ScopedCluster implements ClusterPort {
+  readonly #cluster: ClusterPort;
+  readonly #policy: AccessPolicy;
+  /** Namespaces that may hold members although neither Git nor the inventory names them. */
+  readonly #likelyNamespaces: readonly string[];
+  #recordedNamespaces: readonly string[] = [];
+  /** The namespaces in Git by kind; the empty one for a cluster-scoped kind. */
+  #inGit = new Map<string, Set<string>>();
+  /**
+   * Cluster-scoped objects by kind and name. The value says whether the object is still in Git; the
+   * others stay here so that they can be pruned.
+   */
+  readonly #names = new Map<string, Map<string, boolean>>();
+  readonly #isNamespaced = new Map<string, boolean>();
+  readonly #watches = new Set<ResourceWatch>();
+
+  constructor(cluster: ClusterPort, policy: AccessPolicy, likelyNamespaces: readonly string[]) {
+    this.#cluster = cluster;
+    this.#policy = policy;
+    this.#likelyNamespaces = [...likelyNamespaces, ...policy.namespaces];
+  }
+
+  /** Sets the objects of the active revision. */
+  setDesired(refs: Iterable<ObjectRef>): void {
+    this.#inGit = new Map();
+    for (const names of this.#names.values()) {
+      if (names.size > NAMES_MAX) names.clear();
+      for (const name of names.keys()) names.set(name, false);
+    }
+    for (const { id } of refs) {
+      const kind = kindKey(id);
+      this.#inGit.set(kind, (this.#inGit.get(kind) ?? new Set<string>()).add(id.namespace));
+      if (id.namespace === "") {
+        this.#names.set(
+          kind,
+          (this.#names.get(kind) ?? new Map<string, boolean>()).set(id.name, true),
+        );
+      }
+    }
+    this.#rescope();
+  }
+
+  /** Sets the namespaces that the inventory records. */
+  setRecorded(namespaces: readonly string[]): void {
+    if (namespaces.join() === this.#recordedNamespaces.join()) return;
+    this.#recordedNamespaces = namespaces;
+    this.#rescope();
+  }
+
+  /** Forbidden watches without which drift or health is unknown. */
+  findErrors(): readonly ErrorStatus[] {
+    return [...this.#watches].flatMap((watch) => {
+      const kind = kindKey(idOfSelection(watch.selection));
+      const isNeeded =
+        watch instanceof FallbackWatch
+          ? this.#inGit.has(kind)
+          : kind === "Pod" || kind === "ReplicaSet.apps";
+      return isNeeded && isForbidden(watch.state())
+        ? { id: kind, code: "forbidden", message: watch.state().reason }
+        : [];
+    });
+  }
+
+  /**
+   * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack
+   * to some namespaces.
+   */
+  findWarnings(): readonly Warning[] {
+    const partial = [...this.#watches].filter(
+      (watch) => watch instanceof FallbackWatch && watch.isPartial,
+    );
+    if (partial.length === 0 || this.#policy.namespaces.length > 0) return [];
+    const kinds = [...new Set(partial.map(({ selection }) => selection.kind))]
+      .toSorted()
+      .join(", ");
+    const what = `${kinds} cannot be listed cluster-wide, so orphans and dependents in other namespaces are not seen; if that is intended, set allow.namespaces`;
+    return [{ where: "permissions", what }];
+  }
+
+  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
+    const reason = this.#denyRead(idOfSelection(selection));
+    if (reason !== undefined) return deniedWatch(selection, reason);
+    const watch = isClusterWide(selection)
+      ? new FallbackWatch(selection, {
+          cluster: this.#cluster,
+          onChange,
+          findParts: () => this.#partsOf(selection),
+          mayWatchAll: this.#mayListAll(selection),
+        })
+      : this.#cluster.watch(selection, onChange);
+    if (selection.isOptional !== true) this.#watches.add(watch);
+    return {
+      selection,
+      state: () => watch.state(),
+      relist: () => watch.relist(),
+      stop: () => {
+        this.#watches.delete(watch);
+        watch.stop();
+      },
+    };
+  }
+
+  async list(selection: Selection): Promise<readonly JsonObject[]> {
+    const reason = this.#denyRead(idOfSelection(selection));
+    if (reason !== undefined) throw new ClusterError("forbidden", reason);
+    if (!isClusterWide(selection)) return this.#cluster.list(selection);
+    const { lists, denied } = await this.#listParts(selection, []);
+    const known = this.#knownNamespaces();
+    // Callers treat a list as proof of absence, so it must succeed in every namespace that the
+    // stack is known to use.
+    const fatal = denied.find(
+      ({ part }) => part.name !== "" || (part.namespace !== "" && known.has(part.namespace)),
+    );
+    const denial = fatal ?? (lists.length === 0 ? denied[0] : undefined);
+    if (denial !== undefined) throw denial.error;
+    return lists.flat();
+  }
+
+  /**
+   * Lists a kind cluster-wide or, if that is forbidden, in those of the stack's namespaces where it
+   * is permitted.
+   *
+   * @param extraNamespaces Other namespaces to try.
+   */
+  async listPermitted(
+    selection: Selection,
+    extraNamespaces: readonly string[] = [],
+  ): Promise<{ readonly objects: readonly JsonObject[]; readonly isComplete: boolean }> {
+    const { lists, isComplete } = await this.#listParts(selection, extraNamespaces);
+    return { objects: lists.flat(), isComplete };
+  }
+
+  /**
+   * Lists the same namespaces as the member watches. Generated roles grant a kind only in the
+   * namespaces that contain it.
+   */
+  readonly permitted: Pick<ClusterPort, "findKind" | "list"> = {
+    findKind: async (kind) => this.findKind(kind),
+    list: async (selection) => {
+      const { lists, denied } = await this.#listParts(selection, []);
+      if (lists.length === 0 && denied[0] !== undefined) throw denied[0].error;
+      return lists.flat();
+    },
+  };
+
+  async findKindsOf(labelSelector: string, group?: string): Promise<KindSearchResult> {
+    return this.#cluster.findKindsOf(labelSelector, group, this.#namespaces());
+  }
+
+  async read(ref: ObjectRef): Promise<Observation> {
+    const reason = this.#denyRead(ref.id);
+    return reason === undefined ? this.#cluster.read(ref) : { kind: "unreadable", reason };
+  }
+
+  async readMany(
+    refs: readonly ObjectRef[],
+    read?: ClusterPort["read"],
+  ): Promise<ReadonlyMap<ObjectKey, Observation>> {
+    const denied = new Map<ObjectKey, Observation>();
+    const allowed: ObjectRef[] = [];
+    for (const ref of refs) {
+      const reason = this.#denyRead(ref.id);
+      if (reason === undefined) allowed.push(ref);
+      else denied.set(objectKey(ref.id), { kind: "unreadable", reason });
+    }
+    const observed = await this.#cluster.readMany(allowed, read);
+    return denied.size === 0 ? observed : new Map([...observed, ...denied]);
+  }
+
+  findKind: ClusterPort["findKind"] = async (kind) => {
+    const served = await this.#cluster.findKind(kind);
+    if (served !== undefined) this.#isNamespaced.set(kindKey(kind), served.isNamespaced);
+    return served;
+  };
+
+  apply = this.#guard(async (request: RequestOf<"apply">) => this.#cluster.apply(request));
+  create = this.#guard(async (request: RequestOf<"create">) => this.#cluster.create(request));
+  probeCreate = this.#guard(async (request: RequestOf<"probeCreate">) =>
+    this.#cluster.probeCreate(request),
+  );
+  patchOwnership = this.#guard(async (request: RequestOf<"patchOwnership">) =>
+    this.#cluster.patchOwnership(request),
+  );
+  delete = this.#guard(async (request: RequestOf<"delete">) => this.#cluster.delete(request));
+  recordEvent: ClusterPort["recordEvent"] = async (event) => this.#cluster.recordEvent(event);
+  readCapabilities: ClusterPort["readCapabilities"] = async (isFresh) =>
+    this.#cluster.readCapabilities(isFresh);
+  requestCounts: ClusterPort["requestCounts"] = () => this.#cluster.requestCounts();
+  close: ClusterPort["close"] = async () => this.#cluster.close();
+
+  #guard<Request extends { readonly ref: ObjectRef }, Result>(
+    send: (request: Request) => Promise<Result>,
+  ): (request: Request) => Promise<Result> {
+    return async (request) => {
+      const { id } = request.ref;
+      // A manifest's scope is a guess until its kind is served, and the server ignores a namespace that does not apply.
+      const served =
+        this.#policy.namespaces.length === 0
+          ? undefined
+          : await this.findKind({ group: id.group, kind: id.kind });
+      if (this.#policy.namespaces.length > 0 && served === undefined) {
+        throw new ClusterError(
+          "unknown-kind",
+          `${objectKey(id)}: the cluster does not serve ${id.kind}`,
+        );
+      }
+      const reason = this.#policy.denyWrite(
+        served?.isNamespaced === false ? { ...id, namespace: "" } : id,
+      );
+      if (reason !== undefined) throw new ClusterError("forbidden", describeDenial(id, reason));
+      return send(request);
+    };
+  }
+
+  #denyRead(id: ObjectId): string | undefined {
+    // A watch by name without a namespace would match that name in every namespace.
+    const lacksNamespace =
+      id.namespace === "" &&
+      id.name !== "" &&
+      this.#policy.namespaces.length > 0 &&
+      this.#isNamespaced.get(kindKey(id)) === true;
+    const reason = lacksNamespace ? "it names no namespace" : this.#policy.denyRead(id);
+    return reason === undefined ? undefined : describeDenial(id, reason);
+  }
+
+  async #listParts(selection: Selection, extraNamespaces: readonly string[]): Promise<PartLists> {
+    await this.findKind({ group: groupOf(selection.apiVersion), kind: selection.kind });
+    const lists: (readonly JsonObject[])[] = [];
+    const denied: PartLists["denied"][number][] = [];
+    const tryList = async (part: Selection): Promise<void> => {
+      try {
+        lists.push(await this.#cluster.list(part));
+      } catch (error) {
+        if (!(error instanceof ClusterError) || error.code !== "forbidden") throw error;
+        denied.push({ part, error });
+      }
+    };
+    if (this.#mayListAll(selection)) await tryList(selection);
+    if (lists.length > 0) return { lists, denied, isComplete: true };
+    for (const { selection: part } of this.#partsOf(selection, extraNamespaces))
+      await tryList(part);
+    return { lists, denied, isComplete: false };
+  }
+
+  #mayListAll(selection: Selection): boolean {
+    return (
+      this.#policy.namespaces.length === 0 ||
+      this.#isClusterScoped(kindKey(idOfSelection(selection)))
+    );
+  }
+
+  #isClusterScoped(kind: string): boolean {
+    return !(this.#isNamespaced.get(kind) ?? !this.#names.has(kind));
+  }
+
+  #partsOf(selection: Selection, extraNamespaces: readonly string[] = []): readonly WatchPart[] {
+    const kind = kindKey(idOfSelection(selection));
+    if (this.#isClusterScoped(kind)) {
+      const names = [...(this.#names.get(kind) ?? [])];
+      return names.length > NAMES_MAX
+        ? []
+        : names.map(([name, isRequired]) => ({ selection: { ...selection, name }, isRequired }));
+    }
+    return this.#namespaces(extraNamespaces).map((namespace) => ({
+      selection: { ...selection, namespace },
+      isRequired: this.#inGit.get(kind)?.has(namespace) === true,
+    }));
+  }
+
+  #knownNamespaces(): ReadonlySet<string> {
+    return new Set([
+      ...this.#recordedNamespaces,
+      ...[...this.#inGit.values()].flatMap((each) => [...each]),
+    ]);
+  }
+
+  #namespaces(extraNamespaces: readonly string[] = []): readonly string[] {
+    return [
+      ...new Set([...this.#knownNamespaces(), ...this.#likelyNamespaces, ...extraNamespaces]),
+    ].filter((each) => each !== "" && this.#policy.allowsNamespace(each));
+  }
+
+  #rescope(): void {
+    for (const watch of this.#watches) if (watch instanceof FallbackWatch) watch.rescope();
+  }
+}
+
+interface PartLists {
+  readonly lists: readonly (readonly JsonObject[])[];
+  readonly denied: readonly { readonly part: Selection; readonly error: ClusterError }[];
+  /** The cluster-wide list was permitted. */
+  readonly isComplete: boolean;
+}
+
+type RequestOf<Method extends keyof ClusterPort> = Parameters<ClusterPort[Method]>[0];
+
+function isClusterWide({ namespace, name }: Selection): boolean {
+  return namespace === "" && name === "";
+}
+
+function idOfSelection({ apiVersion, kind, namespace, name }: Selection): ObjectId {
+  return { group: groupOf(apiVersion), kind, namespace, name };
+}
+
+function describeDenial(id: ObjectId, reason: string): string {
+  return `${objectKey(id)}: ${POLICY_DENIAL}: ${reason}`;
+}
+
+function deniedWatch(selection: Selection, reason: string): ResourceWatch {
+  const state: WatchState = {
+    kind: "unreadable",
+    code: "forbidden",
+    reason,
+    objects: new Map(),
+    gone: new Map(),
+    resourceVersion: "",
+    version: 0,
+    changedAtMs: 0,
+  };
+  return { selection, state: () => state, relist: () => undefined, stop: () => undefined };
+}

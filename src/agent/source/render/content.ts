@@ -1,0 +1,144 @@
+import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
+import {
+  type Conventions,
+  type Exclusion,
+  warnOfExclusion,
+} from "../../../core/manifests/files/conventions.ts";
+import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
+import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
+import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
+import type {
+  ParsedFile,
+  ParsedManifest,
+  SkippedInput,
+  Warning,
+} from "../../../core/manifests/manifest.ts";
+import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import { type SourceSelection, selectSource } from "./files.ts";
+import { type Outputs, type RenderOptions, renderFiles } from "./outputs.ts";
+import { mayUseVariables, parseRendered } from "./parsing.ts";
+
+export interface ContentOptions extends RenderOptions {
+  readonly source: SourcePort;
+  /** The stack's folder; `.` for the repository's root. */
+  readonly path: string;
+  readonly reportsPath: string;
+  readonly conventions?: Conventions | undefined;
+}
+
+/** The manifests of a commit, with their validation errors and warnings. */
+export interface Content {
+  /** By file. An unchanged file gives the same array as before. */
+  readonly objects: readonly (readonly ParsedManifest[])[];
+  readonly problems: readonly Problem[];
+  readonly lints: readonly Warning[];
+  readonly leftOut: readonly SkippedInput[];
+  readonly decryptedValues: readonly string[];
+  readonly retryAtMs: number | undefined;
+}
+
+/** Selects, renders and parses the files of a commit. */
+export async function readContent(
+  commit: string,
+  options: ContentOptions,
+  variables: Variables | undefined,
+): Promise<Content> {
+  const markers = options.renderers.flatMap((renderer) => renderer.markers);
+  const selected = await selectSource(commit, { ...options, markers });
+  const { parsed, rendered, lints } = await parseSelection(commit, selected, options, variables);
+  const valid = parsed.filter((each) => each.ok);
+  const leftOut = valid.flatMap(({ value }) => value.leftOut);
+  // A broken symlink in a chart is found by both the selection and the renderer.
+  const reported = new Set(rendered.problems.map(({ where }) => where));
+  return {
+    objects: parsed.map(objectsOf),
+    problems: [
+      ...selected.problems.filter(({ where }) => !reported.has(where)),
+      ...rendered.problems,
+      ...parsed.filter((each) => !each.ok).flatMap(({ problems }) => problems),
+      ...findNamedFileProblems(options.path, leftOut),
+    ],
+    lints: [...selected.lints, ...lints, ...valid.flatMap(({ value }) => value.lints)],
+    leftOut: [...selected.unread, ...leftOut],
+    decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
+    retryAtMs: rendered.retryAtMs,
+  };
+}
+
+/** A file that its blob alone determines is kept in parsed form only, and does not reach a renderer again. */
+async function parseSelection(
+  commit: string,
+  selection: SourceSelection,
+  options: ContentOptions,
+  variables: Variables | undefined,
+): Promise<{
+  readonly parsed: readonly ParsedFile[];
+  readonly rendered: Outputs;
+  readonly lints: readonly Warning[];
+}> {
+  const { cache, conventions } = options;
+  const slots = selection.plain.map((file) => ({
+    file,
+    read: cache.blobs.find(file.path, file.entry.oid),
+  }));
+  const missing = slots.filter(({ read: cached }) => cached === undefined);
+  const rendered = await renderFiles(
+    commit,
+    [...missing.map(({ file }) => file), ...selection.builds],
+    options,
+  );
+  const unfilled = new Map(missing.map((slot) => [slot.file.path, slot]));
+  const built: ParsedFile[] = [];
+  let count = 0;
+  for (const output of rendered.files) {
+    // Assembly rejects the revision, so the remaining files would only take time and memory.
+    if (count > OBJECTS_MAX) break;
+    const { path, text, isBuilt = false } = output;
+    const slot = unfilled.get(path);
+    unfilled.delete(path);
+    const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
+    if (hasSkipMarker && conventions === "argocd") continue;
+    const parsed = await parseRendered(output, cache, variables);
+    const cached = { parsed, textLength: text.length, hasSkipMarker };
+    count += objectsOf(parsed).length;
+    if (slot === undefined) built.push(parsed);
+    else slot.read = cached;
+    if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
+      cache.blobs.set(path, slot.file.entry.oid, cached);
+      cache.renders.delete(path);
+    }
+  }
+  const kept = slots.filter(
+    ({ read: cached }) => conventions !== "argocd" || cached?.hasSkipMarker !== true,
+  );
+  const applied = kept.filter(
+    ({ read: cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
+  );
+  const lints = [
+    ...applied.flatMap(({ file, read: cached }) =>
+      warnIfExcluded(file.path, cached?.hasSkipMarker === true, selection, conventions),
+    ),
+    ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
+  ];
+  const parsed = kept.flatMap(({ read: cached }) => cached?.parsed ?? []);
+  return { parsed: [...parsed, ...built], rendered, lints };
+}
+
+function objectsOf(parsed: ParsedFile): readonly ParsedManifest[] {
+  return parsed.ok ? parsed.value.manifests : parsed.rest;
+}
+
+function warnIfExcluded(
+  path: string,
+  hasSkipMarker: boolean,
+  { fluxRules }: SourceSelection,
+  conventions: Conventions | undefined,
+): readonly Warning[] {
+  const rule = fluxRules.get(path);
+  const exclusions: Exclusion[] = [];
+  if (rule !== undefined) exclusions.push({ tool: "flux", rule: describeFluxRule(rule) });
+  if (hasSkipMarker) exclusions.push({ tool: "argocd", rule: `Argo CD's marker ${SKIP_MARKER}` });
+  return exclusions.map((each) => warnOfExclusion(path, each, conventions));
+}

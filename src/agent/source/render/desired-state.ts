@@ -1,0 +1,143 @@
+import { isDeepStrictEqual } from "node:util";
+import { type Digests, withDigest } from "../../../core/manifests/inputs/render-digest.ts";
+import type { Manifest, ParsedManifest, ScopeOf } from "../../../core/manifests/manifest.ts";
+import {
+  type AssembledManifests,
+  type Assembly,
+  assembleManifests,
+} from "../../../core/manifests/parsing/assembly.ts";
+import { reassemble, reuseUnchanged } from "../../../core/manifests/parsing/reassembly.ts";
+import { memoizeScan } from "../../../core/model/base/memoize.ts";
+import { kindKey, type ObjectKey, parseKind } from "../../../core/model/object/object-id.ts";
+import { findTargetKinds } from "../../../core/rollout/graph/edges.ts";
+import { buildGraph } from "../../../core/rollout/graph/graph.ts";
+import type { GraphInput } from "../../../core/rollout/graph/input.ts";
+import type { Graph } from "../../../core/rollout/graph/model/edge.ts";
+import { isGraphReusable } from "../../../core/rollout/graph/reuse.ts";
+
+export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial"> {
+  readonly defaultNamespace: string;
+  readonly ownObjects: ReadonlySet<ObjectKey>;
+  /** Looks up whether the kinds of these objects are namespaced. */
+  readonly findScopes: (
+    written: readonly ParsedManifest[],
+    targetKinds: readonly string[],
+  ) => Promise<ScopeOf>;
+}
+
+/** The objects of one file. An unchanged file gives the same array. */
+type FileObjects = readonly ParsedManifest[];
+
+interface Assembled {
+  readonly assembly: Assembly;
+  readonly files: ReadonlySet<FileObjects>;
+  /** One object of each kind, sorted by kind. */
+  readonly samples: readonly ParsedManifest[];
+  readonly targetKinds: readonly string[];
+  readonly scopeOf: ScopeOf;
+  /** All that the result depends on besides the files. */
+  readonly settings: unknown;
+}
+
+interface Base extends Assembled {
+  readonly value: AssembledManifests;
+  readonly graph: Graph;
+}
+
+/** Builds the manifests and graph of a revision from the last valid one. What did not change keeps its identity. */
+export class DesiredStateBuilder {
+  #base: Base | undefined;
+  readonly #digested = new WeakMap<
+    Manifest,
+    { readonly keyCheck: string; readonly manifest: Manifest }
+  >();
+
+  readonly findRendered = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ rendering }) => rendering !== undefined),
+  );
+
+  async assemble(list: readonly FileObjects[], options: BuildOptions): Promise<Assembled> {
+    const base = this.#base;
+    const files = new Set(list);
+    const edited =
+      base && files.size === list.length ? await assembleEdit(base, files, options) : undefined;
+    if (edited !== undefined) return edited;
+    const written = list.flat();
+    const byKind = new Map(written.map((each) => [kindKey(each.id), each]));
+    const samples = [...byKind.keys()].toSorted().flatMap((kind) => byKind.get(kind) ?? []);
+    const targetKinds = findTargetKinds(written, options.associations);
+    const context = await readContext({ samples, targetKinds }, options);
+    const fresh = assembleManifests(written, { ...options, scopeOf: context.scopeOf });
+    const assembly =
+      fresh.ok && base ? { ...fresh, value: reuseUnchanged(base.value, fresh.value) } : fresh;
+    return { ...context, assembly, files };
+  }
+
+  /** A valid, complete revision becomes the base for the next one. */
+  graph(assembled: Assembled, options: BuildOptions, isPartial: boolean): Graph {
+    const { assembly, scopeOf, settings } = assembled;
+    const manifests = assembly.ok ? assembly.value.manifests : assembly.rest;
+    const input = { ...options, manifests, scopeOf, isPartial };
+    if (!assembly.ok || isPartial) return buildGraph(input);
+    const base = this.#base;
+    const graph =
+      base &&
+      isDeepStrictEqual(base.settings, settings) &&
+      isGraphReusable(base.graph, base.value.manifests, input)
+        ? base.graph
+        : buildGraph(input);
+    this.#base = { ...assembled, value: assembly.value, graph };
+    return graph;
+  }
+
+  withDigests(manifests: readonly Manifest[], digests: Digests): readonly Manifest[] {
+    const currentKeyCheck = digests.keyed("");
+    return manifests.map((each) => {
+      if (each.rendering === undefined) return each;
+      const keyCheck = each.rendering.isSensitive ? currentKeyCheck : "";
+      const known = this.#digested.get(each);
+      if (known?.keyCheck === keyCheck) return known.manifest;
+      const manifest = withDigest(each, digests);
+      this.#digested.set(each, { keyCheck, manifest });
+      return manifest;
+    });
+  }
+}
+
+async function assembleEdit(
+  base: Base,
+  files: ReadonlySet<FileObjects>,
+  options: BuildOptions,
+): Promise<Assembled | undefined> {
+  const before = [...base.files].filter((each) => !files.has(each)).flat();
+  const after = [...files].filter((each) => !base.files.has(each)).flat();
+  // An edit is assembled twice, so it saves nothing when it covers most objects, as with a chart.
+  if (before.length !== after.length || after.length > base.value.manifests.length / 2) {
+    return undefined;
+  }
+  const targetKinds = findTargetKinds(after, options.associations);
+  if (targetKinds.some((kind) => !base.targetKinds.includes(kind))) return undefined;
+  const value = reassemble(base.value, { before, after }, { ...options, scopeOf: base.scopeOf });
+  if (value === undefined) return undefined;
+  const context = await readContext(base, options);
+  if (!isDeepStrictEqual(context.settings, base.settings)) return undefined;
+  return { ...context, assembly: { ok: true, value }, files };
+}
+
+async function readContext(
+  { samples, targetKinds }: Pick<Assembled, "samples" | "targetKinds">,
+  options: BuildOptions,
+): Promise<Pick<Assembled, "samples" | "scopeOf" | "targetKinds" | "settings">> {
+  const { defaultNamespace, ownObjects, associations, versionPaths, templates } = options;
+  const scopeOf = await options.findScopes(samples, targetKinds);
+  const scopes = [...samples.map(({ id }) => id), ...targetKinds.map(parseKind)].map((kind) => [
+    kindKey(kind),
+    scopeOf(kind),
+  ]);
+  return {
+    samples,
+    targetKinds,
+    scopeOf,
+    settings: { scopes, defaultNamespace, ownObjects, associations, versionPaths, templates },
+  };
+}

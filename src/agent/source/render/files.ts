@@ -1,0 +1,194 @@
+import pLimit from "p-limit";
+import {
+  checkOverrideFile,
+  OVERRIDE_FILE,
+  SKIP_MARKER,
+} from "../../../core/manifests/files/argocd-files.ts";
+import type { Conventions } from "../../../core/manifests/files/conventions.ts";
+import {
+  describeFluxRule,
+  type FluxRule,
+  findFluxExclusions,
+  SOURCE_IGNORE,
+} from "../../../core/manifests/files/flux-exclusions.ts";
+import {
+  isBuildFile,
+  isIgnoreFile,
+  isManifest,
+  isTextNeeded,
+  type SelectedFile,
+  type Selection,
+  selectFiles,
+} from "../../../core/manifests/files/selection.ts";
+import {
+  folderOf,
+  foldersAbove,
+  isWithin,
+  normalizeFolder,
+  type TreeEntry,
+} from "../../../core/manifests/files/source-tree.ts";
+import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts";
+import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import type { SourceCache } from "./source-cache.ts";
+
+/** Blobs read at the same time. */
+const READS_MAX = 16;
+
+interface SourceOptions {
+  readonly source: SourcePort;
+  readonly cache: SourceCache;
+  readonly path: string;
+  readonly reportsPath: string;
+  readonly markers: readonly string[];
+  readonly conventions?: Conventions | undefined;
+}
+
+export interface SourceSelection extends Selection {
+  /** The files that Flux would exclude. In a stack that follows Flux, they are not selected. */
+  readonly fluxRules: ReadonlyMap<string, FluxRule>;
+  readonly lints: readonly Warning[];
+}
+
+/**
+ * Selects the files of a commit to render. `unread` lists the files that no renderer gets but that
+ * may define objects.
+ */
+export async function selectSource(
+  commit: string,
+  options: SourceOptions,
+): Promise<SourceSelection> {
+  const { source } = options;
+  const isFlux = options.conventions === "flux";
+  const own = await listOwnEntries(commit, options);
+  const fluxRules = await readFluxRules(commit, own, options);
+  const hasLinks = own.some(({ kind }) => kind === "symlink");
+  const all = hasLinks ? await source.readRepositoryTree(commit) : own;
+  const entries = isFlux
+    ? all.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
+    : all;
+  const texts = await readTexts(entries.filter(isTextNeeded), source);
+  const selection = selectFiles(entries, { ...options, textOf: (path) => texts.get(path) });
+  const limit = pLimit(READS_MAX);
+  const unread = await limit.map(selection.unclaimed, async (file) => inspect(file, options));
+  const overrides = await limit.map(isFlux ? [] : selection.overrides, async ({ path, entry }) =>
+    checkOverrideFile(path, await readText(entry, source)),
+  );
+  const builds = await limit.map(selection.builds, async (file) =>
+    (await isSkippedBuild(file, options)) ? [] : [file],
+  );
+  return {
+    ...selection,
+    builds: builds.flat(),
+    unread: [...selection.unread, ...unread.flat()],
+    problems: [...selection.problems, ...overrides.flat()],
+    fluxRules,
+    lints: isFlux ? await warnOfDefaultRules(own, fluxRules, options) : [],
+  };
+}
+
+async function listOwnEntries(
+  commit: string,
+  options: SourceOptions,
+): Promise<readonly TreeEntry[]> {
+  const { source } = options;
+  const named = normalizeFolder(options.path);
+  const own = (await source.readTree(commit)).filter(({ path }) => isWithin(path, named));
+  if (!isBuildFile(named, options)) return own;
+  const beside = (await source.readRepositoryTree(commit)).filter(
+    ({ path }) =>
+      folderOf(path) === folderOf(named) && (OVERRIDE_FILE.test(path) || isIgnoreFile(path)),
+  );
+  return beside.some(({ path }) => OVERRIDE_FILE.test(path)) ? [...own, ...beside] : own;
+}
+
+/** Flux reads `.sourceignore` files in the whole repository, so those above the stack's path count too. */
+async function readFluxRules(
+  commit: string,
+  own: readonly TreeEntry[],
+  { source, path: stackPath }: SourceOptions,
+): Promise<ReadonlyMap<string, FluxRule>> {
+  const above = await Promise.all(
+    foldersAbove(normalizeFolder(stackPath)).map(async (folder) =>
+      source.findFile(commit, normalizeFolder(`${folder}/${SOURCE_IGNORE}`)),
+    ),
+  );
+  const inside = own.filter(
+    ({ path, kind }) =>
+      kind === "file" && (path === SOURCE_IGNORE || path.endsWith(`/${SOURCE_IGNORE}`)),
+  );
+  const texts = await readTexts([...above.filter((each) => each !== undefined), ...inside], source);
+  return findFluxExclusions(
+    own.map(({ path }) => path),
+    texts,
+  );
+}
+
+/**
+ * `flux build` always applies the default rules, but source-controller drops them once a repository has rules of its own.
+ * So Flux may have applied such a file, and skipping its objects is worth a warning.
+ */
+async function warnOfDefaultRules(
+  own: readonly TreeEntry[],
+  rules: ReadonlyMap<string, FluxRule>,
+  options: SourceOptions,
+): Promise<readonly Warning[]> {
+  const lints: Warning[] = [];
+  for (const entry of own) {
+    const { path } = entry;
+    const rule = rules.get(path);
+    if (rule === undefined || rule.where !== undefined || !isManifest(entry)) continue;
+    if (entry.kind !== "file" || (await inspect({ path, entry }, options)).length === 0) continue;
+    const what = `the file is skipped by ${describeFluxRule(rule)}; in ${SOURCE_IGNORE}, add "!${rule.pattern}" to apply it or "${rule.pattern}" to confirm`;
+    lints.push({ where: path, what });
+  }
+  return lints;
+}
+
+/** For Argo CD, a chart or kustomization in a subfolder is a set of plain files, which the marker can hide. */
+async function isSkippedBuild(
+  { path, entry }: SelectedFile,
+  options: SourceOptions,
+): Promise<boolean> {
+  if (options.conventions !== "argocd" || isWithin(normalizeFolder(options.path), folderOf(path))) {
+    return false;
+  }
+  return (await readText(entry, options.source)).includes(SKIP_MARKER);
+}
+
+async function readTexts(
+  entries: readonly TreeEntry[],
+  source: SourcePort,
+): Promise<ReadonlyMap<string, string>> {
+  return new Map(
+    await pLimit(READS_MAX).map(
+      entries,
+      async (entry) => [entry.path, await readText(entry, source)] as const,
+    ),
+  );
+}
+
+async function readText({ oid }: TreeEntry, source: SourcePort): Promise<string> {
+  return decodeText(await source.readBytes(oid)).text;
+}
+
+async function inspect(
+  file: SelectedFile,
+  { source, cache }: SourceOptions,
+): Promise<readonly SkippedInput[]> {
+  const key = `${file.path}\n${file.entry.oid}`;
+  const known = cache.unread.get(key);
+  if (known !== undefined) return known;
+  let reason: string | undefined;
+  try {
+    reason = explainUnreadFile(file.path, await source.readBytes(file.entry.oid));
+  } catch (error) {
+    if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
+    reason = error.message;
+  }
+  const unread = reason === undefined ? [] : [{ where: file.path, fault: reason }];
+  cache.unread.set(key, unread);
+  return unread;
+}

@@ -1,0 +1,148 @@
+import pLimit from "p-limit";
+import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { once } from "../../../core/model/base/memoize.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import type { SourceCache } from "./source-cache.ts";
+
+const JOBS_AT_ONCE = 32;
+
+/** Git errors that concern one file, not the repository. */
+const FILE_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported"]);
+
+export interface RenderOptions extends Pick<RenderContext, "helm" | "capabilities"> {
+  readonly source: Pick<SourcePort, "readRepositoryTree" | "readBytes">;
+  readonly cache: SourceCache;
+  readonly renderers: readonly Renderer[];
+  readonly defaultNamespace: string;
+  readonly now: () => number;
+}
+
+export interface Outputs {
+  readonly files: readonly RenderedFile[];
+  readonly problems: readonly Problem[];
+  /** When to try again, if a problem may go away without a new commit. */
+  readonly retryAtMs: number | undefined;
+}
+
+interface Prepared {
+  readonly path: string;
+  readonly job: RenderJob | RenderError;
+}
+
+async function prepareJobs(
+  commit: string,
+  selected: readonly SelectedFile[],
+  options: RenderOptions,
+): Promise<readonly Prepared[]> {
+  const { source, helm, cache, renderers, now } = options;
+  const revision = commit + JSON.stringify(helm);
+  const context: RenderContext = {
+    source,
+    helm,
+    namespace: options.defaultNamespace,
+    entries: once(async () => source.readRepositoryTree(commit)),
+    capabilities: once(options.capabilities),
+  };
+  return mapAll(selected, async (file) => ({
+    path: file.path,
+    job: await orError(
+      file.path,
+      cache.backoff.attempt(revision + file.path, now, async () =>
+        rendererOf(file.path, renderers).prepare(file, context),
+      ),
+    ),
+  }));
+}
+
+/** Identifies everything that a render of these files would read, without rendering. */
+export async function readInputKeys(
+  commit: string,
+  selected: readonly SelectedFile[],
+  options: RenderOptions,
+): Promise<readonly string[]> {
+  return (await prepareJobs(commit, selected, options)).map(({ job }) =>
+    job instanceof RenderError ? job.message : job.key,
+  );
+}
+
+/** Renders the selected files of a commit. Unchanged inputs return the same `RenderedFile` objects as before. */
+export async function renderFiles(
+  commit: string,
+  selected: readonly SelectedFile[],
+  options: RenderOptions,
+): Promise<Outputs> {
+  const { cache } = options;
+  const prepared = await prepareJobs(commit, selected, options);
+  const results = await mapAll(withoutParts(prepared), async ({ path, job }) =>
+    job instanceof RenderError ? job : orError(path, runCached(path, job, options)),
+  );
+  const errors = results.filter((each) => each instanceof RenderError);
+  return {
+    files: results.flatMap((each) => (each instanceof RenderError ? [] : each)),
+    // Overlays that share a broken base report it once.
+    problems: uniqueBy(errors, ({ message }) => message).map(({ problem }) => problem),
+    retryAtMs: cache.backoff.retryAtMs(errors.filter(({ isTransient }) => isTransient)),
+  };
+}
+
+function rendererOf(path: string, renderers: readonly Renderer[]): Renderer {
+  const name = path.slice(path.lastIndexOf("/") + 1);
+  const renderer =
+    renderers.find(({ markers }) => markers.includes(name)) ??
+    renderers.find(({ markers }) => markers.length === 0);
+  if (renderer === undefined) throw new Error(`no renderer reads ${path}`);
+  return renderer;
+}
+
+/** Drops builds that are part of another one, such as a chart that is a `file://` dependency. */
+function withoutParts(prepared: readonly Prepared[]): readonly Prepared[] {
+  const builds = prepared.flatMap(({ path, job }) =>
+    "reads" in job ? [{ path, reads: job.reads }] : [],
+  );
+  const parts = builds.filter((part) =>
+    builds.some((user) => user.reads.has(part.path) && !part.reads.has(user.path)),
+  );
+  const dropped = new Set(parts.map(({ path }) => path));
+  return prepared.filter(({ path }) => !dropped.has(path));
+}
+
+async function runCached(
+  path: string,
+  job: RenderJob,
+  { cache, now }: RenderOptions,
+): Promise<readonly RenderedFile[]> {
+  return cache.renders.get(path, job.key, async () =>
+    cache.backoff.attempt(job.key, now, async () => job.run()),
+  );
+}
+
+async function orError<Result>(
+  where: string,
+  work: Promise<Result>,
+): Promise<Result | RenderError> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof RenderError) return error;
+    if (!(error instanceof SourceError) || !FILE_CODES.has(error.code)) throw error;
+    const expected = "a file that can be read, or its name in .lockstepignore";
+    return new RenderError({ where, what: error.message, expected });
+  }
+}
+
+/** Waits for all items before it throws, so that no child process outlives the checkout. */
+async function mapAll<Item, Result>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const limit = pLimit(JOBS_AT_ONCE);
+  const results = items.map(async (item) => limit(work, item));
+  await Promise.allSettled(results);
+  return Promise.all(results);
+}

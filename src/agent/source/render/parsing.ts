@@ -1,0 +1,54 @@
+import { setImmediate } from "node:timers/promises";
+import { markRendering } from "../../../core/manifests/inputs/rendering.ts";
+import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
+import type { ParsedFile } from "../../../core/manifests/manifest.ts";
+import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import type { SourceCache } from "./source-cache.ts";
+
+/** A text of this length is parsed in a few hundredths of a second. */
+const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
+
+/** Parses a renderer's output. The result is cached for as long as the output is. */
+export async function parseRendered(
+  file: RenderedFile,
+  cache: SourceCache,
+  stackVariables: Variables | undefined,
+): Promise<ParsedFile> {
+  const variables = mayUseVariables(file.text) ? stackVariables : undefined;
+  const known = cache.parsed.get(file);
+  if (known !== undefined && known.variables === variables) return known.result;
+  const { secondText } = file;
+  const first = await parseFileAsync(file, variables);
+  const second =
+    secondText === undefined
+      ? first
+      : await parseFileAsync({ ...file, text: secondText }, variables);
+  const parsed = markRendering(file, first, second);
+  const result = file.isBuilt === true ? withoutEmptyOutput(parsed) : parsed;
+  cache.parsed.set(file, { variables, result });
+  return result;
+}
+
+/** `parseFile`, but timers and I/O run between the documents of a large file, so that the Lease is renewed. */
+export async function parseFileAsync(
+  ...input: Parameters<typeof parseFileInSteps>
+): Promise<ParsedFile> {
+  const steps = parseFileInSteps(...input);
+  const isLarge = input[0].text.length > UNINTERRUPTED_LENGTH_MAX;
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    if (isLarge) await setImmediate();
+  }
+}
+
+export function mayUseVariables(text: string): boolean {
+  return /\$[${]/.test(text);
+}
+
+/** A template that is switched off renders to nothing, so empty output is not reported. */
+function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
+  if (!parsed.ok) return parsed;
+  const leftOut = parsed.value.leftOut.filter(({ fault }) => fault !== null);
+  return { ok: true, value: { ...parsed.value, leftOut } };
+}

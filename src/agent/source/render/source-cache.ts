@@ -1,0 +1,150 @@
+import { LRUCache } from "lru-cache";
+import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
+import type { ParsedFile, SkippedInput } from "../../../core/manifests/manifest.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
+import { DesiredStateBuilder } from "./desired-state.ts";
+
+const FILES_MAX = 60_000;
+
+/** Cached renders and parsed files, so that a new commit costs only the blobs that it changed. */
+export interface SourceCache {
+  readonly renders: RenderCache;
+  readonly parsed: WeakMap<
+    RenderedFile,
+    { readonly variables: Variables | undefined; readonly result: ParsedFile }
+  >;
+  /** Plain files without variables, by path and blob id. */
+  readonly blobs: VersionCache<{
+    readonly parsed: ParsedFile;
+    readonly textLength: number;
+    readonly hasSkipMarker: boolean;
+  }>;
+  readonly builder: DesiredStateBuilder;
+  readonly backoff: FailureCache;
+  /** The results of inspecting files that no renderer reads, by path and blob id. */
+  readonly unread: LRUCache<string, readonly SkippedInput[]>;
+}
+
+export function openSourceCache(): SourceCache {
+  return {
+    renders: new RenderCache(),
+    parsed: new WeakMap(),
+    backoff: new FailureCache(),
+    blobs: new VersionCache(({ textLength }) => textLength),
+    builder: new DesiredStateBuilder(),
+    // `max` would allocate room for all entries in advance, for every stack.
+    unread: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
+  };
+}
+
+/** In characters of rendered text. Parsed objects live as long as their text and take several times as much. */
+const TOTAL_SIZE_MAX = 96 * 2 ** 20;
+const PATH_SIZE_MAX = 4 * 2 ** 20;
+/** The active output and the one before it are kept even if they exceed the size for one path. */
+const VERSIONS_MIN = 2;
+const VERSIONS_MAX = 20;
+
+/** Counted for each path, so that the total size also bounds their number. */
+const PATH_OVERHEAD = 256;
+
+interface Version<Value> {
+  readonly key: string;
+  readonly value: Value;
+  readonly size: number;
+}
+
+/** The recently used versions of each file or build. */
+class VersionCache<Value> {
+  readonly #sizeOf: (value: Value) => number;
+  readonly #byPath = new LRUCache<string, readonly Version<Value>[]>({
+    maxSize: TOTAL_SIZE_MAX,
+    sizeCalculation: totalSize,
+  });
+
+  constructor(sizeOf: (value: Value) => number) {
+    this.#sizeOf = sizeOf;
+  }
+
+  find(path: string, key: string): Value | undefined {
+    const known = this.#byPath.get(path) ?? [];
+    const version = known.find((each) => each.key === key);
+    if (version !== undefined && version !== known[0]) this.set(path, key, version.value);
+    return version?.value;
+  }
+
+  set(path: string, key: string, value: Value): Value {
+    const others = (this.#byPath.get(path) ?? []).filter((each) => each.key !== key);
+    const kept = [{ key, value, size: this.#sizeOf(value) }, ...others].slice(0, VERSIONS_MAX);
+    while (kept.length > VERSIONS_MIN && totalSize(kept) > PATH_SIZE_MAX) kept.pop();
+    this.#byPath.set(path, kept);
+    return value;
+  }
+
+  async get(path: string, key: string, load: () => Promise<Value>): Promise<Value> {
+    return this.find(path, key) ?? this.set(path, key, await load());
+  }
+
+  delete(path: string): void {
+    this.#byPath.delete(path);
+  }
+}
+
+export class RenderCache extends VersionCache<readonly RenderedFile[]> {
+  constructor() {
+    super((files) => files.reduce((sum, { text }) => sum + text.length, 0));
+  }
+}
+
+function totalSize(versions: readonly Version<unknown>[]): number {
+  return versions.reduce((sum, { size }) => sum + size, PATH_OVERHEAD);
+}
+
+const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 300_000 };
+const FAILURES_MAX = 1_000;
+
+interface Failure {
+  readonly error: Error;
+  readonly count: number;
+  readonly retryAtMs: number;
+}
+
+/**
+ * Throws a recent error again without repeating the work, so that passes do not hammer a registry
+ * or wait for a hung program.
+ */
+class FailureCache {
+  readonly #failures = new LRUCache<string, Failure>({ max: FAILURES_MAX });
+
+  async attempt<Result>(
+    key: string,
+    now: () => number,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    const last = this.#failures.get(key);
+    if (last !== undefined && now() < last.retryAtMs) throw last.error;
+    try {
+      const result = await work();
+      this.#failures.delete(key);
+      return result;
+    } catch (error) {
+      if (error instanceof RenderError || error instanceof SourceError) {
+        const count = (last?.count ?? 0) + 1;
+        const retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: now(), count });
+        this.#failures.set(key, { error, count, retryAtMs });
+      }
+      throw error;
+    }
+  }
+
+  /** Epoch milliseconds at which the first of these errors expires. */
+  retryAtMs(errors: readonly Error[]): number | undefined {
+    if (errors.length === 0) return undefined;
+    const failures = [...this.#failures.values()].filter(({ error }) => errors.includes(error));
+    return failures.length === 0
+      ? undefined
+      : Math.min(...failures.map(({ retryAtMs }) => retryAtMs));
+  }
+}

@@ -1,0 +1,149 @@
+import { maySee } from "../../core/config/access/policy.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
+import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
+import { withDependencies } from "../../core/plan/stacks/related.ts";
+import { checkDependency, waitForStack } from "../../core/plan/stacks/rollout.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import type { OtherStacks } from "./other-stacks.ts";
+
+/** How long a result is reused, and so how often a held stack reads its dependencies. */
+const RESULT_TTL_MS = 2_000;
+
+/**
+ * How long a sync waits for a missing kind after the dependencies have rolled out. The server's discovery, our cache of
+ * it and the retry of a watch all lag behind a new CRD, and some operators install their CRDs after they start.
+ */
+const NEW_KIND_MS = 15_000;
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly requests: SlowRequests;
+  readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "localProgress">;
+  readonly currentStatus: () => StackStatus;
+}
+
+interface CheckResult {
+  readonly revision: string;
+  readonly waits: readonly StackWait[];
+  readonly untilMs: number;
+  readonly localProgress: string;
+}
+
+/** Decides whether the stacks of `dependsOn` have rolled out. */
+export class StackDependencies {
+  readonly #parts: Parts;
+  readonly #stacks: readonly StackConfig[];
+  #result: CheckResult | undefined;
+  #isReading = false;
+  /** The dependencies that hold the current pass. Empty if the pass did not need to check. */
+  #waits: readonly StackWait[] = [];
+  #unblocked: { readonly revision: string; readonly atMs: number } | undefined;
+  #passAtMs = 0;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    // Indirect dependencies count too, because a stack in between is rolled out at once if a commit
+    // does not change it.
+    this.#stacks = withDependencies([parts.setup.config], parts.setup.stacks).slice(1);
+  }
+
+  get awaited(): readonly string[] {
+    return this.#waits.map(({ blocker }) => blocker.to.name);
+  }
+
+  /** Whether the stack is held by something that is expected to end by itself. */
+  get isWaiting(): boolean {
+    if (this.#waits.length === 0) return this.retryAtMs !== undefined;
+    return this.#waits.every(({ blocker }) => reasonInfo(blocker.reason).endsBy === "progress");
+  }
+
+  get retryAtMs(): number | undefined {
+    const atMs = (this.#unblocked?.atMs ?? -Infinity) + NEW_KIND_MS;
+    const missesKind =
+      this.#passAtMs < atMs &&
+      withoutReady(this.#parts.currentStatus().objects).some(({ blockers }) =>
+        blockers.some(({ reason }) => reason === "NotServed"),
+      );
+    return missesKind || this.#waits.length > 0
+      ? this.#parts.setup.ports.clock.now() + RESULT_TTL_MS
+      : undefined;
+  }
+
+  /** Starts a pass with the last result, if it is still valid. */
+  begin({ revision }: DesiredState): readonly StackWait[] | "unread" {
+    if (this.#stacks.length === 0) return this.#waits;
+    this.#passAtMs = this.#parts.setup.ports.clock.now();
+    const result = this.#result;
+    const isValid =
+      result?.revision === revision &&
+      this.#passAtMs < result.untilMs &&
+      result.localProgress === this.#parts.otherStacks.localProgress(this.#stacks);
+    this.#waits = isValid ? result.waits : [];
+    return isValid ? result.waits : "unread";
+  }
+
+  /**
+   * A slow read continues in the background, so that drift is still reverted.
+   *
+   * @param isOnlyPass A single pass cannot wait for the leaders' reports, and may be of a commit that they never see.
+   */
+  async read(desired: DesiredState, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+    const waits = this.#isReading
+      ? undefined
+      : await this.#parts.requests.run({
+          keys: [],
+          send: async () => this.#read(desired, isOnlyPass),
+        });
+    this.#waits =
+      waits ??
+      this.#stacks.map(({ name }) => waitForStack(name, "NotObserved", "its state is being read"));
+    return this.#waits;
+  }
+
+  async #read(desired: DesiredState, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+    const { revision } = desired;
+    const localProgress = this.#parts.otherStacks.localProgress(this.#stacks);
+    this.#isReading = true;
+    const found = await Promise.all(
+      this.#stacks.map(async (each) => this.#check(each, desired, isOnlyPass)),
+    ).finally(() => {
+      this.#isReading = false;
+    });
+    const waits = found.filter((each) => each !== undefined);
+    const atMs = this.#parts.setup.ports.clock.now();
+    if (waits.length > 0) this.#unblocked = undefined;
+    else if (this.#unblocked?.revision !== revision) this.#unblocked = { revision, atMs };
+    this.#result = { revision, waits, localProgress, untilMs: atMs + RESULT_TTL_MS };
+    return waits;
+  }
+
+  async #check(
+    stack: StackConfig,
+    desired: DesiredState,
+    isOnlyPass: boolean,
+  ): Promise<StackWait | undefined> {
+    const { otherStacks, setup } = this.#parts;
+    try {
+      const observed = isOnlyPass
+        ? { status: await otherStacks.plan(stack), hasAgent: true }
+        : await otherStacks.readStatus(stack);
+      const tip = await otherStacks.findTip(stack, `${desired.revision} ${observed.status.tip}`);
+      return checkDependency(
+        { ...observed, tip, isVisible: maySee(setup.config, stack) },
+        desired.graph,
+      );
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error;
+      return waitForStack(
+        stack.name,
+        "Unreadable",
+        `its state or repository cannot be read (${error.code})`,
+      );
+    }
+  }
+}

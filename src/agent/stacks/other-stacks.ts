@@ -1,0 +1,210 @@
+import { maySee } from "../../core/config/access/policy.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { kindKey, type ObjectKey } from "../../core/model/object/object-id.ts";
+import { keysOf, type OtherStack } from "../../core/plan/model/snapshot.ts";
+import type { Dependency } from "../../core/plan/stacks/rollout.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isAtRest } from "../../core/report/status/rest.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { scopeOfKey } from "../runtime/selections.ts";
+import type { OtherStackSetup, StackSetup } from "../runtime/setup.ts";
+import type { CheckedOut } from "../source/checkout.ts";
+import { readStoredStatus } from "../state/stored-status.ts";
+import type { RegisteredStack, StackRegistry } from "./registry.ts";
+import { StackCheckout } from "./stack-checkout.ts";
+
+const NO_MANIFESTS: OtherStack["manifests"] = [];
+const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
+
+type LiveState = Pick<OtherStack, "readings" | "referring" | "waiting">;
+
+const NOT_OBSERVED: LiveState = { readings: NONE, referring: undefined, waiting: NONE };
+
+/** How long another stack's tip is reused while neither stack moves to another commit. */
+const TIP_MS = 60_000;
+
+interface KnownTip {
+  readonly tip: string;
+  readonly key: string;
+  readonly untilMs: number;
+}
+
+type PlanAlone = (setup: StackSetup) => Promise<StackStatus>;
+
+/**
+ * One stack's view of the other stacks in the configuration: their manifests, live objects, secrets, status and tip. A stack
+ * that runs in this process is read from the registry, and any other from Git and its state ConfigMap.
+ */
+export class OtherStacks {
+  readonly #setup: StackSetup;
+  readonly #registry: StackRegistry;
+  readonly #planAlone: PlanAlone;
+  readonly #sources = new Map<string, SourcePort>();
+  readonly #checkouts = new Map<string, StackCheckout>();
+  readonly #tips = new Map<string, KnownTip>();
+  /** Whether the stacks that do not run here were read for their secrets since this stack's last commit. */
+  #hasReadSecrets = false;
+
+  constructor(setup: StackSetup, registry: StackRegistry, planAlone: PlanAlone) {
+    this.#setup = setup;
+    this.#registry = registry;
+    this.#planAlone = planAlone;
+  }
+
+  /** What is known without a request. */
+  describe(orphans: ReadonlySet<ObjectKey>): readonly OtherStack[] {
+    return this.#setup.otherStacks.map((other) => this.#describe(other, orphans));
+  }
+
+  /** Fetches their repositories: one commit may move an object to a stack that has not seen that commit yet. */
+  async refresh(): Promise<void> {
+    await Promise.all(this.#setup.otherStacks.map(async (each) => this.#refresh(each)));
+  }
+
+  /**
+   * Makes the secrets of all stacks known, before a live value is shown. A stack that is still starting, or does not run in
+   * this process, is read once for each commit of this one.
+   */
+  async readSecrets(): Promise<void> {
+    if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
+      this.#hasReadSecrets = true;
+      const unread = this.#setup.otherStacks.filter(
+        ({ name }) => this.#registry.get(name)?.cache.readings === undefined,
+      );
+      await Promise.all(unread.map(async (each) => this.#refresh(each)));
+    }
+    this.#registry.collectSecrets();
+  }
+
+  /** After a new commit of this stack, the others may have one too. */
+  invalidate(): void {
+    this.#hasReadSecrets = false;
+    for (const checkout of this.#checkouts.values()) checkout.invalidate();
+  }
+
+  /** The status of the stack's leader. Without one the stored status may be stale, so the stack is planned. @throws {AgentError} */
+  async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
+    const local = this.#registry.get(stack.name);
+    if (local !== undefined && local.elector.otherHolder === undefined) {
+      return { status: local.status, hasAgent: !local.requests.hasEnded };
+    }
+    const { status: stored, isInherited } = await readStoredStatus(this.#setup, stack.name);
+    if (stored.watch?.state === "watched") {
+      return { status: isInherited ? await this.plan(stack) : stored, hasAgent: true };
+    }
+    const status = await this.plan(stack);
+    const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
+    return { status, hasAgent: local !== undefined || !(needsWrites || isAtRest(status)) };
+  }
+
+  /** Compares the stack's tip with the cluster, and writes nothing. */
+  async plan(stack: StackConfig): Promise<StackStatus> {
+    return this.#registry.sharePlan(stack.name, async () =>
+      this.#planAlone(this.#setup.readOnlySetupOf(stack)),
+    );
+  }
+
+  /**
+   * Reads a stack's tip from Git, because one commit may change both stacks before the other's leader has fetched it.
+   *
+   * @param key The tip is read again when this changes.
+   */
+  async findTip(stack: StackConfig, key: string): Promise<string> {
+    const nowMs = this.#setup.ports.clock.now();
+    const known = this.#tips.get(stack.name);
+    if (known?.key === key && nowMs < known.untilMs) return known.tip;
+    const tip = await this.#sourceOf(stack).findTip();
+    this.#tips.set(stack.name, { tip, key, untilMs: nowMs + TIP_MS });
+    const local = this.#registry.get(stack.name)?.source;
+    if (local?.tip !== tip) local?.fetches.fire();
+    return tip;
+  }
+
+  /** A text that changes when one of these stacks starts or ends a rollout in this process. */
+  localProgress(stacks: readonly StackConfig[]): string {
+    return stacks
+      .map(({ name }) => this.#registry.get(name)?.status)
+      .map((status) => `${status?.tip} ${status?.revision} ${status?.rollout}`)
+      .join();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#sources.values()].map(async (each) => each.close()));
+  }
+
+  #sourceOf(stack: StackConfig): SourcePort {
+    const source = this.#sources.get(stack.name) ?? this.#setup.openOtherSource(stack);
+    this.#sources.set(stack.name, source);
+    return source;
+  }
+
+  #describe(
+    { name, applySetId, earlierSets, config }: OtherStackSetup,
+    orphans: ReadonlySet<ObjectKey>,
+  ): OtherStack {
+    const local = this.#registry.get(name);
+    const checkout =
+      local === undefined ? this.#checkouts.get(name)?.checkout : local.source.active;
+    const isKnown =
+      checkout !== undefined &&
+      (local === undefined || isAtTip(local)) &&
+      !hasGuessedKeys(checkout, orphans);
+    // Of a hidden stack only the keys are used, so that an object which moves there is not pruned.
+    const isVisible = maySee(this.#setup.config, config);
+    const { readings, referring, waiting } =
+      local === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, local);
+    return {
+      name,
+      applySetId,
+      earlierSets,
+      associations: config.associations,
+      manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
+      keys: isKnown ? this.#registry.memos.call(keysOf, checkout.desired.manifests) : undefined,
+      readings,
+      referring,
+      waiting,
+    };
+  }
+
+  #describeLive(name: string, { cache, elector, state }: RegisteredStack): LiveState {
+    return {
+      // A stack that another process leads is not waited for.
+      readings: cache.readings ?? (elector.isLeader ? undefined : NONE),
+      referring: cache.referring,
+      // A suspended stack prunes nothing. Otherwise its leader, in any process, comes to the same plan.
+      waiting: state.allowsWrites ? (this.#registry.waitsOf(name)?.orphans ?? NONE) : NONE,
+    };
+  }
+
+  async #refresh(other: OtherStackSetup): Promise<void> {
+    const { name } = other;
+    const local = this.#registry.get(name);
+    if (local === undefined) {
+      const checkout =
+        this.#checkouts.get(name) ?? new StackCheckout(this.#setup, other, this.#registry.secrets);
+      this.#checkouts.set(name, checkout);
+      await checkout.refresh(() => this.#sourceOf(other.config));
+      return;
+    }
+    await local.source.fetch();
+    try {
+      await local.source.activate();
+    } catch (error) {
+      // That stack's own pass reports the error.
+      if (!(error instanceof ClusterError)) throw error;
+    }
+    await this.#registry.waitForFirstObservation(name, this.#setup.ports.clock);
+  }
+}
+
+function isAtTip({ source, errors }: RegisteredStack): boolean {
+  return source.active?.desired.revision === source.tip && !errors.has("source");
+}
+
+/** The keys of a kind that was not served at checkout may have a namespace that they should not have. */
+function hasGuessedKeys({ unknownKinds }: CheckedOut, orphans: ReadonlySet<ObjectKey>): boolean {
+  return unknownKinds.some((kind) =>
+    [...orphans].some((key) => scopeOfKey(key).kind === kindKey(kind)),
+  );
+}

@@ -1,0 +1,135 @@
+import { put } from "../../core/model/base/collections.ts";
+import { Memos } from "../../core/model/base/memoize.ts";
+import type { OtherStack } from "../../core/plan/model/snapshot.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isAtRest } from "../../core/report/status/rest.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import { pause } from "../runtime/timers.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { LeaderElector } from "../state/leader-elector.ts";
+import type { StateStore } from "../state/store.ts";
+import { SecretCollector } from "./secrets.ts";
+
+/** What the stacks of one process see of each other. */
+export interface RegisteredStack {
+  readonly source: Pick<
+    SourceTracker,
+    "tip" | "active" | "fetch" | "fetches" | "activate" | "inputs"
+  >;
+  readonly cache: Pick<ClusterCache, "readings" | "referring" | "version" | "watches">;
+  readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
+  readonly requests: Pick<SlowRequests, "hasEnded">;
+  readonly state: Pick<StateStore, "allowsWrites">;
+  readonly errors: Pick<StackErrors, "has">;
+  readonly queue: Pick<WorkQueue, "requestPass">;
+  readonly status: StackStatus;
+  readonly hasFinished: boolean;
+  readonly isIdle: boolean;
+}
+
+/** What a stack's last pass waited for. */
+export interface StackWaits {
+  readonly stacks: ReadonlySet<string>;
+  /** For each orphan, the objects that alone blocked its deletion. */
+  readonly orphans: OtherStack["waiting"];
+}
+
+/** How long to wait for the first observation of a stack that started at the same time. */
+const FIRST_OBSERVATION_WAIT_MS = 20_000;
+
+const POLL_MS = 50;
+
+/** The stacks that run in this process. A stack that waits for another is requeued when that one makes progress. */
+export class StackRegistry {
+  /** Caches values that every stack needs about the others, such as their object keys. */
+  readonly memos = new Memos();
+  readonly secrets = new SecretCollector();
+  readonly #stacks = new Map<string, RegisteredStack>();
+  readonly #waits = new Map<string, StackWaits>();
+  /** By stack: the progress of each awaited stack at the last requeue. */
+  readonly #notified = new Map<string, Map<string, string>>();
+  readonly #plans = new Map<string, Promise<StackStatus>>();
+
+  get(name: string): RegisteredStack | undefined {
+    return this.#stacks.get(name);
+  }
+
+  add(name: string, stack: RegisteredStack): void {
+    this.delete(name);
+    this.#stacks.set(name, stack);
+    this.#notified.set(name, new Map());
+  }
+
+  delete(name: string): void {
+    for (const map of [this.#stacks, this.#waits, this.#notified]) map.delete(name);
+  }
+
+  /** Adds the secret values that the stacks hold now to the known ones. It sends no request. */
+  collectSecrets(): void {
+    for (const [name, { source, cache }] of this.#stacks) {
+      this.secrets.collect(name, {
+        values: source.inputs.secretTexts,
+        manifests: source.active?.desired.manifests,
+        watches: cache.watches.all,
+      });
+    }
+  }
+
+  /** Lets the dependents of a stack share a plan of it that is under way. */
+  async sharePlan(name: string, plan: () => Promise<StackStatus>): Promise<StackStatus> {
+    const running = this.#plans.get(name) ?? plan().finally(() => this.#plans.delete(name));
+    this.#plans.set(name, running);
+    return running;
+  }
+
+  /** `undefined` until the stack's first pass has ended. */
+  waitsOf(name: string): StackWaits | undefined {
+    return this.#waits.get(name);
+  }
+
+  /** Only progress requeues the waiting stacks. Otherwise two that wait for each other would never stop. */
+  notePass(name: string, waits: StackWaits | undefined): void {
+    const own = waits ?? this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
+    this.#waits.set(name, own);
+    const stack = this.#stacks.get(name);
+    const waiters = [...this.#waits].filter(([, { stacks }]) => stacks.has(name));
+    if (stack === undefined || waiters.length === 0) return;
+    const { source, status, cache } = stack;
+    const progress = JSON.stringify([
+      source.tip,
+      status.revision,
+      status.rollout,
+      isAtRest(status),
+      cache.version,
+      ...own.orphans,
+    ]);
+    for (const [waiter] of waiters) {
+      const notified = this.#notified.get(waiter);
+      if (notified !== undefined && put(notified, name, progress)) {
+        this.#stacks.get(waiter)?.queue.requestPass();
+      }
+    }
+  }
+
+  /** Whether a stack waits for another that is still making progress. */
+  isWaitingForProgress(name: string): boolean {
+    return [...(this.#waits.get(name)?.stacks ?? [])].some((awaited) => {
+      const other = this.#stacks.get(awaited);
+      return other !== undefined && other.elector.isLeader && !other.hasFinished;
+    });
+  }
+
+  async waitForFirstObservation(name: string, clock: ClockPort): Promise<void> {
+    const stack = this.#stacks.get(name);
+    const deadlineMs = clock.now() + FIRST_OBSERVATION_WAIT_MS;
+    while (clock.now() < deadlineMs && !this.#waits.has(name)) {
+      if (stack === undefined || stack.cache.readings !== undefined) return;
+      if (!stack.elector.isLeader && stack.isIdle) return;
+      await pause(clock, POLL_MS);
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import { KnownSecrets } from "../../core/manifests/inputs/known-secrets.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { memoizeScan } from "../../core/model/base/memoize.ts";
+import { kindKey } from "../../core/model/object/object-id.ts";
+import type { ResourceWatch } from "../../ports/cluster-port.ts";
+import { kindKeyOf } from "../runtime/selections.ts";
+
+/** The places in which a stack has secret values. */
+export interface SecretSources {
+  /** Decrypted values, and variables from Secrets. */
+  readonly values: ReadonlySet<string>;
+  readonly manifests: readonly Manifest[] | undefined;
+  readonly watches: readonly ResourceWatch[];
+}
+
+/** Collects the secret values of the stacks in one process, from what they hold in memory. */
+export class SecretCollector {
+  readonly known = new KnownSecrets();
+  readonly #secretsOf = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ id }) => kindKey(id) === "Secret"),
+  );
+
+  collect(stack: string, { values, manifests, watches }: SecretSources): void {
+    this.known.addValues(stack, values);
+    for (const { body } of manifests === undefined ? [] : this.#secretsOf(manifests)) {
+      this.known.addSecret(stack, body);
+    }
+    for (const watch of watches) {
+      if (kindKeyOf(watch.selection) !== "Secret") continue;
+      for (const secret of watch.state().objects.values()) this.known.addSecret(stack, secret);
+    }
+  }
+}

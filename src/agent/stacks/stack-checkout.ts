@@ -1,0 +1,97 @@
+import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import { countText, shortCommit } from "../../core/model/base/text.ts";
+import type { Renderer } from "../../ports/renderer.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { OtherStackSetup, StackSetup } from "../runtime/setup.ts";
+import { type CheckedOut, checkOut, describeCheckOut } from "../source/checkout.ts";
+import { openSourceCache } from "../source/render/source-cache.ts";
+import { VariableSources } from "../source/variable-sources.ts";
+import type { SecretCollector } from "./secrets.ts";
+
+/** The checkout of a stack that is in the configuration but does not run in this process. */
+export class StackCheckout {
+  readonly #setup: StackSetup;
+  readonly #stack: OtherStackSetup;
+  readonly #renderers: readonly Renderer[];
+  readonly #secrets: SecretCollector;
+  readonly #cache = openSourceCache();
+  #checkout: CheckedOut | undefined;
+  #lastWarning = "";
+
+  constructor(setup: StackSetup, stack: OtherStackSetup, secrets: SecretCollector) {
+    this.#setup = setup;
+    this.#secrets = secrets;
+    this.#stack = stack;
+    this.#renderers = setup.openRenderers(stack.config);
+  }
+
+  /** The tip, if the last refresh could read it and found it valid. */
+  get checkout(): CheckedOut | undefined {
+    return this.#checkout;
+  }
+
+  invalidate(): void {
+    this.#checkout = undefined;
+  }
+
+  async refresh(openSource: () => SourcePort): Promise<void> {
+    const before = this.#checkout;
+    const { config } = this.#stack;
+    this.invalidate();
+    try {
+      const source = openSource();
+      const tip = await source.findTip();
+      const isSame =
+        before?.desired.revision === tip &&
+        before.unknownKinds.length === 0 &&
+        config.substitute === undefined;
+      this.#checkout = isSame ? before : await this.#read(source, tip);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      this.#warn(error.code, error.message);
+    }
+  }
+
+  async #read(source: SourcePort, tip: string): Promise<CheckedOut | undefined> {
+    const { clock } = this.#setup.ports;
+    const cluster = this.#setup.clusterFor(this.#stack.config);
+    const read = await new VariableSources(this.#stack.config, cluster).read();
+    const variables =
+      this.#setup.isUnmerged === true ? withPlaceholders(read, this.#setup.ports.digest) : read;
+    const options = describeCheckOut(
+      { ...this.#stack, renderers: this.#renderers },
+      { source, cache: this.#cache, cluster, clock },
+    );
+    let values: readonly string[] = [];
+    const result = await checkOut(tip, {
+      ...options,
+      variables,
+      onSecrets: (found) => {
+        values = found;
+      },
+    });
+    const manifests = result.ok ? result.value.desired.manifests : undefined;
+    this.#secrets.collect(this.#stack.name, { values: new Set(values), manifests, watches: [] });
+    if (!result.ok) {
+      this.#warn("problem", describeProblems(tip, result.problems));
+      return undefined;
+    }
+    this.#lastWarning = "";
+    return result.value;
+  }
+
+  #warn(code: string, message: string): void {
+    if (message !== this.#lastWarning) {
+      this.#setup.ports.log.warn(message, { stack: this.#stack.name, code });
+    }
+    this.#lastWarning = message;
+  }
+}
+
+/** Only the first error: the stack's own leader reports them all. */
+function describeProblems(tip: string, [first, ...more]: readonly Problem[]): string {
+  const rest = more.length === 0 ? "" : `; and ${countText(more.length, "more error")}`;
+  return `commit ${shortCommit(tip)} is invalid: ${first?.where}: ${first?.what}${rest}`;
+}

@@ -1,0 +1,170 @@
+import { isJsonEqual, type JsonObject, objectAt } from "../../../core/model/object/json.ts";
+import type { ObjectRef } from "../../../core/model/object/object-id.ts";
+import { reportPaths } from "../../../core/report/plan.ts";
+import type { Line } from "../../terminal/line.ts";
+import { type DemoContext, narrateUntil } from "./context.ts";
+
+const EDITOR = "kubectl-edit";
+
+const BEFORE_EDIT = [
+  "Someone bypasses Git and edits the live web Deployment, changing the image and adding an environment variable.",
+];
+
+const EDIT: readonly Line[] = [
+  ["image: registry.example/shop-web:hotfix"],
+  ["env:   LOG_LEVEL=debug", { text: "    (env is not set in Git)", tone: "faint" }],
+];
+
+const PATCH: JsonObject = {
+  spec: {
+    template: {
+      spec: {
+        containers: [
+          {
+            name: "web",
+            image: "registry.example/shop-web:hotfix",
+            env: [{ name: "LOG_LEVEL", value: "debug" }],
+          },
+        ],
+      },
+    },
+  },
+};
+
+/** Act 3: a manual edit of a live object is reverted. */
+export async function runManualEdit(demo: DemoContext): Promise<undefined> {
+  const { narrator, feed } = demo;
+  await narrator.say(BEFORE_EDIT);
+  narrator.command("kubectl -n shop edit deployment web");
+  narrator.show(EDIT);
+  narrator.mark();
+  const before = feed.current();
+  const tookMs = await writeAndWait(demo, { manager: EDITOR, patch: PATCH });
+  await feed.until(({ drift }) => drift.some(({ manager }) => manager === EDITOR));
+  await narrateUntil(demo, before, ({ inSync }) => inSync);
+  await narrator.say([
+    `${tookMs} ms after the edit, the Deployment matched Git again. The added variable is gone too, which a plain “kubectl apply” would have kept. The agent also commits a drift report to a separate branch. Who changed what, and when, comes from the object's managedFields:`,
+  ]);
+  const { command, text } = await readReport(demo, EDITOR);
+  narrator.command(command);
+  narrator.quote(excerptReport(text));
+  await narrator.say([
+    "To keep such a change, commit it to the repository. It then rolls out in dependency order, like any other.",
+  ]);
+  return undefined;
+}
+
+const SCALER = "night-scaler";
+const WRITES = 6;
+/** The pause between two writes, about as fast as a controller reacts to a revert. */
+const WRITE_INTERVAL_MS = 400;
+
+const BEFORE_FIGHT = [
+  `This time another controller, ${SCALER}, makes the change. Git specifies three replicas of web, but the controller sets one, and does so again after every revert:`,
+];
+
+const AFTER_FIGHT = [
+  "The first five writes were reverted immediately. After that, Lockstep treats it as a fight and backs off (2 seconds in this demo; normally 1, 2, then every 5 minutes), so that two controllers do not overload the API server. The object is marked Contested, and the report names the field manager:",
+];
+
+/** Act 4: another controller keeps writing the same field, until it exceeds the fight budget. */
+export async function runFight(demo: DemoContext): Promise<undefined> {
+  const { narrator, feed, pause } = demo;
+  await narrator.say(BEFORE_FIGHT);
+  narrator.mark();
+  for (let count = 1; count <= WRITES; count += 1) {
+    const tookMs = await writeAndWait(demo, {
+      manager: SCALER,
+      patch: { spec: { replicas: 1 } },
+    });
+    narrator.news([
+      {
+        label: "drift",
+        tone: "bad",
+        text: `${SCALER} sets replicas to 1; reverted to 3 after ${tookMs} ms`,
+      },
+    ]);
+    await pause(WRITE_INTERVAL_MS);
+  }
+  narrator.show([]);
+  await narrator.say(AFTER_FIGHT);
+  const { command, text } = await readReport(demo, SCALER);
+  narrator.command(command);
+  narrator.quote(rowsNaming(SCALER, text).join("\n"));
+  await feed.until(({ inSync }) => inSync);
+  return undefined;
+}
+
+/** How often to check for the revert. The printed time is too high by at most this much. */
+const POLL_MS = 5;
+
+/**
+ * Patches the Deployment `web` as another field manager, and waits until its spec is reverted.
+ *
+ * @returns the milliseconds from the response to the revert.
+ */
+async function writeAndWait(
+  demo: DemoContext,
+  write: { readonly manager: string; readonly patch: JsonObject },
+): Promise<number> {
+  const { stage, kubeconfig, now, pause } = demo;
+  const before = await readWebSpec(demo);
+  await stage.patchAs({ ...write, kubeconfig, target: WEB_TARGET });
+  const writtenAtMs = now();
+  while (!isJsonEqual(await readWebSpec(demo), before)) {
+    await pause(POLL_MS);
+  }
+  return now() - writtenAtMs;
+}
+
+/** The object that the demo edits, as the parts of its API path. */
+const WEB_TARGET = {
+  group: "apps",
+  version: "v1",
+  plural: "deployments",
+  namespace: "shop",
+  name: "web",
+} as const;
+
+const WEB: ObjectRef = {
+  id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
+  apiVersion: "apps/v1",
+};
+
+/** Returns `undefined` if the Deployment does not exist. */
+async function readWebSpec({ stack }: DemoContext): Promise<JsonObject | undefined> {
+  const observed = await stack.setup.ports.cluster.read(WEB);
+  return observed.kind === "present" ? objectAt(observed.object, "spec") : undefined;
+}
+
+/** How often to read the report branch. */
+const REPORT_POLL_MS = 50;
+
+/** The Markdown report at the tip of the report branch, and the command that prints it. */
+interface ShownReport {
+  readonly command: string;
+  readonly text: string;
+}
+
+/** Waits until the report names a field manager. Only the act's time-out limits the wait. */
+async function readReport(demo: DemoContext, manager: string): Promise<ShownReport> {
+  const { config, clusterName, ports } = demo.stack.setup;
+  const { branch, path } = config.reports;
+  const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
+  for (;;) {
+    const text = (await ports.ledger.readFiles([markdown])).get(markdown) ?? "";
+    if (text.includes(manager)) return { command: `git show ${branch}:${markdown}`, text };
+    await demo.pause(REPORT_POLL_MS);
+  }
+}
+
+/** The report up to its Mermaid diagram, which a terminal cannot draw. */
+export function excerptReport(markdown: string): string {
+  const [text = ""] = markdown.split("\n## Order\n");
+  return text.trimEnd();
+}
+
+/** The rows of the report's tables that name a field manager. */
+export function rowsNaming(manager: string, markdown: string): readonly string[] {
+  return markdown.split("\n").filter((line) => line.startsWith("|") && line.includes(manager));
+}

@@ -1,0 +1,135 @@
+import { countText, shortCommit } from "../../../core/model/base/text.ts";
+import type { ObjectStatus, StackStatus } from "../../../core/report/documents/status-document.ts";
+import { isSettled } from "../../../core/report/documents/status-predicates.ts";
+import { explainBlocker } from "../../../core/report/messages/blockers.ts";
+import { explainAction, explainChange } from "../../../core/report/messages/drift.ts";
+import {
+  groupByTier,
+  nameObjects,
+  type ObjectNamer,
+} from "../../../core/report/messages/objects.ts";
+import { driftState, findNew } from "../../status/descriptions.ts";
+import type { Tone } from "../../terminal/palette.ts";
+
+/** One line of the demo's event log. */
+export interface DemoEvent {
+  readonly label: "running" | "applied" | "waits" | "drift" | "stalled" | "in sync";
+  readonly text: string;
+  readonly tone: Tone;
+}
+
+interface StatusChange {
+  readonly before: ReadonlyMap<string, ObjectStatus>;
+  readonly previous: StackStatus | undefined;
+  readonly next: StackStatus;
+  readonly name: ObjectNamer;
+}
+
+/**
+ * Describes the changes between two statuses for a newcomer: causes before effects, objects that
+ * changed together on one line, and each wait once, when it begins.
+ */
+export function findEvents(
+  previous: StackStatus | undefined,
+  next: StackStatus,
+): readonly DemoEvent[] {
+  const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
+  const step = { before, previous, next, name: nameObjects(next) };
+  return [
+    ...settledEvents(step),
+    ...appliedEvents(step),
+    ...waitEvents(step),
+    ...stallEvents(step),
+    ...driftEvents(step),
+    ...inSyncEvents(step),
+  ];
+}
+
+function settledEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+  return groupByTier(next.objects).flatMap(([, members]) => {
+    const settled = members.filter((object) => {
+      const earlier = before.get(object.id);
+      return isSettled(object) && earlier !== undefined && !isSettled(earlier);
+    });
+    return joined(
+      "running",
+      "good",
+      settled.map(({ id, version }) => withVersion(name(id), version)),
+    );
+  });
+}
+
+function withVersion(name: string, { declared }: ObjectStatus["version"]): string {
+  return declared === null ? name : `${name} ${declared}`;
+}
+
+function appliedEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+  return groupByTier(next.objects).flatMap(([, members]) => {
+    const applied = members.filter(
+      ({ id, appliedRevision }) => appliedRevision !== (before.get(id)?.appliedRevision ?? ""),
+    );
+    return joined(
+      "applied",
+      "strong",
+      applied.map((object) => withVersionChange(name(object.id), object, before.get(object.id))),
+    );
+  });
+}
+
+/** Adds the old and the new version to the name, if they differ. */
+function withVersionChange(
+  name: string,
+  { version }: ObjectStatus,
+  before: ObjectStatus | undefined,
+): string {
+  const from = before?.version.running.join(" and ") ?? "";
+  const to = version.declared ?? "";
+  return from === "" || to === "" || from === to ? name : `${name} ${from} → ${to}`;
+}
+
+function joined(
+  label: DemoEvent["label"],
+  tone: Tone,
+  names: readonly string[],
+): readonly DemoEvent[] {
+  return names.length === 0 ? [] : [{ label, tone, text: names.join(", ") }];
+}
+
+function waitEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+  return next.objects
+    .filter(({ id }) => (before.get(id)?.blockers.length ?? 0) === 0)
+    .flatMap(({ id, blockers }) =>
+      blockers.map((each) => ({
+        label: "waits",
+        tone: "wait",
+        text: `${name(id)} for ${name(each.to)}: ${explainBlocker(each)}`,
+      })),
+    );
+}
+
+function stallEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+  const stalled = next.objects.filter(
+    ({ id, phase }) => phase === "Stalled" && before.get(id)?.phase !== "Stalled",
+  );
+  return stalled.map(({ id, cause }) => ({
+    label: "stalled",
+    tone: "bad",
+    text: `${name(id)} is not progressing${cause === undefined ? "" : `: ${cause.reason}`}`,
+  }));
+}
+
+function driftEvents({ previous, next, name }: StatusChange): readonly DemoEvent[] {
+  return findNew(next.drift, previous?.drift, driftState).map((each) => ({
+    label: "drift",
+    tone: "bad",
+    text: `${name(each.id)}: ${explainChange(each)}: ${explainAction(each)}`,
+  }));
+}
+
+function inSyncEvents({ previous, next }: StatusChange): readonly DemoEvent[] {
+  const { inSync, objects, revision } = next;
+  const isNew = previous?.inSync !== true || previous.revision !== revision;
+  if (!inSync || !isNew) return [];
+  const text = `at ${shortCommit(revision)}, ${countText(objects.length, "object")}`;
+  return [{ label: "in sync", tone: "good", text }];
+}

@@ -1,0 +1,154 @@
+import type { ObjectStatus, StackStatus } from "../../../core/report/documents/status-document.ts";
+import { describeGraph, type GraphDocument } from "../../../core/rollout/graph/document.ts";
+import {
+  compareVersions,
+  highestOf,
+  lowestOf,
+  parseVersion,
+  type Version,
+} from "../../../core/rollout/versions/version.ts";
+import type { EditedFile } from "../../../ports/demo-environment.ts";
+import type { Line } from "../../terminal/line.ts";
+import { type DemoContext, narrateUntil } from "./context.ts";
+
+const BEFORE_INSTALL = [
+  "The agent starts on an empty cluster. The repository contains two small applications; an arrow means “depends on”:",
+];
+
+const ORDER = [
+  ["web → api → db                       by the annotation lockstep.dev/after"],
+  ["APM Server → Kibana → Elasticsearch  by their reference fields"],
+];
+
+const WATCH = [
+  "Watch the order. An object is applied only once its dependencies are running; each “waits” line shows what it waits for, and why.",
+];
+
+const AFTER_INSTALL = [
+  "The two applications rolled out independently, each in the order of its own dependencies.",
+];
+
+/** Act 1: the agent installs the example on an empty cluster. */
+export async function runInstall(demo: DemoContext): Promise<undefined> {
+  const { agent, narrator } = demo;
+  await narrator.say(BEFORE_INSTALL);
+  narrator.show(ORDER);
+  await narrator.say(WATCH);
+  narrator.mark();
+  agent.start();
+  await narrateUntil(demo, undefined, ({ inSync }) => inSync);
+  await narrator.say(AFTER_INSTALL);
+  return undefined;
+}
+
+const MESSAGE = "Upgrade every component";
+
+const BEFORE_UPGRADE = [
+  "One commit upgrades every component. If all were applied at once, the new web would run against the old db.",
+  "Watch the order. Each object waits for the version that the pods of its dependency actually run, not just the version in its spec.",
+];
+
+/** Act 2: everything gets a new version in one commit. */
+export async function runUpgrade(demo: DemoContext): Promise<string | undefined> {
+  const { stage, narrator, repository, feed } = demo;
+  await narrator.say(BEFORE_UPGRADE);
+  const edges = edgesOf(demo);
+  const ahead = new Set<string>();
+  let checks = 0;
+  const stop = feed.watch((status) => {
+    checks += 1;
+    for (const id of findAhead(status, edges)) ahead.add(id);
+  });
+  const before = feed.current();
+  const { commit, changes } = await stage.commitEdit({
+    repository,
+    message: MESSAGE,
+    edit: raiseVersions,
+  });
+  narrator.mark();
+  narrator.command(`git commit -am "${MESSAGE}"`);
+  narrator.show(changedLines(changes));
+  await narrateUntil(demo, before, ({ inSync, revision }) => inSync && revision === commit);
+  stop();
+  if (ahead.size > 0) return `${[...ahead].join(", ")} ran a newer version than its dependency`;
+  await narrator.say([
+    `In ${checks} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
+  ]);
+  return undefined;
+}
+
+function edgesOf({ stack }: DemoContext): GraphDocument["edges"] {
+  return stack.source.desired === undefined ? [] : describeGraph(stack.source.desired.graph).edges;
+}
+
+/**
+ * One line for each line that a commit changed, such as `shop/db.yaml  image:
+ * registry.example/shop-db:1.4.0 → 1.5.0`.
+ */
+export function changedLines(files: readonly EditedFile[]): readonly Line[] {
+  const width = Math.max(0, ...files.map(({ path }) => path.length));
+  return files.flatMap(({ path, before, after }) => {
+    const lines = after.split("\n");
+    return before.split("\n").flatMap((line, index): readonly Line[] => {
+      const now = lines[index] ?? "";
+      if (now === line) return [];
+      return [
+        [
+          `${path.padEnd(width)}  `,
+          { text: line.trim(), tone: "faint" },
+          ` → ${newPart(line, now)}`,
+        ],
+      ];
+    });
+  });
+}
+
+/** The changed end of a line, from the last separator before the first difference. */
+function newPart(before: string, now: string): string {
+  let same = 0;
+  while (same < now.length && now[same] === before[same]) same += 1;
+  const from = Math.max(now.lastIndexOf(":", same), now.lastIndexOf(" ", same)) + 1;
+  return now.slice(from);
+}
+
+/**
+ * The dependents on `lockstep` edges that run a higher version than the lowest one of their target.
+ * There must never be any.
+ */
+export function findAhead(
+  { objects }: StackStatus,
+  edges: GraphDocument["edges"],
+): readonly string[] {
+  const byId = new Map(objects.map((each) => [each.id, each] as const));
+  return edges
+    .filter(({ gate, informational }) => gate === "lockstep" && !informational)
+    .filter(({ from, to }) => isAbove(byId.get(from), byId.get(to)))
+    .map(({ from }) => from);
+}
+
+function isAbove(dependent: ObjectStatus | undefined, target: ObjectStatus | undefined): boolean {
+  const highest = highestOf(versionsOf(dependent));
+  const lowest = lowestOf(versionsOf(target));
+  return (
+    highest !== undefined && lowest !== undefined && compareVersions(highest, lowest, "full") > 0
+  );
+}
+
+function versionsOf(object: ObjectStatus | undefined): readonly Version[] {
+  return (object?.version.running ?? []).flatMap((text) => parseVersion(text) ?? []);
+}
+
+const SHOP_IMAGE = /(?<=^\s*image: \S+:\d+\.)\d+\.\d+$/gm;
+const ELASTIC_VERSION = /(?<=^\s*version: \d+\.)\d+\.\d+$/gm;
+
+/** Raises each version in a file of the example to the next minor version. */
+export function raiseVersions(path: string, text: string): string {
+  if (path.startsWith("shop/")) return text.replaceAll(SHOP_IMAGE, nextMinor);
+  if (path.startsWith("elastic/")) return text.replaceAll(ELASTIC_VERSION, nextMinor);
+  return text;
+}
+
+/** `4.1` → `5.0`. */
+function nextMinor(minorAndPatch: string): string {
+  return `${Number.parseInt(minorAndPatch, 10) + 1}.0`;
+}

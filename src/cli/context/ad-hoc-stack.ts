@@ -1,0 +1,126 @@
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { stackNameOf, withoutUnset } from "../../core/config/init/draft.ts";
+import { parseConfig } from "../../core/config/parsing/parser.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import type { LocatedSource, SourceArgument } from "../../ports/source-locator.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import { paintLines } from "../terminal/line.ts";
+import type { CommandContext } from "./command-context.ts";
+import { type LoadedConfig, withConnection } from "./config.ts";
+
+/**
+ * Builds a configuration without a file, for the cluster that kubectl would use. Clones go to a
+ * temporary folder.
+ */
+export async function configOf(
+  stack: JsonObject,
+  options: CommandOptions,
+  commandContext: CommandContext,
+): Promise<Parsed<AgentConfig>> {
+  const written = {
+    cluster: { name: "default", connect: "kubeconfig" },
+    agent: { workDir: await commandContext.temporaryFolder() },
+    stacks: [stack],
+  };
+  const parsed = parseConfig(JSON.stringify(written), "");
+  if (parsed.ok) return { ok: true, value: withConnection(parsed.value.config, options) };
+  const problems = parsed.problems.map(({ what, expected }) => ({
+    where: "arguments",
+    what: what.replace("stacks[0].", "the stack's "),
+    expected,
+  }));
+  return { ok: false, problems };
+}
+
+/** The stack for a source that was named on the command line. */
+export interface AdHocStack {
+  readonly located: LocatedSource;
+  readonly settings: JsonObject;
+  readonly context: string | undefined;
+  readonly loaded: LoadedConfig;
+}
+
+/**
+ * Reads the kubeconfig and the source, so that a mistake in either ends the command before anything is written.
+ *
+ * @throws {AgentError}
+ */
+export async function describeAdHocStack(
+  ...args: Parameters<typeof readAdHocStack>
+): Promise<Parsed<AdHocStack>> {
+  try {
+    return await readAdHocStack(...args);
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error;
+    throw new SourceError(error.code, withFlagNames(error.message), error);
+  }
+}
+
+/** Git errors name configuration keys. Without a file, they must name the flags instead. */
+function withFlagNames(message: string): string {
+  return message
+    .replace(/(?:source\.tokenFile or )?source\.tokenEnv/, "--token-env")
+    .replace("source.path of the stack", "--path")
+    .replace("source.url", "the URL");
+}
+
+/** The configuration of `plan` and `sync` for a URL or folder. It prints which cluster that is. @throws {AgentError} */
+export async function loadAdHocConfig(
+  options: CommandOptions & { readonly source: SourceArgument },
+  commandContext: CommandContext,
+): Promise<Parsed<LoadedConfig>> {
+  const typed = await describeAdHocStack(options, "working-tree", commandContext);
+  if (!typed.ok) return typed;
+  const { loaded } = typed.value;
+  const { server, context = "" } = await (await commandContext.inspect(loaded.config)).findTarget();
+  const lines = loaded.stacks.map(({ name, namespace }) => [
+    `stack ${name} on context ${context} (${server}), default namespace ${namespace}, pruning off`,
+  ]);
+  const text = paintLines(lines, commandContext.stderr.palette);
+  if (commandContext.stderr.log === undefined) commandContext.stderr.write(text);
+  else commandContext.stderr.log.info(text.trim());
+  return { ok: true, value: loaded };
+}
+
+async function readAdHocStack(
+  options: CommandOptions & { readonly source: SourceArgument },
+  folders: "working-tree" | "committed",
+  commandContext: CommandContext,
+): Promise<Parsed<AdHocStack>> {
+  const { location, tokenEnv } = options.source;
+  const typed = {
+    name: options.stack ?? "stack",
+    namespace: options.namespace,
+    source: withoutUnset({ url: location, tokenEnv, branch: options.source.ref }),
+  };
+  const first = await configOf(withoutUnset(typed), options, commandContext);
+  if (!first.ok) return first;
+  const target = await (await commandContext.inspect(first.value)).findTarget();
+  const located = await commandContext.locateSource(options.source, folders);
+  const { url, path, ref } = located;
+  const settings = {
+    name: options.stack ?? stackNameOf(url, path),
+    source: withoutUnset({ url, ...ref, path, tokenEnv }),
+    namespace: options.namespace ?? (target.namespace || "default"),
+  };
+  // Two sources can get the same name, and must not delete each other's objects.
+  const config = await configOf(
+    { ...settings, prune: { enabled: false } },
+    options,
+    commandContext,
+  );
+  if (!config.ok) return config;
+  const preview = { adHoc: ref === undefined ? "working-tree" : "committed" } as const;
+  const loaded = { config: config.value, stacks: config.value.stacks, preview };
+  for (const stack of loaded.stacks) {
+    const source = commandContext.openSource(config.value, stack, preview);
+    try {
+      await source.readTree(await source.findTip());
+    } finally {
+      await source.close();
+    }
+  }
+  return { ok: true, value: { located, settings, context: target.context, loaded } };
+}

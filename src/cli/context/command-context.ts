@@ -1,0 +1,154 @@
+import type { LiveView } from "../../agent/manager/live-view.ts";
+import type { PreviewPublisher } from "../../agent/previews/publisher.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type {
+  AgentConfig,
+  PullRequestConfig,
+  StackConfig,
+} from "../../core/config/agent-config.ts";
+import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import type { DemoEnvironment } from "../../ports/demo-environment.ts";
+import type { ForgePort } from "../../ports/forge-port.ts";
+import type { ClusterInspector } from "../../ports/inspector.ts";
+import type { LeasePort } from "../../ports/lease-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import type { StackHealth } from "../../ports/metrics-port.ts";
+import type { Renderer } from "../../ports/renderer.ts";
+import type { SchedulePort } from "../../ports/schedule-port.ts";
+import type { SourceLocator } from "../../ports/source-locator.ts";
+import type { LocalPath, SourcePort } from "../../ports/source-port.ts";
+import type { WorkTreePort } from "../../ports/work-tree-port.ts";
+import type { PreviewSource } from "../arguments/command.ts";
+import type { Palette } from "../terminal/palette.ts";
+
+/** A stack with its connections open. */
+export interface OpenedStack {
+  readonly stack: Reconciler;
+  readonly lease: LeasePort;
+  /** Absent unless the stack previews pull requests. */
+  readonly openPreviews?: (() => PreviewPublisher) | undefined;
+}
+
+export interface OpenStackOptions {
+  readonly config: AgentConfig;
+  readonly stack: StackConfig;
+  readonly configFolder: string;
+  readonly version: string;
+  readonly preview: PreviewSource;
+}
+
+/**
+ * All I/O that a command can use. `main.ts` creates it, and nothing in `cli` imports an adapter.
+ */
+export interface CommandContext {
+  /** Reads a file. The value is `undefined` if the file does not exist. */
+  readonly readConfig: (path: string) => Promise<Parsed<string | undefined>>;
+  /**
+   * Calls `take` at once and whenever the file may have changed, one call at a time. If `take`
+   * returns false, it is called again after a delay. It must not throw.
+   *
+   * @returns the stop function.
+   */
+  readonly watchConfig: (path: string, take: () => Promise<boolean>) => () => void;
+  /** Closes the cluster connection. The next stack that is opened makes a new one. */
+  readonly disconnect: () => Promise<void>;
+  /**
+   * Creates the example repository if the configuration names it and it does not exist yet.
+   *
+   * @returns its path from the working directory, or `undefined` for any other source.
+   */
+  readonly seedExample: (config: AgentConfig, stack: StackConfig) => Promise<string | undefined>;
+  /** Starts the embedded cluster of the work folder, or joins the one that another process runs. @throws {EmbeddedError} */
+  readonly openEmbedded: (config: AgentConfig) => Promise<RunningEmbedded>;
+  /** Creates the demo's temporary environment. */
+  readonly openDemo: () => Promise<DemoEnvironment>;
+  /** Connects to the cluster and the repository. @throws {ClusterError} @throws {SourceError} */
+  readonly openStack: (
+    config: AgentConfig,
+    stack: StackConfig,
+    preview: PreviewSource,
+  ) => Promise<OpenedStack>;
+  /** Opens only the repository. @throws {SourceError} */
+  readonly openSource: (
+    config: AgentConfig,
+    stack: StackConfig,
+    preview?: PreviewSource,
+  ) => SourcePort;
+  /** Connects only to the cluster. */
+  readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
+  readonly openForge: (config: PullRequestConfig) => ForgePort;
+  readonly locateSource: SourceLocator;
+  /** @throws {SourceError} when the stack's credentials may not push. */
+  readonly checkPush: (config: AgentConfig, stack: StackConfig) => Promise<void>;
+  /** Never replaces a file. */
+  readonly createFile: (path: string, text: string) => Promise<readonly Problem[]>;
+  /** Removed when the process exits. */
+  readonly temporaryFolder: () => Promise<string>;
+  readonly isInPod: boolean;
+  /** SHA-256 of a text in base64url without padding. */
+  readonly sha256: (text: string) => string;
+  readonly version: string;
+  readonly openRenderers: (config: AgentConfig, stack: StackConfig) => readonly Renderer[];
+  /** Resolves a local path to use instead of a repository, or returns why it is invalid. */
+  readonly findFolder: (folder: string) => Promise<Parsed<LocalPath>>;
+  /**
+   * Opens the working tree in the given folder. The default is the source if that is a local
+   * working tree, and otherwise the current folder.
+   */
+  readonly openWorkTree: (
+    stacks: readonly StackConfig[],
+    written: string | undefined,
+  ) => Promise<Parsed<WorkTreePort>>;
+  /**
+   * Starts the servers for probes, the status page and, if configured, webhooks.
+   *
+   * @returns the stop function.
+   * @throws {ListenError}
+   */
+  readonly serve: (config: AgentConfig, live: ServerCallbacks) => Promise<() => Promise<void>>;
+  readonly schedule: SchedulePort;
+  readonly log: LogPort;
+  /**
+   * Sends log lines through `print` until the returned function is called, so that they do not
+   * break the progress frame.
+   */
+  readonly redirectLog: (print: (line: string) => void) => () => void;
+  readonly stdout: (text: string) => void;
+  readonly stderr: Screen;
+  readonly palette: Palette;
+  readonly now: () => number;
+  /** Aborted on SIGINT or SIGTERM. */
+  readonly signal: AbortSignal;
+}
+
+/** How to connect to the embedded cluster. */
+export interface RunningEmbedded {
+  /** The path of its kubeconfig, from the working directory. */
+  readonly kubeconfig: string;
+  /** Whether this process runs it. */
+  readonly isOwn: boolean;
+}
+
+/** What the HTTP servers read from the running agent. */
+interface ServerCallbacks {
+  readonly view: LiveView;
+  readonly readHealth: () => readonly StackHealth[];
+  readonly isReady: () => boolean;
+  readonly findStuck: () => readonly string[];
+  /**
+   * Makes the stacks of these repositories fetch, or all stacks if none of the names is a URL.
+   * @returns the number of stacks.
+   */
+  readonly triggerFetch: (repositories: readonly string[]) => number;
+}
+
+/** The terminal or pipe that progress goes to. */
+export interface Screen {
+  /** Set by `--log-format json`: everything goes through this log. */
+  readonly log?: LogPort;
+  readonly isTerminal: boolean;
+  readonly palette: Palette;
+  columns(): number;
+  rows(): number;
+  write(text: string): void;
+}

@@ -1,0 +1,112 @@
+import { countText, durationText } from "../../core/model/base/text.ts";
+import type {
+  DeclinedStatus,
+  FightStatus,
+  RestartStatus,
+  StackStatus,
+} from "../../core/report/documents/status-document.ts";
+import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
+import { ALLOW_HINT, explainFight } from "../../core/report/messages/drift.ts";
+import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { explainRestart } from "../../core/report/messages/outcomes.ts";
+import { explainPromotion } from "../../core/report/messages/promotion.ts";
+import type { Line } from "../terminal/line.ts";
+import type { Tone } from "../terminal/palette.ts";
+import {
+  ageText,
+  describeChange,
+  groupOrphans,
+  type OrphanGroup,
+  type TextOptions,
+} from "./descriptions.ts";
+import { findingLine } from "./summary.ts";
+
+/** The most drifts in the text output. Current ones come first, then the latest reverted ones. */
+const DRIFTS_MAX = 10;
+
+/** The most fights in the text output. Contested ones come first, then the latest past ones. */
+const FIGHTS_MAX = 10;
+
+/** The most declined proposals in the text output. */
+const DECLINED_MAX = 10;
+
+/** The most restarts in the text output, newest first. */
+const RESTARTS_MAX = 5;
+
+type Tense = "done" | "planned";
+
+/** Drift, fights, restarts, the pull request, promotion, orphans and warnings, one line each. */
+export function listFindings(
+  stack: StackStatus,
+  view: { readonly nowMs: number; readonly tense: Tense },
+): readonly Line[] {
+  const name = nameObjects(stack);
+  return [
+    ...stack.drift
+      .slice(0, DRIFTS_MAX)
+      .map((each) => findingLine("drift", describeChange(each, { ...view, name }), "wait")),
+    ...moreText(stack.drift.length - DRIFTS_MAX).map((text) => findingLine("drift", text, "wait")),
+    ...stack.fights
+      .slice(0, FIGHTS_MAX)
+      .flatMap((each) => [
+        findingLine("fight", describeFight(each, { ...view, name }), fightTone(each)),
+        ...(each.allow ?? []).map((entry) => [`    ${ALLOW_HINT}${entry}`]),
+      ]),
+    ...(stack.restarts ?? [])
+      .slice(0, RESTARTS_MAX)
+      .map((each) => findingLine("restart", describeRestart(each, { ...view, name }), "faint")),
+    ...(stack.pullRequest === undefined
+      ? []
+      : [findingLine("proposed", explainPullRequest(stack.pullRequest), "wait")]),
+    ...listPromotion(stack),
+    ...listDeclined(stack.declined ?? [], name),
+    ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listGroup(each, name)),
+    ...stack.lints.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "faint")),
+  ];
+}
+
+function listPromotion({ promotion }: StackStatus): readonly Line[] {
+  if (promotion === undefined) return [];
+  const tone = promotion.state === "failed" ? "bad" : "faint";
+  return [findingLine("promotion", explainPromotion(promotion), tone)];
+}
+
+function listDeclined(declined: readonly DeclinedStatus[], name: ObjectNamer): readonly Line[] {
+  const shown = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
+  return [...shown, ...moreText(declined.length - DECLINED_MAX)].map((text) =>
+    findingLine("declined", text, "faint"),
+  );
+}
+
+/** A single orphan is named on the line of its explanation. Several are listed below it. */
+function listGroup([text, ids]: OrphanGroup, name: ObjectNamer): readonly Line[] {
+  const [first, ...more] = ids;
+  if (more.length === 0) return [findingLine("orphan", `${name(first)}: ${text}`, "wait")];
+  const head = `${countText(ids.length, "object")}: ${text}`;
+  return [findingLine("orphan", head, "wait"), ...ids.map((id) => [`    ${name(id)}`])];
+}
+
+function describeFight(fight: FightStatus, { name, nowMs }: TextOptions): string {
+  const last = `last ${ageText(fight.last, nowMs)} ago`;
+  return `${name(fight.id)}: ${explainFight(fight)}, ${last}${nextText(fight, nowMs)}`;
+}
+
+/** The time of the next revert, if it is deferred. */
+function nextText({ nextRevertAt = "" }: FightStatus, nowMs: number): string {
+  const nextMs = Date.parse(nextRevertAt);
+  if (Number.isNaN(nextMs)) return "";
+  return nextMs > nowMs ? `, next revert in ${durationText(nextMs - nowMs)}` : ", next revert now";
+}
+
+function describeRestart(restart: RestartStatus, { name, nowMs }: TextOptions): string {
+  const consumers = restart.consumers.map((id) => name(id)).join(", ");
+  return `${explainRestart(restart)} ${ageText(restart.at, nowMs)} ago: ${consumers}`;
+}
+
+function fightTone({ contested }: FightStatus): Tone {
+  return contested ? "bad" : "faint";
+}
+
+export function moreText(count: number): readonly string[] {
+  return count <= 0 ? [] : [`and ${count} more (use --output json to see all)`];
+}

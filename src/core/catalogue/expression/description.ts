@@ -1,0 +1,146 @@
+import { isJsonList, type Json, listAt, textAt } from "../../model/object/json.ts";
+import { evaluateExpression } from "./evaluation.ts";
+import { type Expression, type ExpressionPath, fieldAt, type Operand } from "./expression.ts";
+
+/**
+ * Limits on the fields in a description, and on the characters of a value and of an operator's
+ * message.
+ */
+const FIELDS_MAX = 4;
+const TEXT_MAX = 60;
+const MESSAGE_MAX = 500;
+
+interface Scope {
+  readonly body: Json;
+  /**
+   * The path of `body` with a trailing dot if it is a list item, or empty if it is the whole
+   * object.
+   */
+  readonly prefix: string;
+  readonly style: "full" | "brief" | "stable";
+}
+
+/**
+ * The fields that an expression reads: `status.phase is "Busy", status.replicas is missing`. Strings are quoted only
+ * from the status, because the rest of an object may hold secrets.
+ */
+export function describeFields(expression: Expression, body: Json): string {
+  return join(describe(expression, { body, prefix: "", style: "full" }));
+}
+
+/** Like `describeFields`, but without condition messages, which may change on every retry. */
+export function describeProgress(expression: Expression, body: Json): string {
+  return describe(expression, { body, prefix: "", style: "stable" }).join(", ");
+}
+
+/**
+ * Describes only the fields that decide the result, for a reader who has not seen the expression:
+ * `phase Busy`.
+ */
+export function describeCause(expression: Expression, body: Json): string {
+  return withStatusMessage(join(describe(expression, { body, prefix: "", style: "brief" })), body);
+}
+
+/** Formats a condition as `Ready is False: NoEndpoints: message`. */
+export function describeCondition(type: string, condition: Json | undefined): string {
+  const status = textAt(condition, "status") ?? "missing";
+  const parts = [`${type} is ${status}`, textAt(condition, "reason"), textAt(condition, "message")];
+  return shorten(parts.filter((part) => part !== undefined && part !== "").join(": "), MESSAGE_MAX);
+}
+
+/** Adds the operator's own explanation, if it gives one. */
+export function withStatusMessage(text: string, body: Json): string {
+  const message = shorten(textAt(body, "status", "message") ?? "", MESSAGE_MAX);
+  return text.includes(message) ? text : `${text}: ${message}`;
+}
+
+function join(parts: readonly string[]): string {
+  return [...new Set(parts)].slice(0, FIELDS_MAX).join(", ");
+}
+
+function describe(expression: Expression, scope: Scope): readonly string[] {
+  switch (expression.kind) {
+    case "comparison":
+      return [expression.sides.left, expression.sides.right].flatMap((side) =>
+        describeOperand(side, scope),
+      );
+    case "exists":
+    case "complete":
+      return [describeField(expression.path, scope)];
+    case "condition":
+      if (scope.style === "stable") {
+        return [`${expression.type} ${evaluateExpression(expression, scope.body)}`];
+      }
+      return [
+        describeCondition(scope.prefix + expression.type, fieldAt(scope.body, expression.path)),
+      ];
+    case "value":
+      return describeOperand(expression.operand, scope);
+    case "not":
+      return describe(expression.inner, scope);
+    case "any":
+    case "all":
+      return describeItems(expression, scope);
+    case "and":
+    case "or": {
+      const truth = evaluateExpression(expression, scope.body);
+      const isTrue = truth === "true";
+      return expression.parts
+        .filter(
+          (part) =>
+            scope.style !== "brief" || (evaluateExpression(part, scope.body) === "true") === isTrue,
+        )
+        .flatMap((part) => describe(part, scope));
+    }
+  }
+}
+
+/** Describes the first list item that decides the result. */
+function describeItems(
+  expression: Extract<Expression, { kind: "any" | "all" }>,
+  scope: Scope,
+): readonly string[] {
+  const { path, inner } = expression;
+  const truth = evaluateExpression(expression, scope.body);
+  const items = listAt(fieldAt(scope.body, path));
+  const index = items.findIndex((item) => evaluateExpression(inner, item) === truth);
+  const body = items[index];
+  if (body === undefined) return [describeField(path, scope)];
+  return describe(inner, { ...scope, body, prefix: `${scope.prefix}${path.text}[${index}].` });
+}
+
+function describeOperand(operand: Operand, scope: Scope): readonly string[] {
+  return operand.kind === "path" ? [describeField(operand.path, scope)] : [];
+}
+
+function describeField(path: ExpressionPath, { body, prefix, style }: Scope): string {
+  const name = prefix + path.text;
+  const isStatusField = /^status(?![\w-])/.test(name);
+  const value = fieldAt(body, path);
+  if (style === "brief" && isStatusField) {
+    const parent = path.steps.at(-2);
+    if (parent?.kind === "item" && parent.key === "type") {
+      return describeCondition(
+        prefix + parent.value,
+        fieldAt(body, { ...path, steps: path.steps.slice(0, -1) }),
+      );
+    }
+    if (typeof value === "string" && value !== "") {
+      return `${name.slice("status.".length)} ${shorten(value, MESSAGE_MAX)}`;
+    }
+  }
+  return `${name} is ${describeValue(value, isStatusField)}`;
+}
+
+function describeValue(value: Json | undefined, isStatusField: boolean): string {
+  if (value === undefined) return "missing";
+  if (typeof value === "number" || typeof value === "boolean") return String(value);
+  if (typeof value === "string") {
+    return isStatusField ? JSON.stringify(shorten(value, TEXT_MAX)) : "a string";
+  }
+  return isJsonList(value) ? `a list of length ${value.length}` : "an object";
+}
+
+function shorten(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;
+}

@@ -1,0 +1,183 @@
+import { isJsonList, isJsonObject, type Json, listAt, textAt } from "../../model/object/json.ts";
+import {
+  type Comparator,
+  type Expression,
+  type ExpressionPath,
+  fieldAt,
+  type Operand,
+} from "./expression.ts";
+
+/**
+ * `unknown` means that a value is missing or has the wrong type. It counts as neither true nor
+ * false.
+ */
+type Truth = "true" | "false" | "unknown";
+
+/**
+ * Evaluates an expression in three-valued logic. A comparison with a missing value is unknown, and
+ * so is its negation. `&&` and `||` are known if one side decides the result. `exists` is always
+ * known.
+ */
+export function evaluateExpression(expression: Expression, body: Json): Truth {
+  switch (expression.kind) {
+    case "comparison": {
+      const { left, right } = expression.sides;
+      return compare(expression.operator, valueOf(left, body), valueOf(right, body));
+    }
+    case "exists":
+      return truthOf(fieldAt(body, expression.path) !== undefined);
+    case "value":
+      return truthOf(valueOf(expression.operand, body));
+    case "not":
+      return negate(evaluateExpression(expression.inner, body));
+    case "complete":
+      return completeness(textAt(fieldAt(body, expression.path)));
+    case "condition":
+      return CONDITION_TRUTHS.get(textAt(fieldAt(body, expression.path), "status")) ?? "unknown";
+    case "any":
+    case "all":
+      return evaluateItems(expression, body);
+    case "and":
+    case "or":
+      return join(
+        expression.parts.map((part) => evaluateExpression(part, body)),
+        expression.kind === "or" ? "true" : "false",
+      );
+  }
+}
+
+const CONDITION_TRUTHS: ReadonlyMap<string | undefined, Truth> = new Map([
+  ["True", "true"],
+  ["False", "false"],
+]);
+
+/** `3/3` is complete; `2/3` and `0/0` are not. */
+function completeness(text = ""): Truth {
+  const [, done, total] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
+  return done === undefined ? "unknown" : truthOf(done === total && Number(total) > 0);
+}
+
+/** `all` over an empty list is unknown, so that a status that is not written yet opens no gate. */
+function evaluateItems(
+  { kind, path, inner }: Extract<Expression, { kind: "any" | "all" }>,
+  body: Json,
+): Truth {
+  const items = fieldAt(body, path) ?? [];
+  if (!isJsonList(items) || (kind === "all" && items.length === 0)) return "unknown";
+  return join(
+    items.map((item) => evaluateExpression(inner, item)),
+    kind === "any" ? "true" : "false",
+  );
+}
+
+function valueOf(operand: Operand, body: Json): Json | undefined {
+  return operand.kind === "literal" ? operand.value : fieldAt(body, operand.path);
+}
+
+function truthOf(value: Json | undefined): Truth {
+  if (typeof value !== "boolean") return "unknown";
+  return value ? "true" : "false";
+}
+
+function negate(truth: Truth): Truth {
+  if (truth === "unknown") return "unknown";
+  return truth === "true" ? "false" : "true";
+}
+
+/** One decisive part decides the result. Otherwise, any unknown part makes it unknown. */
+function join(truths: readonly Truth[], decisive: "true" | "false"): Truth {
+  if (truths.includes(decisive)) return decisive;
+  return truths.includes("unknown") ? "unknown" : negate(decisive);
+}
+
+/** Strings, numbers and booleans compare only with their own type, and only numbers are ordered. */
+function compare(operator: Comparator, left: Json | undefined, right: Json | undefined): Truth {
+  if (operator === "contains") return contains(left, right);
+  if (left === undefined || typeof left === "object" || typeof left !== typeof right) {
+    return "unknown";
+  }
+  if (operator === "==") return truthOf(left === right);
+  if (operator === "!=") return truthOf(left !== right);
+  if (typeof left !== "number" || typeof right !== "number") return "unknown";
+  return truthOf(isInOrder(operator, left, right));
+}
+
+function contains(whole: Json | undefined, part: Json | undefined): Truth {
+  if (typeof part !== "string") return "unknown";
+  return typeof whole === "string" || isJsonList(whole) ? truthOf(whole.includes(part)) : "unknown";
+}
+
+function isInOrder(operator: "<" | "<=" | ">" | ">=", left: number, right: number): boolean {
+  switch (operator) {
+    case "<":
+      return left < right;
+    case "<=":
+      return left <= right;
+    case ">":
+      return left > right;
+    case ">=":
+      return left >= right;
+  }
+}
+
+/** The fields that are present, but of a type that the expression cannot read. */
+export function findMistypedFields(expression: Expression, body: Json): readonly string[] {
+  switch (expression.kind) {
+    case "comparison": {
+      const { operator, sides } = expression;
+      const fits = operator === "==" || operator === "!=" ? isScalar : Number.isFinite;
+      return [sides.left, sides.right].flatMap((each) => checkOperand(each, body, fits));
+    }
+    case "value":
+      return checkOperand(expression.operand, body, (each) => typeof each === "boolean");
+    case "exists":
+      return checkPath(expression.path, body, () => true);
+    case "complete":
+      return checkPath(expression.path, body, isScalar);
+    case "condition":
+      return checkPath(expression.path, body, isWellFormedCondition);
+    case "any":
+    case "all":
+      return checkPath(
+        expression.path,
+        body,
+        (items) =>
+          isJsonList(items) &&
+          items.every((item) => findMistypedFields(expression.inner, item).length === 0),
+      );
+    case "not":
+      return findMistypedFields(expression.inner, body);
+    case "and":
+    case "or":
+      return expression.parts.flatMap((part) => findMistypedFields(part, body));
+  }
+}
+
+export function isScalar(value: Json = null): boolean {
+  return value === null || typeof value !== "object";
+}
+
+export function isWellFormedCondition(condition: Json): boolean {
+  return (
+    isJsonObject(condition) &&
+    ["type", "status", "reason"].every((key) => typeof (condition[key] ?? "") === "string") &&
+    isScalar(condition["observedGeneration"])
+  );
+}
+
+type TypeTest = (value: Json) => boolean;
+
+function checkOperand(operand: Operand, body: Json, fits: TypeTest): readonly string[] {
+  return operand.kind === "path" ? checkPath(operand.path, body, fits) : [];
+}
+
+function checkPath({ text, steps }: ExpressionPath, body: Json, fits: TypeTest): readonly string[] {
+  let current: Json | undefined = body;
+  for (const step of steps) {
+    if (!(step.kind === "key" ? isJsonObject(current) : isJsonList(current))) return [text];
+    if (step.kind === "item" && !listAt(current).every(isJsonObject)) return [text];
+    current = fieldAt(current, { text, steps: [step] });
+    if (current === undefined || current === "") return [];
+  }
+  return fits(current) ? [] : [text];
+}

@@ -1,0 +1,71 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
+
+/** A protection that an object has, as a label or as an annotation. */
+export interface ProtectionMark extends Protection {
+  readonly field: "labels" | "annotations";
+}
+
+const BY_KEY = groupBy(PROTECTIONS, ({ key }) => key);
+
+/** The values that Go's `strconv.ParseBool` reads as true. */
+const TRUE = /^(?:1|t|T|true|True|TRUE)$/;
+
+/** The protections on a manifest or a live object, matched the way each tool matches them. */
+export function findProtections(object: JsonObject): readonly ProtectionMark[] {
+  const marks: ProtectionMark[] = [];
+  for (const field of ["annotations", "labels"] as const) {
+    const entries = objectAt(object, "metadata", field) ?? {};
+    for (const key of Object.keys(entries)) {
+      const value = entries[key];
+      if (typeof value !== "string") continue;
+      for (const each of BY_KEY.get(key) ?? []) {
+        const isHonoured = field === "annotations" || each.isAlsoLabel === true;
+        if (isHonoured && matches(each, value)) marks.push({ ...each, field });
+      }
+    }
+  }
+  return marks;
+}
+
+/** The first protection on the object that has one of these effects. */
+export function findProtection(
+  object: JsonObject,
+  effects: readonly Effect[],
+): ProtectionMark | undefined {
+  return findProtections(object).find(({ effect }) => effects.includes(effect));
+}
+
+/** Whether the tool reads the written value as this protection. */
+export function matches({ value, comparison }: Protection, written: string): boolean {
+  switch (comparison) {
+    case "exact":
+      return written === value;
+    case "folded":
+      return written.toLowerCase() === value.toLowerCase();
+    case "trimmed":
+      return written.trim().toLowerCase() === value;
+    case "list":
+      return written.split(",").some((item) => item.trim() === value);
+    case "boolean":
+      return TRUE.test(written);
+    case "any":
+      return true;
+  }
+}
+
+/** The protections that use this label or annotation. */
+export function protectionsWithKey(key: string): readonly Protection[] {
+  return BY_KEY.get(key) ?? [];
+}
+
+/** Names the label or annotation for a message: `annotation helm.sh/resource-policy`. */
+export function describeMark({ field, key }: Pick<ProtectionMark, "field" | "key">): string {
+  return `${field === "labels" ? "label" : "annotation"} ${key}`;
+}
+
+/** The warning for a protection whose effect is `unsupported`. */
+export function explainUnsupported(mark: Pick<ProtectionMark, "field" | "key" | "tool">): string {
+  return `${describeMark(mark)} of ${mark.tool} is not supported, so live edits are reverted; keep them with ownership.allow or ignore in the configuration`;
+}

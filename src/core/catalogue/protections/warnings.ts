@@ -1,0 +1,71 @@
+import { maskedExcerpt } from "../../model/base/masking.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import {
+  describeMark,
+  explainUnsupported,
+  matches,
+  type ProtectionMark,
+  protectionsWithKey,
+} from "./matching.ts";
+
+/** A warning about the label or annotation at this path of a manifest. */
+interface MarkWarning {
+  readonly path: readonly string[];
+  readonly what: string;
+}
+
+/**
+ * Annotations that instruct another deployment tool, apart from the protections. Argo CD's and helm-controller's
+ * prefixes are not listed whole, because most of their keys are for those tools' own resources.
+ */
+const OTHER_TOOL_KEY =
+  /^(?:kustomize\.toolkit\.fluxcd\.io\/|kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|argocd\.argoproj\.io\/(?:compare-options|ignore-healthcheck)$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
+
+/** Keys that need no warning: Lockstep supports them, or they are only a tool's bookkeeping. */
+const HARMLESS_KEY =
+  /^(?:kustomize\.toolkit\.fluxcd\.io\/(?:substitute|name|namespace|checksum)|kapp\.k14s\.io\/(?:change-(?:group|rule)(?:\..*)?|identity|(?:disable-)?original.*|last-renewed-time)|kluctl\.io\/deployment-item-dir)$/;
+
+/** Values of a protection's key that ask for what Lockstep does anyway. */
+const HARMLESS_VALUE =
+  /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
+
+/** Flux's only instruction besides the protections that it also reads from labels. */
+const FORCE = "kustomize.toolkit.fluxcd.io/force";
+
+/** The labels and annotations of a manifest that instruct another tool and that Lockstep does not follow. */
+export function findMarkWarnings(body: JsonObject): readonly MarkWarning[] {
+  return (["annotations", "labels"] as const).flatMap((field) =>
+    Object.entries(objectAt(body, "metadata", field) ?? {}).flatMap(([key, value]) => {
+      const what = typeof value === "string" ? findWarning({ field, key }, value) : undefined;
+      return what === undefined ? [] : [{ path: ["metadata", field, key], what }];
+    }),
+  );
+}
+
+function findWarning(
+  mark: Pick<ProtectionMark, "field" | "key">,
+  value: string,
+): string | undefined {
+  const { field, key } = mark;
+  const protections = protectionsWithKey(key);
+  const [first] = protections;
+  if (first === undefined) {
+    const isHonoured = field === "annotations" || key === FORCE;
+    return isHonoured && OTHER_TOOL_KEY.test(key) && !HARMLESS_KEY.test(key)
+      ? `${describeMark(mark)} is for another tool and has no effect in Lockstep`
+      : undefined;
+  }
+  if (field === "labels" && first.isAlsoLabel !== true) {
+    return `label ${key} has no effect; set it as an annotation`;
+  }
+  if (protections.some((each) => each.effect === "unsupported" && matches(each, value))) {
+    return explainUnsupported({ ...mark, tool: first.tool });
+  }
+  const items = first.comparison === "list" ? value.split(",").map((item) => item.trim()) : [value];
+  const unknown = items.filter(
+    (item) => !HARMLESS_VALUE.test(item) && !protections.some((each) => matches(each, item)),
+  );
+  return unknown.length === 0
+    ? undefined
+    : `"${maskedExcerpt(unknown.join(","))}" in ${describeMark(mark)} has no effect in Lockstep`;
+}

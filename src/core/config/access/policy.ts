@@ -1,0 +1,119 @@
+import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
+import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import type { AgentConfig, StackConfig } from "../agent-config.ts";
+
+const STATE_KINDS: ReadonlySet<string> = new Set([
+  "ConfigMap",
+  "Secret",
+  "Lease.coordination.k8s.io",
+]);
+
+/** What the configuration lets one stack read and write. RBAC applies in addition. Each `deny` method returns the reason. */
+export class AccessPolicy {
+  /** Empty means all namespaces. */
+  readonly namespaces: readonly string[];
+  readonly #config: AgentConfig;
+  readonly #stack: StackConfig;
+
+  constructor(config: AgentConfig, stack: StackConfig) {
+    this.#config = config;
+    this.#stack = stack;
+    this.namespaces = stack.allow?.namespaces ?? [];
+  }
+
+  allowsNamespace(namespace: string): boolean {
+    return this.namespaces.length === 0 || this.namespaces.includes(namespace);
+  }
+
+  /** `allow.kinds` does not limit reads, because health and gates need kinds that are not in Git, such as pods. */
+  denyRead(id: ObjectId): string | undefined {
+    const { substitute, namespace } = this.#stack;
+    const isVariableSource = substitute?.from.some(
+      (each) =>
+        each.kind === kindKey(id) &&
+        each.name === id.name &&
+        (each.namespace ?? namespace) === id.namespace,
+    );
+    return isVariableSource === true || !isTenant(this.#stack)
+      ? undefined
+      : this.#denyNamespaceOrName(id);
+  }
+
+  denyWrite(id: ObjectId): string | undefined {
+    const kinds = this.#stack.allow?.kinds ?? [];
+    const kind = kindKey(id);
+    if (kinds.length > 0 && !kinds.includes(kind)) {
+      return `kind ${kind} is not in the stack's allow.kinds`;
+    }
+    if (kind === "Namespace")
+      return this.#denyNamespaceOrName({ ...id, namespace: id.name, name: "" });
+    if (id.namespace === "" && this.namespaces.length > 0 && kinds.length === 0) {
+      return `the cluster-scoped kind ${kind} is not in the stack's allow.kinds`;
+    }
+    return this.#denyNamespaceOrName(id);
+  }
+
+  readonly checkManifests: (manifests: readonly Manifest[]) => readonly Problem[] = memoizeScan(
+    (manifests) =>
+      manifests.flatMap(({ id, location: place }) => {
+        const reason = this.denyWrite(id);
+        if (reason === undefined) return [];
+        return {
+          where: formatLocation(place),
+          what: `${objectKey(id)} is not allowed: ${reason}`,
+          expected: "only objects that this stack may write",
+        };
+      }),
+  );
+
+  #denyNamespaceOrName(id: ObjectId): string | undefined {
+    if (id.namespace === "") return undefined;
+    if (!this.allowsNamespace(id.namespace)) {
+      return `namespace ${id.namespace} is not in the stack's allow.namespaces`;
+    }
+    return this.#isReserved(id) ? "the name is reserved for the agent" : undefined;
+  }
+
+  /** A stack that is not a tenant may manage the agent's installation, but not the state of any stack. */
+  #isReserved(id: ObjectId): boolean {
+    const { agent, stacks } = this.#config;
+    if (id.namespace !== agent.namespace) return false;
+    if (isTenant(this.#stack)) {
+      return ["lockstep", agent.name].some((name) => `${id.name}-`.startsWith(`${name}-`));
+    }
+    const suffix = id.kind === "Secret" ? "-inputs" : "";
+    return (
+      STATE_KINDS.has(kindKey(id)) &&
+      stacks.some(({ name }) => id.name === stackObjectName(name) + suffix)
+    );
+  }
+}
+
+/** Whether a stack may use the manifests and cached objects of another. A tenant sees only stacks with the same rights. */
+export function maySee(stack: StackConfig, other: StackConfig): boolean {
+  return !isTenant(stack) || haveSameReadRights(stack, other);
+}
+
+/** Whether an object could move between two stacks. If not, neither waits for the other before it prunes. */
+export function mayOverlap(stack: StackConfig, other: StackConfig): boolean {
+  const [own, theirs] = [stack.allow?.namespaces ?? [], other.allow?.namespaces ?? []];
+  return own.length === 0 || theirs.length === 0 || own.some((each) => theirs.includes(each));
+}
+
+function isTenant({ serviceAccount, allow }: StackConfig): boolean {
+  return (
+    serviceAccount !== undefined ||
+    (allow !== undefined && allow.namespaces.length + allow.kinds.length > 0)
+  );
+}
+
+function haveSameReadRights(a: StackConfig, b: StackConfig): boolean {
+  return (
+    a.serviceAccount?.namespace === b.serviceAccount?.namespace &&
+    a.serviceAccount?.name === b.serviceAccount?.name &&
+    haveSameItems(a.allow?.namespaces.toSorted() ?? [], b.allow?.namespaces.toSorted() ?? [])
+  );
+}

@@ -1,0 +1,77 @@
+import { stringify } from "yaml";
+import { isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
+import { dnsLabelOf } from "../../model/object/resource-names.ts";
+
+/** A stack for a new configuration file. */
+export interface StackDraft {
+  /** In the form that the configuration file uses. */
+  readonly settings: JsonObject;
+  /** Written as comments above the stack. */
+  readonly notes: readonly string[];
+}
+
+export interface ClusterDraft {
+  readonly context: string | undefined;
+  readonly kubeconfig: string | undefined;
+}
+
+export const NAME_LENGTH_MAX = 40;
+
+/** Named after the repository and the path in it. The end is kept, since that is where paths differ. */
+export function stackNameOf(url: string, path: string): string {
+  const repository =
+    url
+      .replace(/\/?(?:\.git)?\/?$/, "")
+      .split(/[/:\\]/)
+      .at(-1) ?? "";
+  return dnsLabelOf(`${repository}/${path}`.slice(-NAME_LENGTH_MAX), NAME_LENGTH_MAX) || "stack";
+}
+
+/** Leaves out keys without a value, and empty sections. */
+export function withoutUnset(settings: Readonly<Record<string, Json | undefined>>): JsonObject {
+  return Object.fromEntries(
+    Object.entries(settings).flatMap(([key, value]) => {
+      const isEmpty =
+        (Array.isArray(value) || isJsonObject(value)) && Object.keys(value).length === 0;
+      return value === undefined || isEmpty ? [] : [[key, value]];
+    }),
+  );
+}
+
+const COMMENTS: readonly (readonly [RegExp, string])[] = [
+  [/^ {2}name: .*/m, "used in the names of report branches"],
+  [/^ {2}connect: .*/m, "lockstep install changes this to in-cluster for the pod"],
+  [/^ {6}path: .*/m, "manifests, a kustomization or a Helm chart"],
+  [/^ {4}namespace: .*/m, "for objects that specify none"],
+  [/^ {4}mode: .*/m, "enforce applies, prunes and reverts; observe only reports"],
+];
+
+/** The text of a configuration file. */
+export function renderDraft(cluster: ClusterDraft, stacks: readonly StackDraft[]): string {
+  // Cloud providers put the cluster's name at the end of a long context name.
+  const name =
+    dnsLabelOf(cluster.context?.split(/[/_@]/).at(-1) ?? "", NAME_LENGTH_MAX) || "default";
+  const style = {
+    lineWidth: 0,
+    compat: "yaml-1.1",
+    blockQuote: false,
+    aliasDuplicateObjects: false,
+  } as const;
+  const entries = stacks.map(({ settings, notes }) => {
+    const comments = notes.map((note) => `# ${note.replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, " ")}\n`);
+    return (comments.join("") + stringify([settings], style)).replaceAll(
+      /(^|\n)(?=[^\n])/g,
+      "$1  ",
+    );
+  });
+  const text = [
+    "# Test this file with lockstep check. docs/reference/configuration.md lists every key.\n",
+    stringify({ cluster: { name, connect: "kubeconfig", ...cluster } }, style),
+    "stacks:\n",
+    ...entries,
+  ].join("");
+  return COMMENTS.reduce(
+    (result, [line, comment]) => result.replace(line, `$& # ${comment}`),
+    text,
+  );
+}

@@ -1,0 +1,140 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { compareText } from "../../model/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { dnsLabelOf } from "../../model/object/resource-names.ts";
+import { parseConfig } from "../parsing/parser.ts";
+import { NAME_LENGTH_MAX, renderDraft, type StackDraft } from "./draft.ts";
+
+/** Another tool's object as a stack, or the reason why it cannot be one. */
+export type Mapping = StackDraft | string;
+
+export interface Importer {
+  /** The kinds to read, as `Kind.group`. The first one becomes stacks. */
+  readonly kinds: readonly string[];
+  /** `undefined` for an object that only supports others. */
+  readonly map: (object: JsonObject, all: readonly JsonObject[]) => Mapping | undefined;
+}
+
+export interface Imported {
+  readonly stacks: readonly StackDraft[];
+  /** `stack` is absent if the whole object was skipped. */
+  readonly unmapped: readonly {
+    readonly object: string;
+    readonly stack?: string;
+    readonly what: string;
+  }[];
+}
+
+/** Turns objects into valid stacks in `observe` mode. With `namespace`, only the objects of that namespace. */
+export function importStacks(
+  importer: Importer,
+  objects: readonly JsonObject[],
+  namespace?: string,
+): Imported {
+  const mapped = objects
+    .flatMap((each) => {
+      const id = idOf(each);
+      const mapping =
+        (namespace ?? id.namespace) === id.namespace ? importer.map(each, objects) : undefined;
+      const object = [id.kind, id.namespace, id.name].filter(Boolean).join("/");
+      return mapping === undefined ? [] : [{ id, object, mapping: validated(mapping) }];
+    })
+    .toSorted((a, b) => compareText(a.object, b.object));
+  const byName = groupBy(
+    mapped.filter(({ mapping }) => typeof mapping !== "string"),
+    ({ id }) => id.name,
+  );
+  const stacks = new Map<string, StackDraft>();
+  const unmapped: Imported["unmapped"][number][] = [];
+  for (const { id, object, mapping } of mapped) {
+    if (typeof mapping === "string") {
+      unmapped.push({ object, what: mapping });
+      continue;
+    }
+    const name = uniqueName(
+      byName.get(id.name)?.length === 1 ? id.name : `${id.namespace}-${id.name}`,
+      stacks,
+    );
+    stacks.set(name, {
+      settings: { name, mode: "observe", ...mapping.settings },
+      notes: [`From ${object}`, ...mapping.notes.map((note) => `Not mapped: ${note}`)],
+    });
+    unmapped.push(...mapping.notes.map((what) => ({ object, stack: name, what })));
+  }
+  return { stacks: [...stacks.values()], unmapped };
+}
+
+function uniqueName(wanted: string, taken: ReadonlyMap<string, unknown>): string {
+  let name = dnsLabelOf(wanted, NAME_LENGTH_MAX) || "stack";
+  const stem = name.slice(0, NAME_LENGTH_MAX - 6);
+  for (let count = 2; taken.has(name); count += 1) name = `${stem}-${count}`;
+  return name;
+}
+
+function validated(mapping: Mapping): Mapping {
+  if (typeof mapping === "string") return mapping;
+  const stack = { settings: { name: "stack", ...mapping.settings }, notes: [] };
+  const parsed = parseConfig(
+    renderDraft({ context: undefined, kubeconfig: undefined }, [stack]),
+    "",
+  );
+  return parsed.ok
+    ? mapping
+    : parsed.problems.map(({ what }) => what.replace("stacks[0].", "")).join("; ");
+}
+
+/** Remembers which fields of a `spec` were read, so that all others are reported, including those of later versions. */
+export class SpecReader {
+  readonly #spec: JsonObject;
+  readonly #read: Set<string>;
+
+  /** @param irrelevant Fields that have no effect on what is applied. */
+  constructor(object: JsonObject, irrelevant: readonly string[]) {
+    this.#spec = objectAt(object, "spec") ?? {};
+    this.#read = new Set(irrelevant);
+  }
+
+  value(path: string): Json | undefined {
+    this.#read.add(path);
+    return valueAt(this.#spec, ...path.split(".")) ?? undefined;
+  }
+
+  text(path: string): string | undefined {
+    return textAt(this.value(path)) || undefined;
+  }
+
+  /** The fields that are set and were not read, each with its advice. */
+  unread(advice: Readonly<Record<string, string>>): readonly string[] {
+    return this.#unreadIn(this.#spec, "").map(
+      (path) => `spec.${path}: ${textAt(advice, path) ?? "has no equivalent"}`,
+    );
+  }
+
+  #unreadIn(section: JsonObject, prefix: string): readonly string[] {
+    return Object.entries(section).flatMap(([key, value]) => {
+      const path = prefix + key;
+      const isEmpty =
+        isJsonObject(value) || isJsonList(value)
+          ? Object.keys(value).length === 0
+          : value === false || value === "" || value === null;
+      if (isEmpty || this.#read.has(path)) return [];
+      const isPartlyRead = [...this.#read].some((each) => each.startsWith(`${path}.`));
+      return isPartlyRead && isJsonObject(value) ? this.#unreadIn(value, `${path}.`) : [path];
+    });
+  }
+}
+
+/** `refs/heads/…` or `refs/tags/…` as a setting of `source`. */
+export function fullRefOf(ref: string): JsonObject | undefined {
+  const [, type, name] = /^refs\/(heads|tags)\/(.+)$/.exec(ref) ?? [];
+  return name === undefined ? undefined : { [type === "tags" ? "tag" : "branch"]: name };
+}

@@ -1,0 +1,155 @@
+import { stringify } from "yaml";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { dnsLabelOf } from "../../model/object/resource-names.ts";
+import type { AgentConfig } from "../agent-config.ts";
+import { CREDENTIALS_FOLDER, POD_PORTS, type PodConfig } from "./pod-config.ts";
+import { RBAC_GROUP } from "./rbac.ts";
+
+/** One agent in a cluster. The Helm chart renders the same objects from `helmValuesOf`. */
+export interface Installation extends PodConfig {
+  readonly name: string;
+  readonly namespace: string;
+  readonly image: string;
+  /** The RBAC rules by namespace. The empty namespace holds the rules of the ClusterRole. */
+  readonly rules: ReadonlyMap<string, readonly JsonObject[]>;
+}
+
+/** The name of the agent's ServiceAccount, ConfigMap, Deployment and Service. */
+export function installName({ agent }: AgentConfig): string {
+  return dnsLabelOf(agent.name, 50) || "lockstep";
+}
+
+export function credentialsName({ name }: Installation): string {
+  return `${name}-credentials`;
+}
+
+/** The manifests of an installation, in apply order. */
+export function installManifests(install: Installation): readonly JsonObject[] {
+  const { name, namespace, config } = install;
+  const metadata = { name, namespace, labels: labelsOf(install) };
+  const selector = { "app.kubernetes.io/name": name };
+  const ports = portsOf(install);
+  return [
+    { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    ...[...install.rules].flatMap(([scope, rules]) => roleOf(install, scope, rules)),
+    {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      // The prefix keeps tenants out, and the dot avoids the name of any stack's state ConfigMap.
+      metadata: { ...metadata, name: `${name}-agent.config` },
+      data: { "agent.config.yaml": stringify(config, { compat: "yaml-1.1" }) },
+    },
+    { apiVersion: "v1", kind: "Service", metadata, spec: { selector, ports } },
+    {
+      apiVersion: "apps/v1",
+      kind: "Deployment",
+      metadata,
+      spec: {
+        selector: { matchLabels: selector },
+        template: { metadata: { labels: labelsOf(install) }, spec: podOf(install) },
+      },
+    },
+  ];
+}
+
+export function helmValuesOf(install: Installation): JsonObject {
+  const { name, image, config, rules, credentials } = install;
+  return {
+    name,
+    image,
+    credentials: {
+      secretName: credentials.length === 0 ? "" : credentialsName(install),
+      env: variablesOf(install),
+    },
+    rbac: {
+      cluster: rules.get("") ?? [],
+      namespaces: Object.fromEntries([...rules].filter(([scope]) => scope !== "")),
+    },
+    // As text, because Helm drops null values and rounds large numbers.
+    config: stringify(config, { compat: "yaml-1.1" }),
+  };
+}
+
+function labelsOf({ name, namespace }: Installation): JsonObject {
+  return { "app.kubernetes.io/name": name, "app.kubernetes.io/instance": namespace };
+}
+
+function variablesOf({ credentials }: Installation): readonly string[] {
+  return credentials.filter(({ kind }) => kind === "env").map(({ key }) => key);
+}
+
+function portsOf({ config }: Installation): readonly { name: string; port: number }[] {
+  const probes = { name: "probes", port: POD_PORTS.probes };
+  return objectAt(config, "agent", "hooks") === undefined
+    ? [probes]
+    : [probes, { name: "hooks", port: POD_PORTS.hooks }];
+}
+
+function roleOf(
+  install: Installation,
+  scope: string,
+  rules: readonly JsonObject[],
+): readonly JsonObject[] {
+  const apiVersion = `${RBAC_GROUP}/v1`;
+  const kind = scope === "" ? "ClusterRole" : "Role";
+  const name = `${install.name}-agent:${install.namespace}`;
+  const metadata = {
+    name,
+    ...(scope === "" ? {} : { namespace: scope }),
+    labels: labelsOf(install),
+  };
+  return [
+    { apiVersion, kind, metadata, rules },
+    {
+      apiVersion,
+      kind: `${kind}Binding`,
+      metadata,
+      roleRef: { apiGroup: RBAC_GROUP, kind, name },
+      subjects: [{ kind: "ServiceAccount", name: install.name, namespace: install.namespace }],
+    },
+  ];
+}
+
+function podOf(install: Installation): JsonObject {
+  const secretName = credentialsName(install);
+  const hasSecret = install.credentials.length > 0;
+  const env = variablesOf(install).map((key) => ({
+    name: key,
+    valueFrom: { secretKeyRef: { name: secretName, key } },
+  }));
+  const container = {
+    name: "lockstep",
+    image: install.image,
+    args: ["run", "--config", "/etc/lockstep/agent.config.yaml", "--log-format", "json"],
+    ...(env.length > 0 && { env }),
+    ports: portsOf(install).map(({ name, port }) => ({ name, containerPort: port })),
+    livenessProbe: { httpGet: { path: "/healthz", port: "probes" }, timeoutSeconds: 10 },
+    readinessProbe: { httpGet: { path: "/readyz", port: "probes" }, timeoutSeconds: 10 },
+    resources: { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "1Gi" } },
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      readOnlyRootFilesystem: true,
+      capabilities: { drop: ["ALL"] },
+    },
+    volumeMounts: [
+      { name: "config", mountPath: "/etc/lockstep" },
+      { name: "work", mountPath: "/work" },
+      ...(hasSecret ? [{ name: "credentials", mountPath: CREDENTIALS_FOLDER }] : []),
+    ],
+  };
+  return {
+    serviceAccountName: install.name,
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: 65_532,
+      fsGroup: 65_532,
+      seccompProfile: { type: "RuntimeDefault" },
+    },
+    containers: [container],
+    volumes: [
+      { name: "config", configMap: { name: `${install.name}-agent.config` } },
+      { name: "work", emptyDir: { sizeLimit: "2Gi" } },
+      ...(hasSecret ? [{ name: "credentials", secret: { secretName } }] : []),
+    ],
+  };
+}

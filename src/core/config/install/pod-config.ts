@@ -1,0 +1,98 @@
+import { parse } from "yaml";
+import type { Problem } from "../../model/base/problem.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+} from "../../model/object/json.ts";
+import { dnsLabelOf } from "../../model/object/resource-names.ts";
+import type { AgentConfig } from "../agent-config.ts";
+import { isRemoteUrl, isSshUrl } from "../git/address.ts";
+
+/** A file or variable that the configuration names. In the pod it comes from a key of one Secret. */
+interface Credential {
+  readonly kind: "file" | "env";
+  readonly key: string;
+  /** The local path, or the variable's name. */
+  readonly from: string;
+}
+
+export interface PodConfig {
+  readonly config: JsonObject;
+  readonly credentials: readonly Credential[];
+}
+
+export const CREDENTIALS_FOLDER = "/var/run/secrets/lockstep";
+export const POD_PORTS = { page: 8080, probes: 8081, hooks: 8082 } as const;
+
+/** Sections with user-defined keys. */
+const FREE_FORM: ReadonlySet<string> = new Set(["values", "vars"]);
+
+/** Rewrites the text of a valid configuration for the pod: its connection, addresses and paths. */
+export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodConfig {
+  const credentials: Credential[] = [];
+  const parsed: unknown = parse(text);
+  const written = objectAt(moveCredentials(isJsonObject(parsed) ? parsed : {}, credentials));
+  const hooks = objectAt(written, "agent", "hooks");
+  const config = {
+    ...written,
+    cluster: { name: cluster.name, connect: "in-cluster" },
+    agent: {
+      ...objectAt(written, "agent"),
+      namespace: agent.namespace,
+      workDir: "/work",
+      page: `127.0.0.1:${POD_PORTS.page}`,
+      probes: `0.0.0.0:${POD_PORTS.probes}`,
+      ...(hooks && { hooks: { ...hooks, listen: `0.0.0.0:${POD_PORTS.hooks}` } }),
+    },
+  };
+  return { config, credentials };
+}
+
+function moveCredentials(value: Json, found: Credential[]): Json {
+  if (isJsonList(value)) return value.map((each) => moveCredentials(each, found));
+  if (!isJsonObject(value)) return value;
+  const entries = Object.entries(value).map(([key, child]): [string, Json] => {
+    if (typeof child !== "string") {
+      return [key, FREE_FORM.has(key) ? child : moveCredentials(child, found)];
+    }
+    if (key.endsWith("File")) return [key, `${CREDENTIALS_FOLDER}/${keyFor("file", child, found)}`];
+    if (key.endsWith("Env")) keyFor("env", child, found);
+    return [key, child];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** A key depends on the whole path, so that reordering stacks does not send one server the token of another. */
+function keyFor(kind: Credential["kind"], from: string, found: Credential[]): string {
+  const known = found.find((each) => each.kind === kind && each.from === from);
+  if (known !== undefined) return known.key;
+  const name =
+    kind === "env" ? from : dnsLabelOf(from.replace(CREDENTIALS_FOLDER, ""), 200) || "file";
+  const key = found.some((each) => each.key === name) ? `${name}.${found.length}` : name;
+  found.push({ kind, key, from });
+  return key;
+}
+
+/** Settings that work on a workstation, but not in a pod. */
+export function findPodProblems({ cluster, stacks }: AgentConfig): readonly Problem[] {
+  if (cluster.connect === "embedded") {
+    const what = "the embedded cluster cannot run the agent";
+    return [{ where: "cluster.connect", what, expected: "kubeconfig or in-cluster" }];
+  }
+  return stacks.flatMap(({ source }, index) => {
+    const where = `stacks[${index}].source`;
+    if (!isRemoteUrl(source.url)) {
+      return [
+        { where, what: "a pod cannot read a local repository", expected: "an HTTPS or SSH URL" },
+      ];
+    }
+    const hasKeys = source.sshKeyFile !== undefined && source.knownHostsFile !== undefined;
+    if (hasKeys || !isSshUrl(source.url)) return [];
+    return [
+      { where, what: "a pod cannot use your SSH setup", expected: "sshKeyFile and knownHostsFile" },
+    ];
+  });
+}

@@ -1,0 +1,72 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { compareText } from "../../model/base/text.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+
+/** One verb on one resource: what an access review asks about. */
+export interface Permission {
+  /** Empty means cluster-wide. */
+  readonly namespace: string;
+  readonly group: string;
+  readonly resource: string;
+  /** Empty means every object. */
+  readonly name: string;
+  readonly verb: string;
+  /** Syncing works without it, with less information. */
+  readonly isOptional?: boolean;
+}
+
+export const RBAC_GROUP = "rbac.authorization.k8s.io";
+
+const VERB_ORDER = "get list watch create patch delete bind escalate impersonate".split(" ");
+
+/** Drops duplicates, and permissions that a wider one includes. A required permission outranks an optional one. */
+export function minimalPermissions(permissions: readonly Permission[]): readonly Permission[] {
+  const byKey = new Map<string, Permission>();
+  for (const each of permissions) {
+    if (each.isOptional !== true || !byKey.has(keyOf(each))) byKey.set(keyOf(each), each);
+  }
+  return [...byKey.values()].filter((each) =>
+    [{ name: "" }, { namespace: "" }, { name: "", namespace: "" }].every((widened) => {
+      const wider = byKey.get(keyOf({ ...each, ...widened })) ?? each;
+      return wider === each || (wider.isOptional === true && each.isOptional !== true);
+    }),
+  );
+}
+
+/**
+ * The policy rules that grant exactly these permissions, by namespace. The empty namespace holds
+ * the rules of the ClusterRole.
+ */
+export function rulesByNamespace(
+  permissions: readonly Permission[],
+): ReadonlyMap<string, readonly JsonObject[]> {
+  const granted = permissions.map((each) => ({ ...each, isOptional: false }));
+  const sorted = minimalPermissions(granted).toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
+  const byNamespace = groupBy(sorted, ({ namespace }) => namespace);
+  return new Map([...byNamespace].map(([namespace, all]) => [namespace, rulesOf(all)]));
+}
+
+function rulesOf(permissions: readonly Permission[]): readonly JsonObject[] {
+  const byTarget = groupBy(permissions, (each) => keyOf({ ...each, verb: "" }));
+  // A rule grants every combination of its resources and names, so it may list several of only one of the two.
+  const byRule = groupBy([...byTarget.values()], (target) =>
+    target.map(({ group, resource, name, verb }) => `${group} ${verb} ${name && resource}`).join(),
+  );
+  return [...byRule.values()].map((targets) => ruleOf(targets.flat()));
+}
+
+function ruleOf(permissions: readonly Permission[]): JsonObject {
+  function distinct(field: "group" | "resource" | "name" | "verb"): string[] {
+    return [...new Set(permissions.map((each) => each[field]))];
+  }
+  return {
+    apiGroups: distinct("group"),
+    resources: distinct("resource"),
+    ...(distinct("name").includes("") ? {} : { resourceNames: distinct("name") }),
+    verbs: distinct("verb").toSorted((a, b) => VERB_ORDER.indexOf(a) - VERB_ORDER.indexOf(b)),
+  };
+}
+
+function keyOf({ namespace, group, resource, name, verb }: Permission): string {
+  return [namespace, group, resource, name, verb].join("\0");
+}

@@ -1,0 +1,41 @@
+import { z } from "zod";
+import { VARIABLE_NAME } from "../../manifests/inputs/variables/expansion.ts";
+import { CHECK_TEXT } from "../values/text.ts";
+import { boundedList, section, text } from "./fields.ts";
+
+const FROM_ENTRIES_MAX = 100;
+
+const fromEntry = section({
+  kind: z.enum(["ConfigMap", "Secret"]),
+  name: text(CHECK_TEXT.plain),
+  namespace: text(CHECK_TEXT.label).optional(),
+  optional: z.boolean().default(false),
+});
+
+/** Decimal numbers need quotes: YAML reads the version 1.10 as 1.1. */
+const value = z
+  .union([
+    z.string(),
+    z.boolean(),
+    z.number().refine(Number.isSafeInteger, {
+      message: "is a number that may have lost digits",
+      params: { expected: "quotes around the value" },
+    }),
+  ])
+  .transform(String);
+
+/** `stacks[].substitute` */
+export const substituteConfig = section({
+  vars: z
+    .record(z.string(), value)
+    .refine((vars) => Object.keys(vars).every((name) => VARIABLE_NAME.test(name)), {
+      message: "has an invalid variable name",
+      params: { expected: "letters, digits and underscores, with no digit first" },
+    })
+    .default({}),
+  from: boundedList(
+    fromEntry,
+    FROM_ENTRIES_MAX,
+    `at most ${FROM_ENTRIES_MAX} ConfigMaps and Secrets`,
+  ).default([]),
+});

@@ -1,0 +1,126 @@
+import type { Manifest } from "../../manifests/manifest.ts";
+import type { Drift } from "../drift.ts";
+import type { ParseBudget } from "./parse-budget.ts";
+
+/** The parts of a drift that adoption needs. The values are never redacted. */
+export type AdoptableDrift = Pick<
+  Drift,
+  "id" | "class" | "path" | "desired" | "live" | "isSensitive"
+>;
+
+/** A request to copy live values into the files in Git. */
+export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
+  /** The manifests of the commit that `files` comes from. */
+  readonly manifests: readonly Manifest[];
+  /**
+   * The commit's regular files by repository path. It must include the files of all drifted
+   * manifests.
+   */
+  readonly files: ReadonlyMap<string, string>;
+  readonly drifts: readonly D[];
+  /** Also adopt changes to RBAC and admission webhooks. Secrets are never adopted. */
+  readonly includesRights?: boolean;
+  /** A parse budget shared by all files, in addition to the limit for each file. */
+  readonly budget?: ParseBudget;
+}
+
+/** The reasons why a live value is not written to Git. These codes are stable. */
+export const UNADOPTED_REASONS = [
+  /** The values of a Secret must not be written to Git. */
+  "secret",
+  /** The object is RBAC or an admission webhook, and the request did not opt in to those. */
+  "rights",
+  /** No edit of the overlay renders the live value. */
+  "kustomize",
+  /** The value comes from a variable, or a plain manifest uses variables. */
+  "rendered",
+  /** The file is encrypted, or the object holds secret values. */
+  "encrypted",
+  /** The whole object was deleted. Removing its manifest is left to the user. */
+  "missing-object",
+  /** Only field ownership differs. Git and the cluster have the same value. */
+  "ownership",
+  /**
+   * The field is a label or annotation that Lockstep writes or obeys, or one that only the server
+   * may write.
+   */
+  "control-key",
+  /** The commit has no manifest for this object. */
+  "no-manifest",
+  /** The manifest's file is not available, because it is a symlink or outside the repository. */
+  "no-file",
+  /** Git already has the live value. */
+  "already",
+  /** The value in Git has changed since the drift was detected. */
+  "git-moved",
+  /** Git does not set the path: there is nothing to remove. */
+  "not-in-file",
+  /** The value is shared through a YAML anchor and cannot be changed at this path alone. */
+  "shared-anchor",
+  /** The key comes from a YAML merge (`<<`) and cannot be removed at this path alone. */
+  "merged",
+  /** An explicit tag such as `!!str` fixes the value's type. */
+  "tagged",
+  /** The path does not identify exactly one field. */
+  "unclear-path",
+  /** The value or its file is too large, or the file's parse budget is used up. */
+  "too-large",
+  /** No text edit produces exactly this change and nothing else. */
+  "no-safe-edit",
+  /** A template generates a new value for the field on each render. */
+  "generated",
+  /** No single value of the chart accounts for the field. */
+  "no-value",
+  /** The stack has no unencrypted values file of its own. */
+  "no-values-file",
+  /** Other overlays or stacks build on the kustomization. */
+  "shared-base",
+  /** The edits that render the live value change something else too. */
+  "side-effects",
+  /** The build fails without any edit. */
+  "render-failed",
+  /** The time for trial renders ran out. */
+  "search-limit",
+  /** A report would mask or cut the value, so no pull request carries it. */
+  "masked",
+  /** The live value has the name or the form of a credential, or holds a value of a Secret. */
+  "credential",
+  /** `reports.values` is false, so pull requests carry no edit. */
+  "values-off",
+] as const;
+
+export type UnadoptedReason = (typeof UNADOPTED_REASONS)[number];
+
+/** A drift whose live value is in Git after the edit, with its location. */
+export interface AdoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
+  readonly drift: D;
+  readonly file: string;
+  /** The 1-based line of the value in the edited text, or of its nearest remaining parent. */
+  readonly line: number;
+}
+
+export interface UnadoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
+  readonly drift: D;
+  readonly reason: UnadoptedReason;
+  /** The location of the manifest, if there is one. */
+  readonly file?: string;
+  readonly line?: number;
+}
+
+/**
+ * The file edits that make Git match the live values. Each drift is in exactly one of the two
+ * lists, in request order.
+ */
+export interface Adoption<D extends AdoptableDrift = AdoptableDrift> {
+  /** The new text of each changed file, by path. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly edited: readonly AdoptedDrift<D>[];
+  readonly refused: readonly UnadoptedDrift<D>[];
+}
+
+/** Why a drift cannot be adopted, and where its manifest is. */
+export interface Unadoptable {
+  readonly reason: UnadoptedReason;
+  /** Such as `shop/web.yaml:12`. */
+  readonly where: string;
+}

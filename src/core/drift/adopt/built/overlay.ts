@@ -1,0 +1,259 @@
+import { folderOf, normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../../model/object/json.ts";
+import { pointerOf } from "../../../model/object/pointer.ts";
+import { fieldEditFor, findChange, nest } from "../changes.ts";
+import { openText } from "../text/document.ts";
+import { type TextChange, withChange } from "../text/text-change.ts";
+import { type FieldGoal, type Image, imagesOf } from "./proof.ts";
+import {
+  editSource,
+  openSourceText,
+  type SourceEdit,
+  type SourceText,
+  yamlText,
+} from "./source-edit.ts";
+
+/** The patches and resources that a kustomization names inside its own folder. */
+export function ownFilesOf(overlay: SourceText): readonly string[] {
+  const root = rootOf(overlay);
+  const patches = [...listAt(root, "patches"), ...listAt(root, "patchesJson6902")];
+  return [
+    ...textsAt(root, "resources"),
+    ...textsAt(root, "patchesStrategicMerge"),
+    ...patches.flatMap((each) => textAt(each, "path") ?? []),
+  ]
+    .filter((path) => !path.split("/").includes(".."))
+    .map((path) => normalizeFolder(`${folderOf(overlay.path)}/${path}`))
+    .toReversed();
+}
+
+/**
+ * Candidate edits of an overlay for a goal. Changes to existing entries come first, so that no
+ * entry ends up overridden by another. New entries follow, the most readable first.
+ */
+export function* overlayEdits(
+  goal: FieldGoal,
+  overlay: SourceText,
+  ownFiles: readonly SourceText[],
+): Generator<SourceEdit> {
+  const root = rootOf(overlay);
+  for (const change of changedEntries(goal, root)) yield* editSource(overlay, change);
+  yield* patchEdits(overlay, ownFiles, (document) => changedField(goal, document));
+  for (const change of newEntries(goal, root)) yield* editSource(overlay, change);
+  yield* patchEdits(overlay, ownFiles, (document) =>
+    documentChanges(goal, document, mergeValueOf(goal)),
+  );
+  for (const change of newPatches(goal, root)) yield* editSource(overlay, change);
+}
+
+function rootOf(file: SourceText): Json {
+  return file.documents[0]?.value ?? null;
+}
+
+function changedEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const images = imagesOf(goal);
+  if (images !== undefined) {
+    return listAt(root, "images").flatMap((entry, index): TextChange[] => {
+      if (!isJsonObject(entry) || (entry["newName"] ?? entry["name"]) !== images.from.name) {
+        return [];
+      }
+      return [{ kind: "set", steps: ["images", index], value: withImage(entry, images) }];
+    });
+  }
+  if (!isReplicaCount(goal)) return changedLiterals(goal, root);
+  return listAt(root, "replicas").flatMap((entry, index) =>
+    mayReferTo(goal, textAt(entry, "name"))
+      ? [{ kind: "set", steps: ["replicas", index, "count"], value: goal.live ?? null }]
+      : [],
+  );
+}
+
+function changedLiterals(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const { live, change, object } = goal;
+  const [field, key] = change.steps;
+  if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
+  return listAt(root, "configMapGenerator").flatMap((entry, index) => {
+    const literal = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
+    if (literal < 0 || !mayReferTo(goal, textAt(entry, "name"))) return [];
+    const steps = ["configMapGenerator", index, "literals", literal];
+    return [{ kind: "set", steps, value: `${key}=${live}` }];
+  });
+}
+
+function newEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const images = imagesOf(goal);
+  if (images !== undefined) {
+    return [append(root, "images", withImage({ name: images.from.name }, images))];
+  }
+  return isReplicaCount(goal)
+    ? [append(root, "replicas", { name: baseNameOf(goal, root), count: goal.live ?? null })]
+    : [];
+}
+
+function withImage(entry: JsonObject, { from, to }: Record<"from" | "to", Image>): JsonObject {
+  const version =
+    from.tag === to.tag && from.digest === to.digest ? {} : { newTag: to.tag, digest: to.digest };
+  const fields = { ...entry, ...(from.name === to.name ? {} : { newName: to.name }), ...version };
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
+}
+
+function isReplicaCount({ change, live }: FieldGoal): boolean {
+  return pointerOf(change.steps) === "/spec/replicas" && typeof live === "number";
+}
+
+/** Edits of the overlay's inline patches, patch files and own resources. */
+function* patchEdits(
+  overlay: SourceText,
+  ownFiles: readonly SourceText[],
+  changesOf: (document: Json) => readonly TextChange[],
+): Generator<SourceEdit> {
+  function editsOf(file: SourceText): readonly SourceEdit[] {
+    return file.documents.flatMap(({ value }, index) =>
+      changesOf(value).flatMap((change) => editSource(file, change, index)),
+    );
+  }
+  for (const [index, entry] of [...listAt(rootOf(overlay), "patches").entries()].toReversed()) {
+    const inline = openSourceText(overlay.path, textAt(entry, "patch"));
+    for (const { text } of inline === undefined ? [] : editsOf(inline)) {
+      yield* editSource(overlay, {
+        kind: "set",
+        steps: ["patches", index, "patch"],
+        value: inlinePatch(text),
+      });
+    }
+  }
+  for (const file of ownFiles) yield* editsOf(file);
+}
+
+function changedField(goal: FieldGoal, document: Json): readonly TextChange[] {
+  if (isJsonList(document)) {
+    return document.flatMap((operation, index) =>
+      goal.live !== undefined &&
+      textAt(operation, "op") !== "test" &&
+      textAt(operation, "path") === pointerOf(goal.change.steps)
+        ? [{ kind: "set", steps: [index, "value"], value: goal.live }]
+        : [],
+    );
+  }
+  return documentChanges(goal, document, goal.live).filter(
+    ({ steps }) => valueAt(document, ...steps) !== undefined,
+  );
+}
+
+function documentChanges(
+  goal: FieldGoal,
+  document: Json,
+  live: Json | undefined,
+): readonly TextChange[] {
+  if (
+    textAt(document, "kind") !== goal.object.id.kind ||
+    !mayReferTo(goal, textAt(document, "metadata", "name"))
+  ) {
+    return [];
+  }
+  const change = findChange(document, [], fieldEditFor(goal.path, live));
+  return typeof change === "string" ? [] : [change];
+}
+
+/** kustomize moves the items that a merge patch names to the front of their list, so some fields need a JSON patch. */
+function newPatches(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const { kind, namespace } = goal.object.id;
+  const name = baseNameOf(goal, root);
+  const patches = [mergePatchOf(goal, name), jsonPatchOf(goal)].filter(
+    (each) => each !== undefined,
+  );
+  const targets = [{ kind, name }, ...(namespace === "" ? [] : [{ kind, name, namespace }])];
+  return targets.flatMap((target) =>
+    patches.map((patch) =>
+      append(root, "patches", { target, patch: inlinePatch(yamlText(patch)) }),
+    ),
+  );
+}
+
+/** Patches run before the overlay's own prefix and suffix, and before a generator's hash. */
+function baseNameOf({ object: { id } }: FieldGoal, root: Json): string {
+  const prefix = textAt(root, "namePrefix") ?? "";
+  const suffix = textAt(root, "nameSuffix") ?? "";
+  const name = id.kind === "ConfigMap" ? id.name.replace(/-[245-9bcdfghkmt]{10}$/, "") : id.name;
+  return name.startsWith(prefix) && name.endsWith(suffix)
+    ? name.slice(prefix.length, name.length - suffix.length)
+    : name;
+}
+
+/** Any layer may have added a prefix or suffix to the name. */
+function mayReferTo({ object }: FieldGoal, name: string | undefined): boolean {
+  return name !== undefined && object.id.name.includes(name);
+}
+
+function append(root: Json, field: string, entry: Json): TextChange {
+  const { length } = listAt(root, field);
+  return length === 0
+    ? { kind: "set", steps: [field], value: [entry] }
+    : { kind: "set", steps: [field, length], value: entry };
+}
+
+/** The value that a strategic merge patch has at the goal's path. */
+function mergeValueOf({ path, live }: FieldGoal): Json {
+  if (live !== undefined) return live;
+  const last = path.at(-1);
+  return last?.kind === "key" ? { ...Object.fromEntries(last.keys), $patch: "delete" } : null;
+}
+
+function mergePatchOf(goal: FieldGoal, name: string): JsonObject | undefined {
+  const fields = nest(goal.path, mergeValueOf(goal));
+  if (!isJsonObject(fields)) return undefined;
+  const { metadata, ...rest } = fields;
+  const { apiVersion, id } = goal.object;
+  return {
+    apiVersion,
+    kind: id.kind,
+    metadata: { name, ...(isJsonObject(metadata) ? metadata : {}) },
+    ...rest,
+  };
+}
+
+/** A JSON patch addresses list items by position, so it tests their keys first: the base may reorder them later. */
+function jsonPatchOf({ object: { body }, path, change }: FieldGoal): readonly JsonObject[] {
+  const { steps } = change;
+  const tests = path.slice(0, steps.length).flatMap((element, depth) => {
+    const item = steps.slice(0, depth + 1);
+    const keys =
+      element.kind === "key" ? [...element.keys.keys()].map((key) => [...item, key]) : [];
+    return (element.kind === "value" ? [item] : keys).flatMap((key) => {
+      const value = valueAt(body, ...key);
+      return value === undefined ? [] : [{ op: "test", path: pointerOf(key), value }];
+    });
+  });
+  if (change.kind === "remove") return [...tests, { op: "remove", path: pointerOf(steps) }];
+  const value = valueAt(withChange(body, change), ...steps) ?? null;
+  if (valueAt(body, ...steps) !== undefined) {
+    return [...tests, { op: "replace", path: pointerOf(steps), value }];
+  }
+  const addSteps = typeof steps.at(-1) === "number" ? [...steps.slice(0, -1), "-"] : steps;
+  return [...tests, { op: "add", path: pointerOf(addSteps), value }];
+}
+
+/** kustomize trims an inline patch, which would drop the final line break of a block of text at its end. */
+function inlinePatch(text: string): string {
+  const losesLineBreak =
+    endsInLineBreak(openText(text)?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
+  return losesLineBreak
+    ? `${text}# kustomize needs this line to keep the final line break.\n`
+    : text;
+}
+
+function endsInLineBreak(value: Json | undefined): boolean {
+  if (typeof value === "string") return value.endsWith("\n");
+  return (
+    typeof value === "object" && value !== null && endsInLineBreak(Object.values(value).at(-1))
+  );
+}

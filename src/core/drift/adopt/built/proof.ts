@@ -1,0 +1,149 @@
+import { withoutGeneratedValues } from "../../../manifests/inputs/generated/generated-fields.ts";
+import type { ParsedManifest } from "../../../manifests/manifest.ts";
+import { isJsonEqual, type Json, type Step, valueAt } from "../../../model/object/json.ts";
+import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
+import { isEmptyValue } from "../../changes.ts";
+import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
+import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
+import { fieldEditFor, findChange } from "../changes.ts";
+import { followPath } from "../paths.ts";
+import { type TextChange, withChange } from "../text/text-change.ts";
+
+/** A drift, as a change of the object that a build renders. */
+export interface FieldGoal {
+  readonly object: ParsedManifest;
+  readonly path: FieldPath;
+  readonly rendered: Json | undefined;
+  readonly live: Json | undefined;
+  readonly change: TextChange;
+}
+
+/** A rendered object may leave out its namespace, or name one although its kind has none. */
+function findObject(objects: readonly ParsedManifest[], id: ObjectId): ParsedManifest | undefined {
+  const named = objects.filter(
+    (each) => each.id.name === id.name && each.id.kind === id.kind && each.id.group === id.group,
+  );
+  return (
+    named.find((each) => each.id.namespace === id.namespace) ??
+    named.find((each) => each.id.namespace === "" || id.namespace === "")
+  );
+}
+
+export function findGoal(
+  objects: readonly ParsedManifest[],
+  drift: AdoptableDrift,
+): FieldGoal | UnadoptedReason {
+  const object = findObject(objects, drift.id);
+  const path = parsePath(drift.path);
+  if (object === undefined) return "no-manifest";
+  if (path === undefined) return "unclear-path";
+  const { left, value } = followPath(object.body, path);
+  const rendered = left.length === 0 ? value : undefined;
+  const { live, desired } = drift;
+  // Templates leave empty keys behind, which the server drops.
+  const isAddition = drift.class === "added" && !isEmptyValue(rendered);
+  const change = findChange(object.body, [], { path, live, desired, isAddition });
+  if (change === "not-in-file") return "already";
+  return typeof change === "string" ? change : { object, path, rendered, live, change };
+}
+
+export interface RenderComparison<D> {
+  /** The drifts whose live value the new render has. One edit may account for several. */
+  readonly adopted: readonly D[];
+  /** The renders differ in nothing else. */
+  readonly isExact: boolean;
+}
+
+/** Compares the renders before and after an edit. */
+export function compareRenders<D extends AdoptableDrift>(
+  before: readonly ParsedManifest[],
+  after: readonly ParsedManifest[],
+  drifts: readonly D[],
+): RenderComparison<D> {
+  const actual = comparableBodies(after);
+  const expected = comparableBodies(before);
+  const adopted = drifts.filter((drift) => isAdopted(before, after, drift));
+  for (const drift of adopted) {
+    const goal = findGoal(before, drift);
+    if (typeof goal === "string") continue;
+    const key = objectKey(goal.object.id);
+    const body = expected.get(key) ?? null;
+    // An earlier change may have moved the items of a list.
+    const change = findChange(body, [], fieldEditFor(goal.path, goal.live));
+    if (typeof change === "string") continue;
+    const parent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
+    expected.set(key, withoutEmpty(withChange(body, change), parent));
+    actual.set(key, withoutEmpty(actual.get(key) ?? null, parent));
+  }
+  const isExact =
+    before.length === after.length &&
+    [...expected].every(([key, body]) => isJsonEqual(body, actual.get(key)));
+  return { adopted, isExact };
+}
+
+function isAdopted(
+  before: readonly ParsedManifest[],
+  after: readonly ParsedManifest[],
+  drift: AdoptableDrift,
+): boolean {
+  const goal = findGoal(before, drift);
+  if (typeof goal === "string") return false;
+  const { change, object } = goal;
+  // A reordered list is rendered without the defaults that its live items have.
+  const live =
+    change.kind === "reorder"
+      ? valueAt(withChange(object.body, change), ...change.steps)
+      : drift.live;
+  return findGoal(after, { ...drift, live }) === "already";
+}
+
+/** Whether an edit renamed or dropped the object, as it does with a generated ConfigMap. */
+export function isObjectLost(after: readonly ParsedManifest[], { id }: AdoptableDrift): boolean {
+  return findObject(after, id) === undefined;
+}
+
+function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json> {
+  return new Map(
+    objects.map(({ id, body, rendering }) => [
+      objectKey(id),
+      withoutGeneratedValues(body, rendering?.generated ?? []),
+    ]),
+  );
+}
+
+/** A map that loses its last key may be rendered as empty, as null or not at all. */
+function withoutEmpty(body: Json, steps: readonly Step[]): Json {
+  if (steps.length === 0) return body;
+  const isEmpty = isEmptyValue(valueAt(body, ...steps));
+  return withoutEmpty(
+    isEmpty ? withChange(body, { kind: "remove", steps }) : body,
+    steps.slice(0, -1),
+  );
+}
+
+/** An absent part is empty. */
+export interface Image {
+  readonly name: string;
+  readonly tag: string;
+  readonly digest: string;
+}
+
+/** The rendered and the live image, if the field is an image. */
+export function imagesOf({
+  change,
+  rendered,
+  live,
+}: FieldGoal): { readonly from: Image; readonly to: Image } | undefined {
+  return change.steps.at(-1) === "image" && typeof rendered === "string" && typeof live === "string"
+    ? { from: parseImage(rendered), to: parseImage(live) }
+    : undefined;
+}
+
+function parseImage(text: string): Image {
+  const [tagged = "", digest = ""] = text.split("@");
+  const colon = tagged.lastIndexOf(":");
+  // A colon before the last slash belongs to the registry's port.
+  return colon > tagged.lastIndexOf("/")
+    ? { name: tagged.slice(0, colon), tag: tagged.slice(colon + 1), digest }
+    : { name: tagged, tag: "", digest };
+}

@@ -1,0 +1,79 @@
+import { CIPHERTEXT } from "../../../manifests/files/ciphertext.ts";
+import { locateNode } from "../../../manifests/yaml/document.ts";
+import { isJsonEqual, type Json, type Step } from "../../../model/object/json.ts";
+import { type OpenText, openText } from "../text/document.ts";
+import { editText } from "../text/edits.ts";
+import { renderBlock } from "../text/rendering.ts";
+import { splitChange, type TextChange, withChange } from "../text/text-change.ts";
+
+const TEXT_LENGTH_MAX = 1024 * 1024;
+const NEW_STYLE = { indent: 2, dashIndent: 2, quotes: "none", hasBlockTexts: true } as const;
+
+/** An editable input of a build: a kustomization, a patch or a values file. */
+export interface SourceText extends OpenText {
+  readonly path: string;
+}
+
+/**
+ * A file's new text and the path that changed. It is only a candidate until a trial render confirms
+ * it.
+ */
+export interface SourceEdit {
+  readonly path: string;
+  readonly text: string;
+  readonly document: number;
+  readonly steps: readonly Step[];
+}
+
+/** `undefined` for a file that is missing, too large, encrypted or not valid YAML. */
+export function openSourceText(path: string, text: string | undefined): SourceText | undefined {
+  if (text === undefined || text.length > TEXT_LENGTH_MAX || CIPHERTEXT.test(text)) {
+    return undefined;
+  }
+  const open = openText(text);
+  return open && { ...open, path };
+}
+
+/** The edit that makes a change, or none if it would change other values of the document too. */
+export function editSource(
+  file: SourceText,
+  change: TextChange,
+  document = 0,
+): readonly SourceEdit[] {
+  const before = file.documents[document]?.value ?? null;
+  const wanted = withChange(before, change);
+  const edited =
+    before === null
+      ? appendDocument(file, wanted)
+      : applyChanges(file, splitChange(before, change), document);
+  return edited !== undefined && isJsonEqual(edited.documents[document]?.value, wanted)
+    ? [{ path: file.path, text: edited.text, document, steps: change.steps }]
+    : [];
+}
+
+function applyChanges(
+  file: OpenText,
+  changes: readonly TextChange[],
+  index: number,
+): OpenText | undefined {
+  return changes.reduce<OpenText | undefined>((open, change) => {
+    const document = open?.documents[index];
+    const edited = open && document && editText(open, document, change);
+    return typeof edited === "object" ? openText(edited.text) : undefined;
+  }, file);
+}
+
+/** A values file may be empty, or hold only comments. */
+function appendDocument({ text, style }: OpenText, value: Json): OpenText | undefined {
+  const separator = text === "" || text.endsWith("\n") ? "" : "\n";
+  return openText(text + `${separator}${yamlText(value)}`.replaceAll("\n", style.eol));
+}
+
+export function yamlText(value: Json): string {
+  return `${renderBlock(value, NEW_STYLE).join("\n")}\n`;
+}
+
+/** The line of an edit in the file's final text, where later edits may have moved it. */
+export function lineOfEdit({ document, steps }: SourceEdit, file: OpenText | undefined): number {
+  return file?.lineAt(locateNode(file.documents[document]?.root, steps)) ?? 1;
+}

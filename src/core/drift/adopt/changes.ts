@@ -1,0 +1,180 @@
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type Step,
+  valueAt,
+} from "../../model/object/json.ts";
+import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
+import type { UnadoptedReason } from "./adoption.ts";
+import { type FollowedPath, followPath, withoutControlKeys } from "./paths.ts";
+import type { TextChange } from "./text/text-change.ts";
+
+/** A request to give one field of a manifest its live value. */
+export interface FieldEdit {
+  readonly path: FieldPath;
+  /** `undefined` removes the field. */
+  readonly live: Json | undefined;
+  /** The value in Git when the drift was detected. `undefined` if it is unknown or was not set. */
+  readonly desired: Json | undefined;
+  /** Git did not set the field when the drift was detected. */
+  readonly isAddition: boolean;
+}
+
+/** A field edit for one object in a file. */
+export interface DocumentEdit extends FieldEdit {
+  /** The 0-based index of the YAML document in the file. */
+  readonly document: number;
+  /** The path of the manifest within the document. It is not empty for an item of a `List`. */
+  readonly at: readonly Step[];
+}
+
+/**
+ * Drops the check against the old value in Git. That check runs only once, because other edits then
+ * change the text.
+ */
+export function withoutBaseline<Each extends FieldEdit>(edit: Each): Each {
+  return { ...edit, desired: undefined, isAddition: false };
+}
+
+/**
+ * The document change that performs an edit, or the reason why there is none.
+ * @param at The path of the manifest within the document.
+ */
+export function findChange(
+  document: Json,
+  at: readonly Step[],
+  edit: FieldEdit,
+): TextChange | UnadoptedReason {
+  const found = followPath(valueAt(document, ...at) ?? null, edit.path);
+  const [next] = found.left;
+  if (next !== undefined && !canContain(found.value, next)) return "unclear-path";
+  const steps = [...at, ...found.steps];
+  return found.left.length === 0
+    ? changeExisting(found.value, steps, edit)
+    : changeMissing(found, steps, edit);
+}
+
+/** A null can become either a map or a list. */
+function canContain(container: Json, element: PathElement): boolean {
+  if (container === null) return true;
+  return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
+}
+
+function changeExisting(
+  value: Json,
+  steps: readonly Step[],
+  edit: FieldEdit,
+): TextChange | UnadoptedReason {
+  const { live, desired, isAddition } = edit;
+  if (isJsonEqual(value, live)) return "already";
+  if (isAddition || (desired !== undefined && !isSameIgnoringControlKeys(value, desired)))
+    return "git-moved";
+  if (live === undefined) {
+    return isByIndex(edit.path, steps) ? "unclear-path" : { kind: "remove", steps };
+  }
+  const order = findOrder(value, live);
+  return order === undefined
+    ? { kind: "set", steps, value: live }
+    : { kind: "reorder", steps, order };
+}
+
+/**
+ * Whether a list item is addressed by position, which becomes unreliable once another item is
+ * removed.
+ */
+function isByIndex(path: FieldPath, steps: readonly Step[]): boolean {
+  const kind = path.at(-1)?.kind;
+  return typeof steps.at(-1) === "number" && (kind === "index" || kind === "field");
+}
+
+function isSameIgnoringControlKeys(value: Json, desired: Json): boolean {
+  return isJsonEqual(withoutControlKeys(value), withoutControlKeys(desired));
+}
+
+function changeMissing(
+  { value, left }: FollowedPath,
+  steps: readonly Step[],
+  edit: FieldEdit,
+): TextChange | UnadoptedReason {
+  const { live } = edit;
+  if (live === undefined) return "not-in-file";
+  const [element, ...rest] = left;
+  if (element === undefined) return "unclear-path";
+  const whole = nest(left, live);
+  if (whole === undefined) return "unclear-path";
+  if (value === null) return { kind: "set", steps, value: whole };
+  if (isJsonList(whole) && isJsonList(value)) {
+    const [item = null] = whole;
+    return { kind: "set", steps: [...steps, value.length], value: item };
+  }
+  const member = nest(rest, live);
+  return element.kind !== "field" || member === undefined
+    ? "unclear-path"
+    : { kind: "set", steps: [...steps, element.name], value: member };
+}
+
+/** Wraps a value in the maps and lists that its path goes through. */
+export function nest(path: FieldPath, live: Json): Json | undefined {
+  const [element, ...rest] = path;
+  if (element === undefined) return live;
+  const inner = nest(rest, live);
+  if (inner === undefined) return undefined;
+  switch (element.kind) {
+    case "field":
+      return { [element.name]: inner };
+    case "value":
+      return [element.value];
+    case "index":
+      return undefined;
+    case "key": {
+      if (rest.length === 0) return [inner];
+      return isJsonObject(inner) ? [{ ...Object.fromEntries(element.keys), ...inner }] : undefined;
+    }
+  }
+}
+
+/** The longest list that is checked for reordering. The check is quadratic. */
+const ITEMS_MAX = 200;
+
+/**
+ * If the live list is a reordering of the list in Git, returns the Git index of each live item.
+ * Live items may have extra fields, such as defaults. Returns `undefined` for any other difference.
+ */
+function findOrder(git: Json, live: Json): readonly number[] | undefined {
+  if (!isJsonList(git) || !isJsonList(live)) return undefined;
+  if (git.length !== live.length || git.length > ITEMS_MAX) return undefined;
+  const left = new Set(git.keys());
+  const order = live.map((item) => {
+    const index =
+      [...left].find((each) => isJsonEqual(git[each], item)) ??
+      [...left].find((each) => isSubset(git[each] ?? null, item)) ??
+      -1;
+    left.delete(index);
+    return index;
+  });
+  const isReordered = order.some((from, to) => from !== to);
+  return isReordered && !order.includes(-1) ? order : undefined;
+}
+
+/** Whether `whole` has every value that `part` has. */
+function isSubset(part: Json, whole: Json): boolean {
+  if (isJsonObject(part) && isJsonObject(whole)) {
+    return Object.entries(part).every(
+      ([key, value]) => Object.hasOwn(whole, key) && isSubset(value, whole[key] ?? null),
+    );
+  }
+  if (isJsonList(part) && isJsonList(whole)) {
+    return (
+      part.length === whole.length &&
+      part.every((item, index) => isSubset(item, whole[index] ?? null))
+    );
+  }
+  return isJsonEqual(part, whole);
+}
+
+/** An edit that sets a value regardless of what Git had before. */
+export function fieldEditFor(path: FieldPath, live: Json | undefined): FieldEdit {
+  return { path, live, desired: undefined, isAddition: false };
+}

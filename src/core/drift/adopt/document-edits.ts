@@ -1,0 +1,185 @@
+import { isMap, isNode, isScalar, isSeq } from "yaml";
+import type { ManifestLocation, ParsedManifest } from "../../manifests/manifest.ts";
+import { locateNode } from "../../manifests/yaml/document.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { isJsonEqual, type Step, valueAt } from "../../model/object/json.ts";
+import type { DocumentEdit, FieldEdit } from "./changes.ts";
+import { type EditedFile, editFile } from "./file-edits.ts";
+import { haveSameIds, openWithBudget, type ParseBudget, readManifests } from "./parse-budget.ts";
+import { followPath } from "./paths.ts";
+import { countLineBreaks, type OpenText, splitDocuments, type TextPart } from "./text/document.ts";
+
+/** A file with its parsed manifests. The text may differ from the commit's in formatting. */
+export interface ParsedTextFile {
+  readonly text: string;
+  readonly manifests: readonly ParsedManifest[];
+}
+
+/** A field edit with the location of its manifest in the file. */
+interface LocatedEdit {
+  readonly wish: FieldEdit;
+  readonly location: ManifestLocation;
+}
+
+/** The outcome of an edit, and the line that it affects in the new text. */
+interface FileOutcome {
+  readonly outcome: EditedFile["outcomes"][number];
+  /** 1-based. */
+  readonly line: number;
+}
+
+/** A file's new text, and the outcomes in the order of the edits. */
+export interface EditedParts {
+  readonly text: string;
+  readonly outcomes: readonly FileOutcome[];
+}
+
+/**
+ * Edits each document separately, so that a large file is parsed whole only twice: before the
+ * edits, and to verify them.
+ */
+export function editParts(
+  path: string,
+  file: ParsedTextFile,
+  { edits, budget }: FileEditRequest,
+): EditedParts {
+  const parts = editEach(path, file, { edits, budget });
+  const text = parts.map((part) => part.text).join("");
+  const byEdit = new Map(parts.flatMap(({ outcomes }) => [...outcomes]));
+  const outcomes = edits.map(
+    (edit): FileOutcome => byEdit.get(edit) ?? { outcome: "no-manifest", line: edit.location.line },
+  );
+  if (text === file.text || parts.length === 1) return { text, outcomes };
+  const touched = edits.filter((_, index) => outcomes[index]?.outcome === "edited");
+  const touchedLocations = new Set(touched.map(({ location: place }) => place));
+  return areOthersUnchanged(file.manifests, readManifests(path, text, budget), touchedLocations)
+    ? { text, outcomes }
+    : { text: file.text, outcomes: outcomes.map(asRolledBack) };
+}
+
+interface FileEditRequest {
+  readonly edits: readonly LocatedEdit[];
+  readonly budget: ParseBudget;
+}
+
+interface EditedPart {
+  readonly text: string;
+  readonly outcomes: ReadonlyMap<LocatedEdit, FileOutcome>;
+}
+
+function editEach(
+  path: string,
+  file: ParsedTextFile,
+  { edits, budget }: FileEditRequest,
+): readonly EditedPart[] {
+  const parts = splitDocuments(file.text);
+  const byPart = groupBy(edits, ({ location: place }) =>
+    parts.findLast(({ linesBefore }) => linesBefore < place.line),
+  );
+  let linesBefore = 0;
+  return parts.map((part) => {
+    const own = byPart.get(part) ?? [];
+    const manifests = parts.length === 1 ? file.manifests : undefined;
+    const edited = editPart(path, { ...part, manifests }, { edits: own, budget });
+    const before = linesBefore;
+    linesBefore += countLineBreaks(edited.text);
+    const outcomes = [...edited.outcomes].map(
+      ([edit, { outcome, line }]) => [edit, { outcome, line: before + line }] as const,
+    );
+    return { text: edited.text, outcomes: new Map(outcomes) };
+  });
+}
+
+/** Line numbers in the result are relative to the part. */
+function editPart(
+  path: string,
+  part: TextPart & { readonly manifests: ParsedTextFile["manifests"] | undefined },
+  { edits, budget }: FileEditRequest,
+): EditedPart {
+  const { text, linesBefore } = part;
+  if (edits.length === 0) return { text, outcomes: new Map() };
+  const open = openWithBudget(text, budget);
+  const manifests = part.manifests ?? readManifests(path, text, budget);
+  if (open === undefined || manifests === undefined) {
+    return { text, outcomes: new Map(edits.map((edit) => [edit, UNSAFE])) };
+  }
+  const located = edits.flatMap((each): (DocumentEdit & { readonly each: LocatedEdit })[] => {
+    const { line, column } = each.location;
+    const position = locateManifest(open, { line: line - linesBefore, column });
+    return position === undefined ? [] : [{ ...each.wish, ...position, each }];
+  });
+  const edited = editFile({ path, open, manifests }, located, budget);
+  const outcomes = located.map((edit, index): [LocatedEdit, FileOutcome] => [
+    edit.each,
+    {
+      outcome: edited.outcomes[index] ?? "no-safe-edit",
+      line: edited.open.lineAt(offsetOfEdit(edited.open, edit)),
+    },
+  ]);
+  return { text: edited.open.text, outcomes: new Map(outcomes) };
+}
+
+const UNSAFE: FileOutcome = { outcome: "no-safe-edit", line: 1 };
+
+/** Marks an applied edit as unsafe. Other outcomes are kept. */
+function asRolledBack(byEdit: FileOutcome): FileOutcome {
+  return byEdit.outcome === "edited" ? UNSAFE : byEdit;
+}
+
+/** Whether the file still has the same objects, and all but the edited ones are unchanged. */
+function areOthersUnchanged(
+  old: readonly ParsedManifest[],
+  read: readonly ParsedManifest[] | undefined,
+  touched: ReadonlySet<ManifestLocation>,
+): boolean {
+  return (
+    read !== undefined &&
+    haveSameIds(old, read) &&
+    old.every(
+      ({ body, location: place }, index) =>
+        touched.has(place) || isJsonEqual(read[index]?.body, body),
+    )
+  );
+}
+
+/**
+ * Finds the manifest that starts at a line and column. Returns `undefined` if the text has none
+ * there.
+ */
+function locateManifest(
+  open: OpenText,
+  place: Pick<ManifestLocation, "line" | "column">,
+): Pick<DocumentEdit, "document" | "at"> | undefined {
+  const offset = open.offsetOf(place.line) + place.column - 1;
+  for (const [document, { root }] of open.documents.entries()) {
+    const at = stepsToOffset(root, offset);
+    if (at !== undefined) return { document, at };
+  }
+  return undefined;
+}
+
+function stepsToOffset(node: unknown, offset: number): readonly Step[] | undefined {
+  if (!isNode(node)) return undefined;
+  if (node.range?.[0] === offset) return [];
+  if (!isMap(node) || !containsOffset(node.range, offset)) return undefined;
+  const items = node.items.find(({ key }) => isScalar(key) && key.value === "items")?.value;
+  if (!isSeq(items)) return undefined;
+  for (const [index, item] of items.items.entries()) {
+    const below = stepsToOffset(item, offset);
+    if (below !== undefined) return ["items", index, ...below];
+  }
+  return undefined;
+}
+
+function containsOffset(range: readonly number[] | null | undefined, offset: number): boolean {
+  const [start = 0, , end = 0] = range ?? [];
+  return start <= offset && offset < end;
+}
+
+/** The offset of the edited field in the text, or of its nearest parent that is written there. */
+function offsetOfEdit({ documents }: OpenText, { document, at, path }: DocumentEdit): number {
+  const found = documents[document];
+  if (found === undefined) return 0;
+  const followed = followPath(valueAt(found.value, ...at) ?? null, path);
+  return locateNode(found.root, [...at, ...followed.steps]);
+}

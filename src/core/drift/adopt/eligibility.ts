@@ -1,0 +1,161 @@
+import { KUSTOMIZATION_FILE } from "../../manifests/files/selection.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { holdsCredential } from "../../model/object/credentials.ts";
+import {
+  canonicalText,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type Step,
+} from "../../model/object/json.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { Drift } from "../drift.ts";
+import { type FieldPath, parsePath } from "../ownership/fields/path.ts";
+import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
+import { changesControlKeys, followPath, hasValueAt, pathHasControlKey } from "./paths.ts";
+
+/** The largest live value that is adopted, in characters of JSON. */
+const VALUE_MAX = 64 * 1024;
+/** API groups whose kinds grant or restrict permissions. */
+const PERMISSION_GROUPS: ReadonlySet<string> = new Set([
+  "rbac.authorization.k8s.io",
+  "admissionregistration.k8s.io",
+]);
+
+/** What is known about a drift before any file is read. */
+interface UnadoptableInput {
+  /** `undefined` if Git has no such object. */
+  readonly manifest: Manifest | undefined;
+  /** Allows adopting RBAC and admission webhooks. */
+  readonly includesRights: boolean;
+}
+
+/**
+ * Why a drift cannot be adopted, as far as that is known without reading files. `undefined` means
+ * that it depends on the files.
+ */
+export function findUnadoptable(
+  drift: AdoptableDrift,
+  { manifest, includesRights }: UnadoptableInput,
+): UnadoptedReason | undefined {
+  const reason = findExclusion(drift, includesRights);
+  if (reason !== undefined) return reason;
+  if (manifest === undefined) return "no-manifest";
+  if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
+  if (!isBuilt(manifest) && manifest.rendering !== undefined) return "rendered";
+  const computed = findComputed(manifest, drift.path);
+  return computed ?? (holdsCredential(drift.path, drift.live) ? "credential" : undefined);
+}
+
+/** Whether kustomize or Helm produced a manifest. */
+export function isBuilt({ location: place, rendering }: Manifest): boolean {
+  return KUSTOMIZATION_FILE.test(place.file) || rendering?.isBuilt === true;
+}
+
+/** Whether a field is, contains or is inside a substituted or generated field. */
+export function findComputed(
+  { body, rendering }: Manifest,
+  pointer: string,
+): "rendered" | "generated" | undefined {
+  if (rendering === undefined) return undefined;
+  const { steps, left } = followPath(body, parsePath(pointer) ?? []);
+  function overlaps(field: readonly Step[]): boolean {
+    return field.every((step, depth) =>
+      depth < steps.length ? step === steps[depth] : left.length === 0,
+    );
+  }
+  if (rendering.substituted?.some(overlaps) === true) return "rendered";
+  return rendering.generated.some(({ path }) => overlaps(path)) ? "generated" : undefined;
+}
+
+/** A drift with the file of its manifest: for a built object, the kustomization or template. */
+export interface LocatedDrift<D extends AdoptableDrift> {
+  readonly drift: D;
+  readonly file: string;
+}
+
+interface ClassifiedDrifts<D extends AdoptableDrift> {
+  readonly plain: LocatedDrift<D>[];
+  readonly built: LocatedDrift<D>[];
+  readonly refused: UnadoptedDrift<D>[];
+}
+
+/**
+ * Groups drifts by how they can be adopted. `findPrivate` returns the reason why a drift's values
+ * must stay out of Git.
+ */
+export function classifyDrifts<D extends AdoptableDrift>(
+  drifts: readonly D[],
+  manifests: readonly Manifest[],
+  {
+    includesRights,
+    findPrivate,
+  }: {
+    readonly includesRights: boolean;
+    readonly findPrivate: (drift: D) => UnadoptedReason | undefined;
+  },
+): ClassifiedDrifts<D> {
+  const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
+  const classified: ClassifiedDrifts<D> = { plain: [], built: [], refused: [] };
+  for (const drift of drifts) {
+    const manifest = byKey.get(objectKey(drift.id));
+    if (manifest === undefined) {
+      classified.refused.push({ drift, reason: "no-manifest" });
+      continue;
+    }
+    const { file, line } = manifest.location;
+    const reason = findUnadoptable(drift, { manifest, includesRights }) ?? findPrivate(drift);
+    if (reason === undefined)
+      classified[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
+    else classified.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
+  }
+  return classified;
+}
+
+/** Reasons that depend on the drift alone, not on its manifest. */
+function findExclusion(
+  drift: AdoptableDrift,
+  includesRights: boolean,
+): UnadoptedReason | undefined {
+  const { id, live } = drift;
+  if (id.kind === "Secret" && id.group === "") return "secret";
+  if (PERMISSION_GROUPS.has(id.group) && !includesRights) return "rights";
+  const size = live === undefined ? 0 : canonicalText(live).length;
+  const byClass = BY_CLASS.get(drift.class);
+  return byClass ?? (size > VALUE_MAX ? "too-large" : reasonOfPath(parsePath(drift.path), drift));
+}
+
+function reasonOfPath(
+  path: FieldPath | undefined,
+  { live, desired }: AdoptableDrift,
+): UnadoptedReason | undefined {
+  if (path === undefined || path.length === 0) return "unclear-path";
+  if (live !== undefined && mayLosePrecision(live)) return "no-safe-edit";
+  return pathHasControlKey(path) || changesControlKeys(live, desired) ? "control-key" : undefined;
+}
+
+/** JSON parsing rounds numbers beyond 2^53, so the exact live value is unknown. */
+function mayLosePrecision(value: Json): boolean {
+  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
+  if (isJsonList(value)) return value.some(mayLosePrecision);
+  return isJsonObject(value) && Object.values(value).some(mayLosePrecision);
+}
+
+/** Drift classes that have no field value to adopt. */
+const BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
+  ["missing", "missing-object"],
+  ["coowned", "ownership"],
+  ["legacy", "ownership"],
+]);
+
+/**
+ * Whether the manifest already has a drift's live value, because it was adopted and not yet
+ * applied.
+ */
+export function isAlreadyInGit(
+  { path, live }: Pick<AdoptableDrift, "path" | "live">,
+  { body }: Manifest,
+): boolean {
+  const steps = parsePath(path);
+  return steps !== undefined && steps.length > 0 && hasValueAt(body, steps, live);
+}

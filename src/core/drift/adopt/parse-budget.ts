@@ -1,0 +1,54 @@
+import type { ParsedManifest } from "../../manifests/manifest.ts";
+import { parseFile } from "../../manifests/parsing/file.ts";
+import { haveSameItems } from "../../model/base/memoize.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { type OpenText, openText } from "./text/document.ts";
+
+/**
+ * The characters that may still be parsed. Parsing to verify edits takes most of an adoption's
+ * time.
+ */
+export interface ParseBudget {
+  left: number;
+}
+
+/** The characters that may be parsed for one file, which takes a few seconds at most. */
+export const PARSE_BUDGET_MAX = 8 * 1024 * 1024;
+
+/** A text with its YAML documents and manifests. */
+export interface ParsedSource {
+  readonly path: string;
+  readonly open: OpenText;
+  readonly manifests: readonly ParsedManifest[];
+}
+
+/** Calls `openText` and charges the budget. */
+export function openWithBudget(text: string, budget: ParseBudget): OpenText | undefined {
+  budget.left -= text.length;
+  return openText(text);
+}
+
+/**
+ * Parses the manifests of a text and charges the budget. Returns `undefined` if the text is
+ * invalid.
+ */
+export function readManifests(
+  path: string,
+  text: string,
+  budget: ParseBudget,
+): readonly ParsedManifest[] | undefined {
+  budget.left -= text.length;
+  const parsed = parseFile({ path, text });
+  return parsed.ok ? parsed.value.manifests : undefined;
+}
+
+/** Whether two versions of a file have the same objects in the same order. */
+export function haveSameIds(
+  old: readonly ParsedManifest[],
+  read: readonly ParsedManifest[],
+): boolean {
+  return haveSameItems(
+    old.map(({ id }) => objectKey(id)),
+    read.map(({ id }) => objectKey(id)),
+  );
+}

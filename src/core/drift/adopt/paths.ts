@@ -1,0 +1,118 @@
+import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../../model/base/control-keys.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type Step,
+  valueAt,
+} from "../../model/object/json.ts";
+import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
+import { resolvePath } from "../ownership/fields/resolution.ts";
+
+/** The result of following a path into a value as far as it exists. */
+export interface FollowedPath {
+  /** The keys and indexes that were followed. */
+  readonly steps: readonly Step[];
+  /** The value at `steps`. */
+  readonly value: Json;
+  /** The rest of the path, which does not exist in the value. */
+  readonly left: FieldPath;
+}
+
+/**
+ * Follows a path through a manifest, whose list items may be at other positions than in the
+ * cluster.
+ */
+export function followPath(value: Json, path: FieldPath): FollowedPath {
+  const steps: Step[] = [];
+  let here = value;
+  for (const [depth, element] of path.entries()) {
+    const step = stepOf(here, element);
+    if (step === undefined) return { steps, value: here, left: path.slice(depth) };
+    steps.push(step);
+    here = valueAt(here, step) ?? null;
+  }
+  return { steps, value: here, left: [] };
+}
+
+function stepOf(container: Json, element: PathElement): Step | undefined {
+  if (isJsonList(container)) return indexOf(container, element);
+  if (element.kind !== "field" || !isJsonObject(container)) return undefined;
+  return Object.hasOwn(container, element.name) ? element.name : undefined;
+}
+
+/** In a list, a numeric field name is an index. */
+function indexOf(list: readonly Json[], element: PathElement): number | undefined {
+  const isNumber = element.kind === "field" && /^\d{1,9}$/.test(element.name);
+  const read = isNumber ? ({ kind: "index", index: Number(element.name) } as const) : element;
+  const found = resolvePath(list, [read]);
+  if (found.kind === "missing") return undefined;
+  return read.kind === "index" ? read.index : list.indexOf(found.value);
+}
+
+const OWN_KEYS: ReadonlySet<string> = new Set([
+  CONTROL_KEYS.stack,
+  CONTROL_KEYS.revision,
+  CONTROL_KEYS.rendered,
+  CONTROL_KEYS.filledBy,
+  CONTROL_KEYS.partOf,
+  CONTROL_KEYS.skip,
+  CONTROL_KEYS.skipUntil,
+  CONTROL_KEYS.revert,
+]);
+const OWN_PREFIXES: readonly string[] = Object.values(CONTROL_PREFIXES);
+
+/** Whether Lockstep writes this label or annotation, or reads it only from the live object. */
+function isControlKey(name: string): boolean {
+  return OWN_KEYS.has(name) || OWN_PREFIXES.some((prefix) => name.startsWith(prefix));
+}
+
+/**
+ * Keys that configure Lockstep from Git. On a live object they have no effect, but adopting them
+ * would activate them.
+ */
+const CONTROL_NAME = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
+
+function isNeverAdopted(name: string): boolean {
+  return name === LAST_APPLIED || CONTROL_NAME.test(name);
+}
+
+/** Whether a path goes through a label or annotation that controls Lockstep. */
+export function pathHasControlKey(path: FieldPath): boolean {
+  return path.some((element) => element.kind === "field" && isNeverAdopted(element.name));
+}
+
+/** Whether adopting a live value would add, remove or change such a label or annotation in Git. */
+export function changesControlKeys(live: Json | undefined, desired: Json | undefined): boolean {
+  const [after, before] = [live, desired].map((value) => controlMembers(value ?? null));
+  return !isJsonEqual(after, before) || (after ?? []).some(([name]) => isControlKey(name));
+}
+
+function controlMembers(value: Json): readonly (readonly [name: string, value: Json])[] {
+  if (isJsonList(value)) return value.flatMap(controlMembers);
+  if (!isJsonObject(value)) return [];
+  return Object.entries(value).flatMap(([name, member]) =>
+    isNeverAdopted(name) ? [[name, member] as const] : controlMembers(member),
+  );
+}
+
+/**
+ * Removes the labels and annotations that Lockstep adds, so that a value can be compared with Git.
+ */
+export function withoutControlKeys(value: Json): Json {
+  if (!isJsonObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([key]) => !isControlKey(key))
+      .map(([key, member]) => [key, withoutControlKeys(member)]),
+  );
+}
+
+/**
+ * Whether a body has the live value at a path. If `live` is `undefined`, the path must be absent.
+ */
+export function hasValueAt(body: Json, path: FieldPath, live: Json | undefined): boolean {
+  const { left, value } = followPath(body, path);
+  return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
+}

@@ -1,0 +1,156 @@
+import type { Manifest, ParsedManifest } from "../../manifests/manifest.ts";
+import { parseFile } from "../../manifests/parsing/file.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { parsePath } from "../ownership/fields/path.ts";
+import type {
+  AdoptableDrift,
+  AdoptedDrift,
+  Adoption,
+  AdoptionRequest,
+  UnadoptedDrift,
+  UnadoptedReason,
+} from "./adoption.ts";
+import type { FieldEdit } from "./changes.ts";
+import { editParts, type ParsedTextFile } from "./document-edits.ts";
+import { findUnadoptable, isBuilt } from "./eligibility.ts";
+import { PARSE_BUDGET_MAX, type ParseBudget } from "./parse-budget.ts";
+
+/** The largest file that is edited, in characters. */
+const TEXT_MAX = 1024 * 1024;
+
+/**
+ * Plans the smallest file edits that make Git match the live values of drifts. Each edited text is
+ * parsed again, to verify that it has the live values and that nothing else changed.
+ */
+export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
+  const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
+  const requests = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
+  const driftEdits = requests.flatMap((each) => ("wish" in each ? [each] : []));
+  const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
+  const files = new Map<string, string>();
+  const edited = new Map<D, AdoptedDrift<D>>();
+  const refused = new Map<D, UnadoptedDrift<D>>();
+  for (const [file, ofFile] of byFile) {
+    const first = readFile(file, request.files.get(file));
+    if (typeof first === "string") {
+      for (const each of ofFile) refused.set(each.drift, refuse(each, first));
+      continue;
+    }
+    const done = editDriftsInFile(file, first, ofFile, request.budget);
+    if (done.text !== first.text) files.set(file, done.text);
+    for (const result of done.answers) {
+      if ("reason" in result) refused.set(result.drift, result);
+      else edited.set(result.drift, result);
+    }
+  }
+  for (const each of requests) if ("reason" in each) refused.set(each.drift, each);
+  return {
+    files,
+    edited: request.drifts.flatMap((drift) => edited.get(drift) ?? []),
+    refused: request.drifts.flatMap((drift) => refused.get(drift) ?? []),
+  };
+}
+
+/** Joins adoptions that edit different files, in the order of the drifts. */
+export function joinAdoptions<D extends AdoptableDrift>(
+  parts: readonly Partial<Adoption<D>>[],
+  drifts: readonly D[],
+): Adoption<D> {
+  const place = new Map(drifts.map((drift, index) => [drift, index]));
+  function inOrder<Each extends { readonly drift: D }>(all: readonly Each[]): Each[] {
+    return all.toSorted((a, b) => (place.get(a.drift) ?? 0) - (place.get(b.drift) ?? 0));
+  }
+  return {
+    files: new Map(parts.flatMap(({ files }) => [...(files ?? [])])),
+    edited: inOrder(parts.flatMap(({ edited }) => edited ?? [])),
+    refused: inOrder(parts.flatMap(({ refused }) => refused ?? [])),
+  };
+}
+
+interface DriftEdit<D extends AdoptableDrift> {
+  readonly drift: D;
+  readonly manifest: Manifest;
+  readonly wish: FieldEdit;
+}
+
+function driftEditOf<D extends AdoptableDrift>(
+  drift: D,
+  request: AdoptionRequest<D>,
+  manifests: ReadonlyMap<ObjectKey, Manifest>,
+): DriftEdit<D> | UnadoptedDrift<D> {
+  const manifest = manifests.get(objectKey(drift.id));
+  const includesRights = request.includesRights === true;
+  const reason = findUnadoptable(drift, { manifest, includesRights });
+  if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
+  if (reason !== undefined) return refuse({ drift, manifest }, reason);
+  // Edits of built manifests need a trial render, which `adoptBuilt` does.
+  if (isBuilt(manifest)) return refuse({ drift, manifest }, "kustomize");
+  const path = parsePath(drift.path);
+  if (path === undefined) return refuse({ drift, manifest }, "unclear-path");
+  const { live, desired } = drift;
+  return { drift, manifest, wish: { path, live, desired, isAddition: drift.class === "added" } };
+}
+
+function refuse<D extends AdoptableDrift>(
+  { drift, manifest }: { readonly drift: D; readonly manifest: Manifest },
+  reason: UnadoptedReason,
+): UnadoptedDrift<D> {
+  return { drift, reason, file: manifest.location.file, line: manifest.location.line };
+}
+
+function readFile(path: string, text: string | undefined): ParsedTextFile | UnadoptedReason {
+  if (text === undefined) return "no-file";
+  if (text.length > TEXT_MAX) return "too-large";
+  const parsed = parseFile({ path, text });
+  return parsed.ok ? { text, manifests: parsed.value.manifests } : "no-safe-edit";
+}
+
+function editDriftsInFile<D extends AdoptableDrift>(
+  file: string,
+  first: ParsedTextFile,
+  driftEdits: readonly DriftEdit<D>[],
+  shared: ParseBudget | undefined,
+): { readonly text: string; readonly answers: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
+  const byName = groupBy(first.manifests, ({ id }) => nameOf(id));
+  const located = driftEdits.map((each) => ({
+    each,
+    location: locationOf(each.manifest.id, byName),
+  }));
+  const edits = located.flatMap(({ each: { wish: edit }, location: place }) =>
+    place === undefined ? [] : [{ wish: edit, location: place }],
+  );
+  const allowance = Math.min(PARSE_BUDGET_MAX, shared?.left ?? PARSE_BUDGET_MAX);
+  const budget = { left: allowance };
+  const { text, outcomes } = editParts(file, first, { edits, budget });
+  if (shared !== undefined) shared.left -= allowance - budget.left;
+  const left = [...outcomes];
+  const answers = located.map(({ each, location: place }) => {
+    const result = place === undefined ? undefined : left.shift();
+    if (result === undefined) return refuse(each, "no-manifest");
+    const { outcome, line } = result;
+    return outcome === "edited"
+      ? { drift: each.drift, file, line }
+      : { drift: each.drift, reason: outcome, file, line };
+  });
+  return { text, answers };
+}
+
+/** Returns `undefined` unless the file has exactly one matching object. */
+function locationOf(
+  id: ObjectId,
+  byName: ReadonlyMap<ObjectKey, readonly ParsedManifest[]>,
+): ParsedManifest["location"] | undefined {
+  const found = (byName.get(nameOf(id)) ?? []).filter((each) => matchesId(each.id, id));
+  return found.length === 1 ? found[0]?.location : undefined;
+}
+
+function nameOf(id: ObjectId): ObjectKey {
+  return objectKey({ ...id, namespace: "" });
+}
+
+/** A manifest may omit its namespace. */
+function matchesId(written: ObjectId, id: ObjectId): boolean {
+  const namespace = written.namespace === "" ? id.namespace : written.namespace;
+  return objectKey({ ...written, namespace }) === objectKey(id);
+}

@@ -1,0 +1,160 @@
+import { Composer, type Document, isMap, isSeq, LineCounter, Parser, type YAMLMap } from "yaml";
+import { convertYaml } from "../../../manifests/yaml/conversion.ts";
+import type { Json } from "../../../model/object/json.ts";
+import { columnOfMembers, isBlockCollection } from "./nodes.ts";
+
+/** One YAML document, as a syntax tree and as a value. */
+export interface OpenDocument {
+  /** The root node, from the `yaml` package. */
+  readonly root: unknown;
+  /** The value as kubectl reads it. */
+  readonly value: Json;
+}
+
+/** An editable text whose documents are all valid. */
+export interface OpenText {
+  readonly text: string;
+  readonly style: TextStyle;
+  readonly documents: readonly OpenDocument[];
+  /** The 1-based line of an offset. */
+  readonly lineAt: (offset: number) => number;
+  /** The offset at which a 1-based line starts. */
+  readonly offsetOf: (line: number) => number;
+}
+
+/**
+ * Parses YAML or JSON and keeps the offset of every token. Depth is not limited here, so the text
+ * must already have passed `parseFile`.
+ * @returns `undefined` if a document is invalid or uses unsupported YAML.
+ */
+export function openText(text: string): OpenText | undefined {
+  const lines = new LineCounter();
+  const composer = new Composer({
+    schema: "failsafe",
+    merge: false,
+    resolveKnownTags: false,
+    uniqueKeys: false,
+    logLevel: "silent",
+    keepSourceTokens: true,
+  });
+  const parsed: Document.Parsed[] = [];
+  for (const token of new Parser(lines.addNewLine).parse(text)) {
+    parsed.push(...composer.next(token));
+  }
+  parsed.push(...composer.end());
+  const documents = parsed.map(({ contents }) => ({ root: contents, ...convertYaml(contents) }));
+  const isValid =
+    parsed.every(({ errors }) => errors.length === 0) &&
+    documents.every(({ problems }) => problems.length === 0);
+  if (!isValid) return undefined;
+  const roots = documents.map(({ root }) => root);
+  return {
+    text,
+    style: findTextStyle(text, roots),
+    documents,
+    lineAt: (offset) => lines.linePos(offset).line,
+    offsetOf: (line) => lines.lineStarts[line - 1] ?? text.length,
+  };
+}
+
+/** Whether the text may contain an anchor. False positives are possible. */
+export function hasAnchor({ text }: OpenText): boolean {
+  return /(?:^|[\s,[{])&\S/.test(text);
+}
+
+/** The formatting of a text, which inserted lines follow. */
+interface TextStyle {
+  readonly eol: "\n" | "\r\n";
+  /** The indentation of a nested map, in columns. */
+  readonly indent: number;
+  /** The indentation of a list's dashes relative to its key, in columns. */
+  readonly dashIndent: number;
+  /** The whole text is JSON. */
+  readonly isJson: boolean;
+  /** Multi-line strings are written as block scalars (`|`). */
+  readonly hasBlockTexts: boolean;
+}
+
+/** How many nodes are examined to detect the style. */
+const NODES_MAX = 2_000;
+
+/** Detects the style from the first nested map and the first nested list. */
+function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
+  const samples = [...blockMapsBelow(roots)].flatMap((map) =>
+    map.items.flatMap(({ value }) => columnDifference(text, map, value)),
+  );
+  return {
+    eol: /^[^\n]*\r\n/.test(text) ? "\r\n" : "\n",
+    indent: samples.find(({ isList, columns }) => !isList && columns > 0)?.columns ?? 2,
+    dashIndent: samples.find(({ isList }) => isList)?.columns ?? 0,
+    isJson: isJsonText(text),
+    hasBlockTexts: true,
+  };
+}
+
+function isJsonText(text: string): boolean {
+  // A top-level flow map may have unquoted keys. Only strict JSON is kept as JSON.
+  return (
+    /^\uFEFF?\s*[{[]/.test(text) && !/(?:^|[\s{,])[A-Za-z_][\w-]*\s*:/.test(withoutStrings(text))
+  );
+}
+
+function withoutStrings(text: string): string {
+  return text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""');
+}
+
+function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
+  const open = [...roots].toReversed();
+  for (let count = 0; count < NODES_MAX; count += 1) {
+    const node = open.pop();
+    if (node === undefined) return;
+    if (isMap(node) && node.flow !== true) {
+      yield node;
+      open.push(...node.items.map(({ value }) => value).toReversed());
+    }
+    if (isSeq(node) && node.flow !== true) open.push(...node.items.toReversed());
+  }
+}
+
+/** The indentation of a nested block relative to its parent map. */
+function columnDifference(
+  text: string,
+  map: YAMLMap,
+  value: unknown,
+): readonly { readonly isList: boolean; readonly columns: number }[] {
+  if (!isBlockCollection(value) || !isBlockCollection(map)) return [];
+  const columns = columnOfMembers(text, value) - columnOfMembers(text, map);
+  return [{ isList: isSeq(value), columns }];
+}
+
+/** A part of a text that is parsed and edited separately. */
+export interface TextPart {
+  readonly text: string;
+  /** The number of lines before this part. */
+  readonly linesBefore: number;
+}
+
+/**
+ * Directives and `...` make a document depend on the text before it, so such a file is not split.
+ */
+const DIRECTIVE_OR_END_MARKER = /^\uFEFF?(?:%|\.\.\.(?:\s|$))/m;
+
+/**
+ * Splits YAML into its documents, including any text before the first `---`. In the first column,
+ * `---` always ends a document.
+ */
+export function splitDocuments(text: string): readonly TextPart[] {
+  if (DIRECTIVE_OR_END_MARKER.test(text)) return [{ text, linesBefore: 0 }];
+  let linesBefore = 0;
+  return text.split(/(?<=\n)(?=---(?:[ \t\r\n]|$))/).map((part) => {
+    const before = linesBefore;
+    linesBefore += countLineBreaks(part);
+    return { text: part, linesBefore: before };
+  });
+}
+
+export function countLineBreaks(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
+  return count;
+}

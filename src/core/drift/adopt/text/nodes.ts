@@ -1,0 +1,215 @@
+import {
+  type CST,
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  Scalar,
+  type YAMLMap,
+  type YAMLSeq,
+} from "yaml";
+import { keyText, parseTaggedScalar } from "../../../manifests/yaml/scalars.ts";
+import type { Step } from "../../../model/object/json.ts";
+import { beforeBreak, columnOf } from "./text-lines.ts";
+
+/** The syntax tokens around a map member or list item. */
+interface MemberTokens {
+  /** The tokens before it: an indicator, a comma, an anchor or comments. */
+  readonly before: readonly CST.SourceToken[];
+  /** The tokens between key and value. Empty for a list item. */
+  readonly between: readonly CST.SourceToken[];
+}
+
+/** The text range of a node's value, without its anchor, tag or trailing comment. */
+export interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The token types that precede a value and belong to it. */
+const PREFIX_TOKENS: ReadonlySet<string> = new Set([
+  "map-value-ind",
+  "seq-item-ind",
+  "anchor",
+  "tag",
+]);
+
+/** The tokens of each member, in the order of `map.items`. */
+export function membersOf(map: YAMLMap): readonly MemberTokens[] {
+  return map.items.map(({ srcToken }) => ({
+    before: srcToken?.start ?? [],
+    between: srcToken?.sep ?? [],
+  }));
+}
+
+/** The tokens of each item, in the order of `seq.items`. */
+export function itemsOf(seq: YAMLSeq): readonly MemberTokens[] {
+  const token = seq.srcToken;
+  if (token === undefined || !("items" in token)) return [];
+  const items = token.items.filter(
+    ({ start, value }) => value !== undefined || start.some(({ type }) => PREFIX_TOKENS.has(type)),
+  );
+  return items.map(({ start }) => ({ before: start, between: [] }));
+}
+
+/**
+ * The offset after a value's colon or dash, anchor and tag. Returns `undefined` if it has none of
+ * these.
+ */
+export function prefixEnd({ before, between }: MemberTokens): number | undefined {
+  const last = [...before, ...between].findLast(({ type }) => PREFIX_TOKENS.has(type));
+  return last === undefined ? undefined : last.offset + last.source.length;
+}
+
+/** Whether a node has an explicit tag such as `!!str`. */
+export function hasTag(node: unknown): boolean {
+  return (isScalar(node) || isMap(node) || isSeq(node)) && node.tag !== undefined;
+}
+
+export function isBlockScalar(node: unknown): node is Scalar {
+  return (
+    isScalar(node) && (node.type === Scalar.BLOCK_LITERAL || node.type === Scalar.BLOCK_FOLDED)
+  );
+}
+
+/** Whether a node is a map or list in flow style, such as `{a: 1}`. */
+export function isFlow(node: unknown): node is YAMLMap | YAMLSeq {
+  return (isMap(node) || isSeq(node)) && node.flow === true;
+}
+
+/** Whether a node is a map or list in block style. */
+export function isBlockCollection(node: unknown): node is YAMLMap | YAMLSeq {
+  return (isMap(node) || isSeq(node)) && node.flow !== true;
+}
+
+/** The text range of a node. Returns `undefined` for an implicit null, which has no text. */
+export function spanOf(text: string, node: unknown): Span | undefined {
+  if (!isNode(node)) return undefined;
+  const [start, end] = node.range ?? [0, 0];
+  if (start === end) return undefined;
+  if (isBlockScalar(node)) return { start, end: beforeBreak(text, end) };
+  if (!isBlockCollection(node)) return { start, end };
+  return { start, end: endOf(text, node, node.items.length - 1) ?? end };
+}
+
+export function startOf(node: YAMLMap | YAMLSeq, index: number): number | undefined {
+  return isMap(node) ? memberStart(node, index) : itemStart(node, index);
+}
+
+export function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): number | undefined {
+  return isMap(node) ? memberEnd(text, node, index) : itemEnd(text, node, index);
+}
+
+/** The end offset of a map member, before any trailing comment. */
+export function memberEnd(text: string, map: YAMLMap, index: number): number | undefined {
+  const pair = map.items[index];
+  const written = membersOf(map)[index];
+  if (pair === undefined || written === undefined) return undefined;
+  return spanOf(text, pair.value)?.end ?? prefixEnd(written) ?? spanOf(text, pair.key)?.end;
+}
+
+/** The end offset of a list item, before any trailing comment. */
+export function itemEnd(text: string, seq: YAMLSeq, index: number): number | undefined {
+  const written = itemsOf(seq)[index];
+  return (
+    spanOf(text, seq.items[index])?.end ?? (written === undefined ? undefined : prefixEnd(written))
+  );
+}
+
+/** The start offset of a map member: its key, or an anchor or indicator before the key. */
+export function memberStart(map: YAMLMap, index: number): number | undefined {
+  const { before = [] } = membersOf(map)[index] ?? {};
+  const lead = before.find(({ type }) => PREFIX_TOKENS.has(type) || type === "explicit-key-ind");
+  const key = map.items[index]?.key;
+  const range = isScalar(key) || isAlias(key) ? key.range : undefined;
+  return lead?.offset ?? range?.[0];
+}
+
+/** The start offset of a list item: its dash, or in flow style its anchor, tag or value. */
+export function itemStart(seq: YAMLSeq, index: number): number | undefined {
+  const { before = [] } = itemsOf(seq)[index] ?? {};
+  const lead = before.find(({ type }) => PREFIX_TOKENS.has(type));
+  const node = seq.items[index];
+  const range = isNode(node) ? node.range : null;
+  return lead?.offset ?? range?.[0];
+}
+
+/** The column of a block map's keys or a block list's dashes. Returns 0 for a scalar. */
+export function columnOfMembers(text: string, node: unknown): number {
+  const start = isMap(node) || isSeq(node) ? startOf(node, 0) : undefined;
+  return start === undefined ? 0 : columnOf(text, start);
+}
+
+/** A node with its context in the parent collection. */
+export interface NodeInParent {
+  readonly node: unknown;
+  /** `undefined` for the root of a document. */
+  readonly written: MemberTokens | undefined;
+  /** The node is inside a flow collection. */
+  readonly isInFlow: boolean;
+  /** `undefined` for the root of a document. */
+  readonly parent: YAMLMap | YAMLSeq | undefined;
+}
+
+/**
+ * The result of following a path through the syntax tree. `depth` is the number of steps that were
+ * followed.
+ */
+export type TracedNode =
+  | ({ readonly kind: "node" } & NodeInParent)
+  /** The node has no such member or item. */
+  | ({ readonly kind: "missing"; readonly depth: number } & NodeInParent)
+  /** The path continues through an alias, whose content is written elsewhere. */
+  | ({ readonly kind: "alias"; readonly depth: number } & NodeInParent)
+  /** The map does not have the key itself, but may get it from a merge key. */
+  | ({ readonly kind: "merged"; readonly map: YAMLMap; readonly depth: number } & NodeInParent);
+
+/** Follows a path from the root of a document, without resolving aliases or merge keys. */
+export function traceNode(root: unknown, steps: readonly Step[]): TracedNode {
+  let located: NodeInParent = {
+    node: root,
+    written: undefined,
+    isInFlow: false,
+    parent: undefined,
+  };
+  for (const [depth, step] of steps.entries()) {
+    const { node } = located;
+    if (isAlias(node)) return { kind: "alias", depth, ...located };
+    const next = childOf(located, step);
+    if (next === undefined) {
+      const isMerged = isMap(node) && node.items.some(({ key }) => isMergeKey(key));
+      return isMerged
+        ? { kind: "merged", map: node, depth, ...located }
+        : { kind: "missing", depth, ...located };
+    }
+    located = next;
+  }
+  return { kind: "node", ...located };
+}
+
+/** The index of a key in `map.items`, or -1. */
+export function indexOfKey(map: YAMLMap, name: Step): number {
+  return map.items.findIndex(({ key }) => !isMergeKey(key) && nameOf(key) === name);
+}
+
+function nameOf(key: unknown): string | undefined {
+  return isScalar(key) ? keyText(parseTaggedScalar(key)) : undefined;
+}
+
+function isMergeKey(key: unknown): boolean {
+  return isScalar(key) && key.value === "<<" && key.type === Scalar.PLAIN;
+}
+
+function childOf(located: NodeInParent, step: Step): NodeInParent | undefined {
+  const { node } = located;
+  const isInFlow = located.isInFlow || isFlow(node);
+  if (isMap(node)) {
+    const index = indexOfKey(node, step);
+    const pair = node.items[index];
+    if (pair === undefined) return undefined;
+    return { node: pair.value, written: membersOf(node)[index], isInFlow, parent: node };
+  }
+  if (!isSeq(node) || typeof step !== "number" || step >= node.items.length) return undefined;
+  return { node: node.items[step], written: itemsOf(node)[step], isInFlow, parent: node };
+}

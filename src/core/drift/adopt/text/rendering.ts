@@ -1,0 +1,182 @@
+import { parseScalar } from "../../../manifests/yaml/scalars.ts";
+import { isJsonList, isJsonObject, type Json } from "../../../model/object/json.ts";
+import type { OpenText } from "./document.ts";
+import { spanOf } from "./nodes.ts";
+import { indented } from "./text-lines.ts";
+
+/** The options for block style. Rendered lines are not yet indented to their parent. */
+interface BlockFormat {
+  readonly indent: number;
+  readonly dashIndent: number;
+  readonly quotes: Quotes;
+  readonly hasBlockTexts: boolean;
+}
+
+/** Whether a value is written over several lines in block style. */
+export function isBlock(value: Json): boolean {
+  if (isJsonList(value)) return value.length > 0;
+  return isJsonObject(value) && Object.keys(value).length > 0;
+}
+
+/** Renders a map or list in block style, or a scalar on one line. */
+export function renderBlock(value: Json, format: BlockFormat): readonly string[] {
+  if (isJsonList(value) && value.length > 0) {
+    return value.flatMap((item) => renderItem(item, format));
+  }
+  if (isJsonObject(value) && Object.keys(value).length > 0) {
+    return Object.entries(value).flatMap(([key, member]) => renderMember(key, member, format));
+  }
+  return [renderInline(value, format)];
+}
+
+/** Renders `- item`. */
+export function renderItem(item: Json, format: BlockFormat): readonly string[] {
+  const literal = format.hasBlockTexts ? literalOf(item, 2) : undefined;
+  const [first = "", ...rest] = literal ?? renderBlock(item, format);
+  return [`- ${first}`, ...(literal === undefined ? indented(rest, 2) : rest)];
+}
+
+/** Renders `key: value`. */
+export function renderMember(key: string, value: Json, format: BlockFormat): readonly string[] {
+  const name = renderScalar(key, { quotes: "none", isInFlow: false });
+  const literal = format.hasBlockTexts ? literalOf(value, format.indent) : undefined;
+  if (literal !== undefined) return [`${name}: ${literal[0] ?? ""}`, ...literal.slice(1)];
+  if (!isBlock(value)) return [`${name}: ${renderInline(value, format)}`];
+  const columns = isJsonList(value) ? format.dashIndent : format.indent;
+  return [`${name}:`, ...indented(renderBlock(value, format), columns)];
+}
+
+/** Renders a scalar, `{}` or `[]`. */
+function renderInline(value: Json, format: BlockFormat): string {
+  return typeof value === "object" && value !== null
+    ? JSON.stringify(value)
+    : renderScalar(value, { quotes: format.quotes, isInFlow: false });
+}
+
+/**
+ * Renders a multi-line string as a literal block: the `|` header, then its lines indented by
+ * `columns`. Returns `undefined` for other values, and for strings that a literal block cannot
+ * represent.
+ */
+export function literalOf(value: Json, columns: number): readonly string[] | undefined {
+  if (typeof value !== "string" || !value.includes("\n")) return undefined;
+  const endsInLineBreak = value.endsWith("\n");
+  const lines = (endsInLineBreak ? value.slice(0, -1) : value).split("\n");
+  // Trailing blank lines or leading whitespace would need block indicators that are easy to
+  // misread.
+  const isRepresentable = /^[^\s]/.test(value) && lines.at(-1) !== "" && lines.every(isLiteralLine);
+  return isRepresentable ? [endsInLineBreak ? "|" : "|-", ...indented(lines, columns)] : undefined;
+}
+
+function isLiteralLine(line: string): boolean {
+  return isPrintable(line.replaceAll("\t", "")) && !/^\s+$/.test(line);
+}
+
+/** The options for flow style. */
+interface FlowFormat {
+  readonly isJson: boolean;
+  readonly quotes: Quotes;
+  /** The space after a colon or comma. */
+  readonly space: "" | " ";
+}
+
+/** Renders a value on one line in flow style. */
+export function renderFlow(value: Json, format: FlowFormat): string {
+  if (isJsonList(value)) {
+    return `[${value.map((item) => renderFlow(item, format)).join(`,${format.space}`)}]`;
+  }
+  if (isJsonObject(value)) {
+    const members = Object.entries(value).map(([key, member]) =>
+      renderFlowMember(key, member, format),
+    );
+    return `{${members.join(`,${format.space}`)}}`;
+  }
+  const quotes = format.isJson ? "double" : format.quotes;
+  return renderScalar(value, { quotes, isInFlow: true });
+}
+
+/** Renders `key: value` in flow style. */
+export function renderFlowMember(key: string, value: Json, format: FlowFormat): string {
+  const name = renderScalar(key, { quotes: format.isJson ? "double" : "none", isInFlow: true });
+  // After an unquoted key, YAML requires a space after the colon.
+  const space = name.startsWith('"') ? format.space : " ";
+  return `${name}:${space}${renderFlow(value, format)}`;
+}
+
+/** Renders a map or list as indented JSON. */
+export function renderMultilineFlow(
+  value: Json,
+  at: { readonly indent: number; readonly column: number; readonly eol: string },
+): string {
+  const [first = "", ...rest] = JSON.stringify(value, null, at.indent).split("\n");
+  return [first, ...indented(rest, at.column)].join(at.eol);
+}
+
+/** The preferred quoting of a string. Double quotes are used if the content requires them. */
+export type Quotes = "none" | "single" | "double";
+
+interface ScalarFormat {
+  readonly quotes: Quotes;
+  /** The scalar is inside a flow collection, where commas and brackets end a plain scalar. */
+  readonly isInFlow: boolean;
+}
+
+/** Renders a scalar on one line, so that kubectl parses it as the same value. */
+export function renderScalar(value: Json, format: ScalarFormat): string {
+  if (typeof value !== "string") return JSON.stringify(value);
+  if (format.quotes === "none" && isPlain(value, format.isInFlow)) return value;
+  if (format.quotes === "single" && isPrintable(value)) return `'${value.replaceAll("'", "''")}'`;
+  return doubleQuoted(value);
+}
+
+/** A plain scalar cannot start with a YAML indicator, except for a dash as in `-v` or `--flag`. */
+const PLAIN_START = /^(?:[^\s\-?:,[\]{}#&*!|>'"%@`=<~]|-(?=[A-Za-z0-9-])(?!--))/;
+const ENDS_PLAIN_SCALAR = /:(?:\s|$)|\s#|\s$/;
+const FLOW_INDICATOR = /[,[\]{}]|:[,[\]{}"']/;
+/** Strings that some YAML parsers read as a date, time or number. */
+const AMBIGUOUS_SCALAR =
+  /^(?:\d{4}-\d|[-+]?\d+(?::[0-5]?\d)+|0[xob]|[-+]?[\d_]+$|[-+]?\d+(?:\.\d*)?e[-+]?\d+$|[-+]?\.|\.\.\.)/i;
+
+function isPlain(text: string, isInFlow: boolean): boolean {
+  if (!PLAIN_START.test(text) || ENDS_PLAIN_SCALAR.test(text) || !isPrintable(text)) return false;
+  if (AMBIGUOUS_SCALAR.test(text) || (isInFlow && FLOW_INDICATOR.test(text))) return false;
+  const read = parseScalar(text);
+  return read.kind === "text" && read.value === text;
+}
+
+/** Whether a string has no line breaks, control characters or invisible characters. */
+function isPrintable(text: string): boolean {
+  return !HIDDEN.test(text);
+}
+
+/**
+ * Characters that are escaped so that a reviewer can see them, including zero-width and
+ * bidirectional controls. Those above U+FFFF are left, because YAML and JSON have no common escape
+ * for them.
+ */
+const HIDDEN = /[\p{Cc}\p{Cs}\u2028\u2029\uFFFE\uFFFF]|(?![\u{10000}-\u{10FFFF}])[\p{Cf}\p{Co}]/u;
+const EVERY_HIDDEN = new RegExp(HIDDEN, "gu");
+
+/**
+ * JSON's escapes are a subset of YAML's.
+ * @see https://yaml.org/spec/1.2.2/#731-double-quoted-style
+ */
+function doubleQuoted(text: string): string {
+  return JSON.stringify(text).replaceAll(
+    EVERY_HIDDEN,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+/** Detects the flow format of a node, falling back to the style of the whole text. */
+export function flowFormatOf({ text, style }: OpenText, node: unknown): FlowFormat {
+  const span = spanOf(text, node);
+  const written = span === undefined ? "" : text.slice(span.start, span.end);
+  const isJson = style.isJson || /^\{\s*"/.test(written);
+  const isTight = /^[{[]\s*"(?:[^"\\]|\\.)*"[:,]\S/.test(written) || /^\[[^\s,]+,\S/.test(written);
+  return { isJson, quotes: isJson ? "double" : "none", space: isTight ? "" : " " };
+}
+
+export function quotesIn({ style }: OpenText): Quotes {
+  return style.isJson ? "double" : "none";
+}

@@ -1,0 +1,132 @@
+import type { JsonObject } from "../model/object/json.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
+import type { AtomicEdit } from "./atomic-edits.ts";
+import type { Drift } from "./drift.ts";
+import { type FieldSet, ownsPath, unionAll } from "./ownership/fields/field-set.ts";
+import { type ManagerEntry, readManagerEntries } from "./ownership/fields/manager-entry.ts";
+import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
+import {
+  inferAllowance,
+  isAllowed,
+  managerRoleOf,
+  type OwnershipRules,
+} from "./ownership/rules/allow-rules.ts";
+import { isNeverTouched, type NeverTouchedOptions } from "./ownership/rules/never-touched.ts";
+import type { Move, ObjectByVersion } from "./ownership/transfer.ts";
+import { findUnmanaged, type UnmanagedPath } from "./unmanaged/unmanaged-path.ts";
+
+/** A live object and everything needed to detect its drift. */
+export interface DriftInput {
+  readonly id: ObjectId;
+  readonly live: JsonObject;
+  /** The last applied desired object, or `unknown` if its commit is unavailable. */
+  readonly desired: JsonObject | "unknown";
+  /**
+   * The desired object of the active revision, used only if the last applied one is unknown. A
+   * field that it omits was probably omitted before too. Without it, nothing is classed as an
+   * addition.
+   */
+  readonly pending?: JsonObject | undefined;
+  readonly rules: OwnershipRules;
+  readonly neverTouched: NeverTouchedOptions;
+  /** Unmanaged paths, which are neither reported as drift nor transferred. */
+  readonly released: readonly UnmanagedPath[];
+  /**
+   * The current desired object including its unmanaged paths. Ignored paths are compared with it.
+   */
+  readonly created?: JsonObject;
+  /**
+   * The result of a dry-run create under a probe name. A live value that it also has is a default.
+   */
+  readonly clean?: JsonObject | undefined;
+  /**
+   * `live` at each API version that its entries use. Without it, no path is transferred between
+   * versions.
+   */
+  readonly readings?: ObjectByVersion;
+  /** The result of a dry-run apply onto `live`, which shows exactly what an apply would change. */
+  readonly applied?: JsonObject | undefined;
+  /** The writers of members inside atomic values, as seen by the watch. */
+  readonly atomicEdits?: readonly AtomicEdit[];
+}
+
+/** A drift with the ownership changes needed to revert it. */
+export interface FoundDrift {
+  readonly drift: Drift;
+  /** `drift.path` in parsed form. It is empty for ownership drift. */
+  readonly location: FieldPath;
+  /**
+   * `ownership`: only the owners differ (`coowned`, `legacy`). `lost`: Lockstep's entry is gone, so
+   * its fields cannot be distinguished from others' until the next apply.
+   */
+  readonly concerns: "value" | "ownership" | "lost";
+  /**
+   * False for an addition that cannot be transferred from its owner. Reverting it would change
+   * nothing, and be planned again in every pass.
+   */
+  readonly isRevertible: boolean;
+  /**
+   * The transfers for `planTransfer` to make before the apply. It is empty if a plain apply is
+   * enough, or no revert is possible.
+   */
+  readonly moves: readonly Move[];
+  /** Unowned paths for `planTransfer` to claim after Lockstep's entry was lost. */
+  readonly claims: FieldSet;
+}
+
+/** The input with its parsed `managedFields`, shared by all drift detectors. */
+export interface DriftAnalysis {
+  readonly input: DriftInput;
+  readonly entries: readonly ManagerEntry[];
+  /** The paths that any manager owns. */
+  readonly owned: FieldSet;
+  /** Lockstep's Apply entry, if the object has one. */
+  readonly own: ManagerEntry | undefined;
+  /** The last applied desired object, or the pending one if that is unknown. */
+  readonly git: JsonObject | undefined;
+}
+
+export function startAnalysis(input: DriftInput): DriftAnalysis {
+  const { entries } = readManagerEntries(input.live);
+  return {
+    input,
+    entries,
+    owned: unionAll(entries.map((entry) => entry.fields)),
+    own: entries.find((entry) => managerRoleOf(entry, input.rules) === "own"),
+    git: input.desired === "unknown" ? input.pending : input.desired,
+  };
+}
+
+/** Whether an addition at this path is kept, whichever manager owns it. */
+export function isExemptPath(analysis: DriftAnalysis, path: string): boolean {
+  return (
+    isUnmanaged(analysis, path) ||
+    isNeverTouched(analysis.input.id, path, analysis.input.neverTouched)
+  );
+}
+
+export function isUnmanaged(analysis: DriftAnalysis, path: string): boolean {
+  return findUnmanaged(analysis.input.released, path) !== undefined;
+}
+
+/** The entries of other managers that own the path. */
+export function ownersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
+  return analysis.entries.filter((entry) => {
+    const role = managerRoleOf(entry, analysis.input.rules);
+    return (role === "other" || role === "legacy") && ownsPath(entry.fields, path, analysis.owned);
+  });
+}
+
+/** Whether the entry may own the path, as an addition or together with Lockstep. */
+export function isAllowedOwner(
+  analysis: DriftAnalysis,
+  entry: ManagerEntry,
+  path: FieldPath,
+): boolean {
+  const { id, live, rules } = analysis.input;
+  const { git = {} } = analysis;
+  return (
+    isAllowed(entry, { id, path: formatPath(path), git }, rules) ||
+    inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined
+  );
+}

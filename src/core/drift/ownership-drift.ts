@@ -1,0 +1,215 @@
+import { CONTROL_KEYS } from "../model/base/control-keys.ts";
+import type { Json, JsonObject } from "../model/object/json.ts";
+import { labelOf } from "../model/object/live-object.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
+import {
+  type DriftAnalysis,
+  type FoundDrift,
+  isAllowedOwner,
+  isExemptPath,
+  isUnmanaged,
+} from "./analysis.ts";
+import { attribute } from "./attribution.ts";
+import type { Drift, DriftClass } from "./drift.ts";
+import { diffJson } from "./ownership/fields/diff.ts";
+import {
+  EMPTY_SET,
+  type FieldSet,
+  fieldSetOf,
+  filterSet,
+  hasPath,
+  intersectSets,
+  isEmptySet,
+  ownsPath,
+  pathsOf,
+} from "./ownership/fields/field-set.ts";
+import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { shapeOf } from "./ownership/fields/merge-shape.ts";
+import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
+import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
+import { isReleaseMarker } from "./ownership/release.ts";
+import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
+import type { Move } from "./ownership/transfer.ts";
+import { findUnmanagedInside } from "./unmanaged/unmanaged-path.ts";
+
+/**
+ * Finds `coowned` and `legacy` drift: entries that also own Lockstep's fields, and would keep them
+ * after Git removes them.
+ */
+export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift[] {
+  return [
+    ...(isOwnEntryLost(analysis) ? [describeLostEntry(analysis)] : []),
+    ...analysis.entries.flatMap((entry) => ownershipDriftOf(analysis, entry)),
+  ];
+}
+
+/**
+ * Whether an object has Lockstep's label but not its entry, because `managedFields` was reset or
+ * the label was copied. It is also true for a released object that is being taken back.
+ */
+export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
+  const { live } = analysis.input;
+  const isMarked =
+    labelOf(live, CONTROL_KEYS.stack) !== undefined ||
+    labelOf(live, CONTROL_KEYS.partOf) !== undefined;
+  return analysis.own === undefined && (isMarked || analysis.entries.some(isReleaseMarker));
+}
+
+/**
+ * After Lockstep's entry was lost, finds unowned fields that are not in Git, not defaults and not
+ * exempt. They are claimed, so that the next apply removes them.
+ */
+export function findUnowned(analysis: DriftAnalysis): readonly FoundDrift[] {
+  const { live, clean } = analysis.input;
+  const { git } = analysis;
+  if (clean === undefined || git === undefined || !isOwnEntryLost(analysis)) return [];
+  const sets = analysis.entries.map((entry) => entry.fields);
+  return diffJson(live, clean, shapeOf(sets))
+    .filter(({ kind, after }) => kind === "value" && after === undefined)
+    .filter(({ path }) => isTracked(path) && !setsPath(git, path))
+    .filter(({ path }) => !sets.some((set) => ownsPath(set, path, analysis.owned)))
+    .filter(({ path }) => !isExemptPath(analysis, formatPath(path)))
+    .map(({ path, before }) => ({
+      ...ownershipDrift(analysis, {
+        class: "added",
+        path: formatPath(path),
+        value: before,
+        owners: [],
+      }),
+      concerns: "value",
+      claims: fieldSetOf([path]),
+    }));
+}
+
+/** Metadata other than labels and annotations belongs to the server. */
+function isTracked(path: FieldPath): boolean {
+  const text = formatPath(path);
+  return !text.startsWith("/metadata/") || /^\/metadata\/(?:labels|annotations)(?:\/|$)/.test(text);
+}
+
+function describeLostEntry(analysis: DriftAnalysis): FoundDrift {
+  const owners = analysis.entries.filter(isReleaseMarker);
+  const about = { class: "legacy", path: "", value: undefined, owners } as const;
+  const moves = owners.map((entry) => ({ entry, paths: entry.fields }));
+  return { ...ownershipDrift(analysis, about), concerns: "lost", moves };
+}
+
+function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonly FoundDrift[] {
+  if (entry.subresource !== "") return [];
+  const role = managerRoleOf(entry, analysis.input.rules);
+  if (role === "legacy") {
+    return describeSharedPaths(analysis, {
+      class: "legacy",
+      entry,
+      paths: pathsToMigrate(analysis, entry),
+    });
+  }
+  if (role !== "other") return [];
+  const shared = intersectSets(entry.fields, analysis.own?.fields ?? EMPTY_SET);
+  const foreign = filterSet(
+    shared,
+    (path) =>
+      !isAllowedOwner(analysis, entry, path) &&
+      !isUnmanaged(analysis, formatPath(path)) &&
+      findUnmanagedInside(analysis.input.released, formatPath(path)) === undefined,
+  );
+  return describeSharedPaths(analysis, { class: "coowned", entry, paths: foreign });
+}
+
+/**
+ * The paths to take over from a legacy entry. From an Apply under an earlier name of Lockstep, that
+ * is all of them. From other entries it is only what Git sets, because they also own defaults and
+ * allocated values that an apply must not remove.
+ */
+function pathsToMigrate(analysis: DriftAnalysis, entry: ManagerEntry): FieldSet {
+  const isEarlierName = analysis.input.rules.renamedFrom.includes(entry.manager);
+  const kept = filterSet(entry.fields, (path) => !isUnmanaged(analysis, formatPath(path)));
+  if (isEarlierName && entry.operation === "Apply") return kept;
+  const { git } = analysis;
+  return git === undefined ? EMPTY_SET : filterSet(kept, (path) => setsPath(git, path));
+}
+
+/** Reports all paths that an entry shares with Lockstep as one drift, at their common prefix. */
+function describeSharedPaths(
+  analysis: DriftAnalysis,
+  found: { readonly class: DriftClass; readonly entry: ManagerEntry; readonly paths: FieldSet },
+): readonly FoundDrift[] {
+  if (isEmptySet(found.paths)) return [];
+  const paths = pathsOf(found.paths);
+  const path = commonPrefix(paths);
+  const value = paths.length === 1 ? valueIn(analysis.input.live, path) : undefined;
+  return [
+    {
+      ...ownershipDrift(analysis, {
+        class: found.class,
+        path: formatPath(path),
+        value,
+        owners: [found.entry],
+      }),
+      moves: [{ entry: found.entry, paths: found.paths }],
+    },
+  ];
+}
+
+function commonPrefix(paths: readonly FieldPath[]): FieldPath {
+  const [first = [], ...others] = paths;
+  const length = first.findIndex((_, index) => {
+    const start = formatPath(first.slice(0, index + 1));
+    return others.some((other) => formatPath(other.slice(0, index + 1)) !== start);
+  });
+  return length < 0 ? first : first.slice(0, length);
+}
+
+function ownershipDrift(
+  analysis: DriftAnalysis,
+  about: {
+    readonly class: DriftClass;
+    readonly path: string;
+    readonly value: Json | undefined;
+    readonly owners: readonly ManagerEntry[];
+  },
+): FoundDrift {
+  return {
+    drift: {
+      id: analysis.input.id,
+      class: about.class,
+      path: about.path,
+      desired: about.class === "added" ? undefined : about.value,
+      live: about.value,
+      ...attribute(about.owners),
+    },
+    location: [],
+    concerns: "ownership",
+    isRevertible: true,
+    moves: [],
+    claims: EMPTY_SET,
+  };
+}
+
+/**
+ * Reports fields that Git removed but that remain, because allowed managers also own them. See
+ * `findCoOwners`.
+ */
+export function describeRetainedPaths(
+  id: ObjectId,
+  live: JsonObject,
+  retained: readonly Move[],
+): readonly Drift[] {
+  return retained.flatMap(({ entry, paths }) =>
+    topPaths(paths).map((path) => ({
+      id,
+      class: "coowned",
+      path: formatPath(path),
+      desired: undefined,
+      live: valueIn(live, path),
+      ...attribute([entry]),
+    })),
+  );
+}
+
+/** The paths of a set that have no ancestor in it, such as a list item without its fields. */
+function topPaths(set: FieldSet): readonly FieldPath[] {
+  return pathsOf(set).filter(
+    (path) => !path.slice(1).some((_, index) => hasPath(set, path.slice(0, index + 1))),
+  );
+}

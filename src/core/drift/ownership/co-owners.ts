@@ -1,0 +1,159 @@
+import type { ObjectId } from "../../model/object/object-id.ts";
+import {
+  differenceSets,
+  EMPTY_SET,
+  type FieldSet,
+  filterSet,
+  hasPath,
+  isEmptySet,
+  isLeaf,
+  nodeAt,
+  unionAll,
+} from "./fields/field-set.ts";
+import type { ManagerEntry } from "./fields/manager-entry.ts";
+import { type FieldPath, formatPath } from "./fields/path.ts";
+import {
+  inferAllowance,
+  isAllowed,
+  managerRoleOf,
+  type OwnershipRules,
+} from "./rules/allow-rules.ts";
+import type { ManagedObject } from "./rules/controller-fields.ts";
+import type { Move } from "./transfer.ts";
+
+/** The other owners of the fields that an apply is about to remove. */
+export interface CoOwners {
+  /**
+   * The paths of foreign managers, including writes through `scale`. They must be transferred to
+   * Lockstep first, or the apply would not remove them.
+   */
+  readonly moves: readonly Move[];
+  /** The paths of allowed managers. They remain, and are reported. */
+  readonly stays: readonly Move[];
+  /**
+   * Lockstep's maps and lists that contain fields of an allowed manager. Lockstep must disown them
+   * before the apply, because without a schema the server would remove them with all their
+   * contents.
+   */
+  readonly releases: FieldSet;
+}
+
+interface Removal {
+  readonly id: ObjectId;
+  readonly entries: readonly ManagerEntry[];
+  readonly removed: FieldSet;
+  readonly emptyContainers: FieldSet;
+  readonly rules: OwnershipRules;
+  readonly object?: ManagedObject;
+}
+
+/**
+ * Finds the co-owners of the paths that Git removes (`findRemovedPaths`), including what they own
+ * below those paths.
+ *
+ * Containers that would be left empty (`findEmptiedContainers`) are taken even from an allowed
+ * manager, if it owns nothing inside them. A list item is removed with all its fields unless an
+ * allowed manager owns the item itself.
+ */
+export function findCoOwners(input: Removal): CoOwners {
+  const { removed, emptyContainers, rules } = input;
+  if (isEmptySet(removed) && isEmptySet(emptyContainers)) return NO_CO_OWNERS;
+  const within = input.entries
+    .filter((entry) => managerRoleOf(entry, rules) !== "own")
+    .map((entry) => ({
+      entry,
+      paths: filterSet(
+        entry.fields,
+        (path) => isWithin(removed, path) || hasPath(emptyContainers, path),
+      ),
+    }));
+  const retained = unionAll(
+    input.entries
+      .filter((entry) => managerRoleOf(entry, rules) === "other")
+      .map((entry) => filterSet(entry.fields, (path) => mayKeepPath(entry, path, input))),
+  );
+  const moves = within.map(({ entry, paths }) => ({
+    entry,
+    paths: filterSet(
+      paths,
+      (path) =>
+        !isSharedContainer(retained, path) &&
+        (ownsOnlyContainer(entry, emptyContainers, path) || !mayKeepPath(entry, path, input)),
+    ),
+  }));
+  const held = within.map((each, index) =>
+    filterSet(differenceSets(each.paths, moves[index]?.paths ?? EMPTY_SET), (path) =>
+      isWithin(removed, path),
+    ),
+  );
+  const heldByAny = unionAll(held);
+  const stays = within.map(({ entry }, index) => ({
+    entry,
+    paths: filterSet(
+      held[index] ?? EMPTY_SET,
+      (path) => !isRemovedWithItem({ removed, heldByAny }, path),
+    ),
+  }));
+  const releases = filterSet(removed, (path) => isSharedContainer(retained, path));
+  return { moves: moves.filter(hasPaths), stays: stays.filter(hasPaths), releases };
+}
+
+const NO_CO_OWNERS: CoOwners = { moves: [], stays: [], releases: EMPTY_SET };
+
+function hasPaths(move: Move): boolean {
+  return !isEmptySet(move.paths);
+}
+
+function mayKeepPath(
+  entry: ManagerEntry,
+  path: FieldPath,
+  { id, rules, removed, object }: Removal,
+): boolean {
+  if (managerRoleOf(entry, rules) === "apart" || isScaledByAutoscaler(entry)) return true;
+  if (isAllowed(entry, { id, path: formatPath(path), git: object?.git }, rules)) return true;
+  // A controller keeps what it added, but not what Git had set and now drops.
+  if (object === undefined || hasPath(removed, path)) return false;
+  return inferAllowance(entry, path, { object, rules }) !== undefined;
+}
+
+/**
+ * Whether the HorizontalPodAutoscaler controller, which KEDA also uses, set the replicas. Taking
+ * them over would reset them.
+ */
+function isScaledByAutoscaler({ manager, subresource }: ManagerEntry): boolean {
+  return subresource === "scale" && manager === "kube-controller-manager";
+}
+
+/** Whether a map or list must remain, because an allowed manager owns something inside it. */
+function isSharedContainer(retained: FieldSet, path: FieldPath): boolean {
+  const node = path.at(-1)?.kind === "field" ? nodeAt(retained, path) : undefined;
+  return node !== undefined && !isEmptySet(node.children);
+}
+
+/** Whether the entry owns an emptied container but nothing inside it. */
+function ownsOnlyContainer(
+  entry: ManagerEntry,
+  emptyContainers: FieldSet,
+  path: FieldPath,
+): boolean {
+  const node = nodeAt(entry.fields, path);
+  return node !== undefined && isLeaf(node) && hasPath(emptyContainers, path);
+}
+
+/** Whether the set has the path or one of its ancestors. */
+function isWithin(set: FieldSet, path: FieldPath): boolean {
+  return path.some((_, index) => hasPath(set, path.slice(0, index + 1)));
+}
+
+/** Whether the path is inside a removed list item that no allowed manager owns. */
+function isRemovedWithItem(
+  sets: { readonly removed: FieldSet; readonly heldByAny: FieldSet },
+  path: FieldPath,
+): boolean {
+  return path.some((element, index) => {
+    const prefix = path.slice(0, index + 1);
+    return (
+      element.kind === "key" && hasPath(sets.removed, prefix) && !hasPath(sets.heldByAny, prefix)
+    );
+  });
+}

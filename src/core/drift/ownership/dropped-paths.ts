@@ -1,0 +1,73 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import {
+  type FieldSet,
+  fieldSetOf,
+  filterSet,
+  isEmptySet,
+  sortedNodes,
+  unionAll,
+} from "./fields/field-set.ts";
+import type { ManagerEntry } from "./fields/manager-entry.ts";
+import { type FieldPath, formatPath } from "./fields/path.ts";
+import { resolvePath, setsPath } from "./fields/resolution.ts";
+
+/**
+ * The paths that Lockstep owns and the desired object no longer sets. An apply removes them unless
+ * they have a co-owner.
+ */
+export function findRemovedPaths(owned: FieldSet, desired: JsonObject): FieldSet {
+  return filterSet(owned, (path) => !setsPath(desired, path));
+}
+
+/**
+ * The maps and lists whose contents Lockstep owns and that the desired object no longer sets. A
+ * co-owner of the container would keep it as an empty map, or as a null that a CRD schema rejects.
+ */
+export function findEmptiedContainers(owned: FieldSet, desired: JsonObject): FieldSet {
+  return fieldSetOf(containersOf(owned, []).filter((path) => !setsPath(desired, path)));
+}
+
+function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
+  return sortedNodes(set).flatMap((node) => {
+    const path = [...prefix, node.element];
+    if (isEmptySet(node.children)) return [];
+    // A list item is owned like a value, so it does not count as a container.
+    const own = node.element.kind === "field" ? [path] : [];
+    return [...own, ...containersOf(node.children, path)];
+  });
+}
+
+/**
+ * Whether the path lies in a section, such as `spec.backup`, that a commit removes as a whole. A controller's defaults
+ * would otherwise keep the section, and the feature that it turns on, alive.
+ */
+export function isInDroppedSection(
+  path: FieldPath,
+  before: JsonObject,
+  after: JsonObject,
+): boolean {
+  if (formatPath(path.slice(0, 1)) === "/metadata") return false;
+  return path.some((_, length) => {
+    const section = path.slice(0, length);
+    return length > 1 && resolvePath(before, section).kind === "found" && !setsPath(after, section);
+  });
+}
+
+/**
+ * The last applied paths that other managers own. Lockstep may not own them at all, if another
+ * manager changed a value and changed it back. Writes through `scale` are excluded, because
+ * replicas that Git omits are left to others.
+ * @param isExempt Whether a path must never be taken from its owner.
+ */
+export function findPathsOwnedByOthers(
+  entries: readonly ManagerEntry[],
+  desired: JsonObject,
+  isExempt: (path: FieldPath) => boolean,
+): FieldSet {
+  const others = entries.filter(({ subresource }) => subresource === "");
+  return unionAll(
+    others.map(({ fields }) =>
+      filterSet(fields, (path) => resolvePath(desired, path).kind === "found" && !isExempt(path)),
+    ),
+  );
+}

@@ -1,0 +1,73 @@
+import { isJsonObject, type Json, type JsonObject, valueAt } from "../../../model/object/json.ts";
+import {
+  EMPTY_SET,
+  type FieldNode,
+  type FieldSet,
+  isEmptySet,
+  isLeaf,
+  sortedNodes,
+  unionNodes,
+} from "./field-set.ts";
+import { elementText, type ParsedElement, parseElement } from "./path.ts";
+
+/** Far deeper than any Kubernetes object. It keeps untrusted input from overflowing the stack. */
+const DEPTH_MAX = 200;
+
+type ParsedFieldSet =
+  | { readonly ok: true; readonly value: FieldSet }
+  | { readonly ok: false; readonly what: string };
+
+/**
+ * Parses a `fieldsV1` value. Elements with an unknown prefix are skipped with their children. Any
+ * other malformed element, or a number beyond 2^53, makes the whole set unreadable.
+ * @see https://pkg.go.dev/sigs.k8s.io/structured-merge-diff/v6/fieldpath
+ */
+export function parseFieldSet(json: Json, depthLeft = DEPTH_MAX): ParsedFieldSet {
+  if (!isJsonObject(json)) return { ok: false, what: "a field set is not an object" };
+  if (depthLeft === 0) return { ok: false, what: `nested deeper than ${DEPTH_MAX}` };
+  const members = Object.entries(json);
+  // Most nodes are leaves.
+  return members.length === 0 ? EMPTY_RESULT : parseMembers(members, depthLeft);
+}
+
+function parseMembers(
+  members: readonly (readonly [string, Json])[],
+  depthLeft: number,
+): ParsedFieldSet {
+  const nodes = new Map<string, FieldNode>();
+  for (const [text, below] of members) {
+    const read = text === "." ? SKIPPED : parseElement(text);
+    if (read.kind === "malformed") return { ok: false, what: read.what };
+    if (read.kind === "unknown") continue;
+    const children = parseFieldSet(below, depthLeft - 1);
+    if (!children.ok) return children;
+    // As on the server, a node without known children is a leaf.
+    const isMember = isEmptySet(children.value) || valueAt(below, ".") !== undefined;
+    addNode(nodes, read.text, { element: read.element, isMember, children: children.value });
+  }
+  return nodes.size === 0 ? EMPTY_RESULT : { ok: true, value: { nodes } };
+}
+
+const EMPTY_RESULT: ParsedFieldSet = { ok: true, value: EMPTY_SET };
+
+/** The key `.` marks its parent as a member, and is not a child. */
+const SKIPPED: ParsedElement = { kind: "unknown" };
+
+/** Merges equivalent spellings of an element, such as merge keys in another order. */
+function addNode(nodes: Map<string, FieldNode>, text: string, node: FieldNode): void {
+  const other = nodes.get(text);
+  nodes.set(text, other === undefined ? node : unionNodes(other, node));
+}
+
+/** The `fieldsV1` value of a set, in the server's canonical order. */
+export function formatFieldSet(set: FieldSet): JsonObject {
+  return Object.fromEntries(
+    sortedNodes(set).map((node) => [elementText(node.element), formatNode(node)]),
+  );
+}
+
+function formatNode(node: FieldNode): JsonObject {
+  if (isLeaf(node)) return {};
+  const children = formatFieldSet(node.children);
+  return node.isMember ? { ".": {}, ...children } : children;
+}

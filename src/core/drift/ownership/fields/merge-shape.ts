@@ -1,0 +1,60 @@
+import { addTo } from "../../../model/base/group-by.ts";
+import { type FieldNode, type FieldSet, isLeaf } from "./field-set.ts";
+import type { FieldPath } from "./path.ts";
+
+/**
+ * How the API server merges one part of an object. It is inferred from the managers' field sets,
+ * because Lockstep has no schema. All items of a list share one shape.
+ */
+export interface MergeShape {
+  /** The value is only ever owned whole: a scalar, or an atomic list or map. */
+  readonly isAtomic: boolean;
+  /** The merge keys of a keyed list; `undefined` when no manager owns an item of it. */
+  readonly keyNames: readonly string[] | undefined;
+  readonly isSetList: boolean;
+  readonly fields: ReadonlyMap<string, MergeShape>;
+  readonly item: MergeShape | undefined;
+}
+
+/** The shape at a path, or `undefined` if no manager's set reveals it. */
+export function shapeBelow(shape: MergeShape, path: FieldPath): MergeShape | undefined {
+  let here: MergeShape | undefined = shape;
+  for (const element of path) {
+    here = element.kind === "field" ? here?.fields.get(element.name) : here?.item;
+  }
+  return here;
+}
+
+/** Infers the shape of an object from the field sets of all its managers. */
+export function shapeOf(sets: readonly FieldSet[]): MergeShape {
+  const fields = new Map<string, FieldNode[]>();
+  const items: FieldNode[] = [];
+  let keyNames: readonly string[] | undefined;
+  let isSetList = false;
+  for (const node of nodesOf(sets)) {
+    if (node.element.kind === "field") addTo(fields, node.element.name, node);
+    if (node.element.kind === "key") {
+      keyNames ??= [...node.element.keys.keys()];
+      items.push(node);
+    }
+    if (node.element.kind === "value") isSetList = true;
+  }
+  return {
+    isAtomic: false,
+    keyNames,
+    isSetList,
+    fields: new Map([...fields].map(([name, nodes]) => [name, shapeOfNodes(nodes)])),
+    item: items.length === 0 ? undefined : shapeOfNodes(items),
+  };
+}
+
+function* nodesOf(sets: readonly FieldSet[]): Generator<FieldNode> {
+  for (const set of sets) yield* set.nodes.values();
+}
+
+/** Shared by all leaves, which are most nodes. */
+const LEAF: MergeShape = { ...shapeOf([]), isAtomic: true };
+
+function shapeOfNodes(nodes: readonly FieldNode[]): MergeShape {
+  return nodes.every(isLeaf) ? LEAF : shapeOf(nodes.map((node) => node.children));
+}

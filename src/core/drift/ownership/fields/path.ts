@@ -1,0 +1,246 @@
+import { memoizeByText } from "../../../model/base/memoize.ts";
+import { compareText } from "../../../model/base/text.ts";
+import { isJsonList, isJsonObject, type Json, parseJsonText } from "../../../model/object/json.ts";
+import { pointerOf, pointerSegments } from "../../../model/object/pointer.ts";
+
+/**
+ * One element of a FieldsV1 path (structured-merge-diff): a field, an item of a keyed list, an item of a set list, an index.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+ */
+export type PathElement =
+  | { readonly kind: "field"; readonly name: string }
+  | { readonly kind: "key"; readonly keys: ReadonlyMap<string, Json> }
+  | { readonly kind: "value"; readonly value: Json }
+  | { readonly kind: "index"; readonly index: number };
+
+/** A path from the object's root. */
+export type FieldPath = readonly PathElement[];
+
+/** A path through fields only, such as `metadata`, `labels` and a key. */
+export function fieldPath(names: readonly string[]): FieldPath {
+  return names.map((name) => ({ kind: "field", name }));
+}
+
+/**
+ * A parsed FieldsV1 key. `unknown` is a prefix from a newer server, and is skipped with its
+ * children.
+ */
+export type ParsedElement =
+  /** `text` is the canonical form, from `elementText`. */
+  | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
+  | { readonly kind: "unknown" }
+  | { readonly kind: "malformed"; readonly what: string };
+
+/** Keys that contain JSON are cached, because a cluster has few distinct ones. */
+const parseOtherOnce = memoizeByText(parseOther, { countMax: 10_000, lengthMax: 200 });
+
+/** Reads one FieldsV1 key: `f:name`, `k:{"name":"web"}`, `v:"text"`, `i:3`. */
+export function parseElement(text: string): ParsedElement {
+  if (text.startsWith("f:")) {
+    return { kind: "element", element: { kind: "field", name: text.slice(2) }, text };
+  }
+  return parseOtherOnce(text);
+}
+
+function parseOther(text: string): ParsedElement {
+  if (text.length < 2 || text[1] !== ":") {
+    return malformed(text, "has no colon as its second character");
+  }
+  const [prefix, rest] = [text.slice(0, 2), text.slice(2)];
+  if (prefix === "k:") return parseKeys(text, rest);
+  if (prefix === "v:") return parseSetValue(text, rest);
+  return prefix === "i:" ? parseIndex(text, rest) : { kind: "unknown" };
+}
+
+/**
+ * The canonical FieldsV1 key of an element. Equal elements give equal text, so it also serves as a
+ * map key.
+ */
+export function elementText(element: PathElement): string {
+  switch (element.kind) {
+    case "field":
+      return `f:${element.name}`;
+    case "key": {
+      const members = sortedKeys(element.keys).map(
+        ([name, value]) => `${JSON.stringify(name)}:${valueText(value)}`,
+      );
+      return `k:{${members.join(",")}}`;
+    }
+    case "value":
+      return `v:${valueText(element.value)}`;
+    case "index":
+      return `i:${element.index}`;
+  }
+}
+
+/** The order of elements in FieldsV1: fields, keyed items, set values, indexes. */
+export function compareElements(a: PathElement, b: PathElement): number {
+  if (a.kind === "field" && b.kind === "field") return compareText(a.name, b.name);
+  if (a.kind === "key" && b.kind === "key") return compareMembers(a.keys, b.keys);
+  if (a.kind === "value" && b.kind === "value") return compareValues(a.value, b.value);
+  if (a.kind === "index" && b.kind === "index") return a.index - b.index;
+  return ELEMENT_RANK[a.kind] - ELEMENT_RANK[b.kind];
+}
+
+/** The keys of a keyed item, sorted by name. */
+export function sortedKeys(keys: ReadonlyMap<string, Json>): readonly (readonly [string, Json])[] {
+  return [...keys].toSorted(([a], [b]) => compareText(a, b));
+}
+
+const ELEMENT_RANK = { field: 0, key: 1, value: 2, index: 3 } as const;
+
+function parseKeys(text: string, rest: string): ParsedElement {
+  const keys = parseJsonText(rest)?.value;
+  if (!isJsonObject(keys)) return malformed(text, "does not contain a supported JSON object");
+  return parsedElement({ kind: "key", keys: new Map(Object.entries(keys)) });
+}
+
+function parseSetValue(text: string, rest: string): ParsedElement {
+  const read = parseJsonText(rest);
+  if (read === undefined) return malformed(text, "does not contain a supported JSON value");
+  return parsedElement({ kind: "value", value: read.value });
+}
+
+function parseIndex(text: string, rest: string): ParsedElement {
+  const index = Number(rest);
+  if (!/^-?\d+$/.test(rest) || !Number.isSafeInteger(index)) {
+    return malformed(text, "is not a valid index");
+  }
+  return parsedElement({ kind: "index", index });
+}
+
+function parsedElement(element: PathElement): ParsedElement {
+  return { kind: "element", element, text: elementText(element) };
+}
+
+function malformed(text: string, why: string): ParsedElement {
+  return { kind: "malformed", what: `${JSON.stringify(text.slice(0, 80))} ${why}` };
+}
+
+/** JSON text with keys sorted as the server sorts them. */
+function valueText(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(valueText).join(",")}]`;
+  if (!isJsonObject(value)) return JSON.stringify(value);
+  const members = sortedKeys(new Map(Object.entries(value)));
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${valueText(member)}`).join(",")}}`;
+}
+
+/** The order of values: numbers, strings, booleans, lists, maps, null. */
+function compareValues(a: Json, b: Json): number {
+  const byRank = valueRank(a) - valueRank(b);
+  if (byRank !== 0) return byRank;
+  if (typeof a === "string" && typeof b === "string") return compareText(a, b);
+  if (isJsonList(a) && isJsonList(b)) return compareLists(a, b);
+  if (isJsonObject(a) && isJsonObject(b)) {
+    return compareMembers(new Map(Object.entries(a)), new Map(Object.entries(b)));
+  }
+  return Number(a) - Number(b);
+}
+
+function valueRank(value: Json): number {
+  if (typeof value === "number") return 0;
+  if (typeof value === "string") return 1;
+  if (typeof value === "boolean") return 2;
+  if (isJsonList(value)) return 3;
+  return value === null ? 5 : 4;
+}
+
+function compareLists(a: readonly Json[], b: readonly Json[]): number {
+  for (const [index, item] of a.entries()) {
+    const other = b[index];
+    const order = other === undefined ? 1 : compareValues(item, other);
+    if (order !== 0) return order;
+  }
+  return a.length - b.length;
+}
+
+function compareMembers(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Json>): number {
+  const others = sortedKeys(b);
+  for (const [index, [name, value]] of sortedKeys(a).entries()) {
+    const other = others[index];
+    if (other === undefined) return 1;
+    const order = compareText(name, other[0]) || compareValues(value, other[1]);
+    if (order !== 0) return order;
+  }
+  return a.size - b.size;
+}
+
+/**
+ * Formats a path as a JSON pointer (RFC 6901), with keyed list items as `[port=80,protocol=TCP]`
+ * and set items as `[="value"]`. Ambiguous keys, and field names that start with a bracket, are
+ * written as JSON strings, so that different paths never have the same text.
+ */
+export function formatPath(path: FieldPath): string {
+  return pointerOf(path.map(formatElement));
+}
+
+function formatElement(element: PathElement): string {
+  switch (element.kind) {
+    case "field":
+      return element.name.startsWith("[") ? `[${JSON.stringify(element.name)}]` : element.name;
+    case "key":
+      return `[${sortedKeys(element.keys)
+        .map(([name, value]) => `${formatAtom(name)}=${formatAtom(value)}`)
+        .join(",")}]`;
+    case "value":
+      return `[=${JSON.stringify(element.value)}]`;
+    case "index":
+      return String(element.index);
+  }
+}
+
+/** Writes a string without quotes if that is unambiguous, and anything else as JSON. */
+function formatAtom(value: Json): string {
+  const isPlain = typeof value === "string" && PLAIN.test(value) && !JSON_WORD.test(value);
+  return isPlain ? value : JSON.stringify(value);
+}
+
+const PLAIN = /^[^\s[\]{}",=]+$/;
+/** Text that would be read as a number, a boolean or null. */
+const JSON_WORD = /^(?:true|false|null|-?\d[\d.eE+-]*)$/;
+
+/**
+ * Parses the output of `formatPath`. A number is parsed as a field name, because only the object
+ * shows whether it is a list index.
+ * @returns `undefined` if the text is not a valid path.
+ */
+export function parsePath(text: string): FieldPath | undefined {
+  if (text !== "" && !text.startsWith("/")) return undefined;
+  const elements = pointerSegments(text).map(parseSegment);
+  return elements.every((element) => element !== undefined) ? elements : undefined;
+}
+
+function parseSegment(segment: string): PathElement | undefined {
+  if (!segment.startsWith("[")) return { kind: "field", name: segment };
+  if (!segment.endsWith("]")) return undefined;
+  const inner = segment.slice(1, -1);
+  if (inner.startsWith("=")) {
+    const read = parseJsonText(inner.slice(1));
+    return read === undefined ? undefined : { kind: "value", value: read.value };
+  }
+  const name = inner.startsWith('"') ? parseJsonText(inner)?.value : undefined;
+  if (typeof name === "string") return { kind: "field", name };
+  return parseItemKeys(inner);
+}
+
+function parseItemKeys(text: string): PathElement | undefined {
+  const keys = new Map<string, Json>();
+  let rest = text;
+  do {
+    const found = ATOMS.exec(rest);
+    const [name, value] = [found?.[1], found?.[2]].map(parseAtom);
+    if (found === null || typeof name !== "string" || value === undefined) return undefined;
+    keys.set(name, value);
+    rest = rest.slice(found[0].length);
+  } while (rest !== "");
+  return { kind: "key", keys };
+}
+
+/** Matches `name=value` and the comma before the next pair. Each side is a word or a JSON scalar. */
+const ATOMS = /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
+
+function parseAtom(text: string | undefined): Json | undefined {
+  if (text === undefined) return undefined;
+  const isJson = text.startsWith('"') || JSON_WORD.test(text);
+  return isJson ? parseJsonText(text)?.value : text;
+}

@@ -1,0 +1,94 @@
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  valueAt,
+} from "../../../model/object/json.ts";
+import type { FieldPath, PathElement } from "./path.ts";
+
+type Resolved = { readonly kind: "found"; readonly value: Json } | { readonly kind: "missing" };
+
+/**
+ * Resolves a path in an object, through keyed lists by key and sets by value. An omitted `protocol`
+ * counts as TCP. Any other omitted key matches any value, provided that only one item matches.
+ */
+export function resolvePath(body: Json, path: FieldPath): Resolved {
+  let here: Json = body;
+  for (const element of path) {
+    const next = childAt(here, element);
+    if (next === undefined) return { kind: "missing" };
+    here = next;
+  }
+  return { kind: "found", value: here };
+}
+
+/**
+ * Whether a desired object sets the path. It also does if it sets an ancestor to something that
+ * cannot contain the path: null, a scalar, or a list instead of a map.
+ */
+export function setsPath(desired: JsonObject, path: FieldPath): boolean {
+  let here: Json = desired;
+  for (const element of path) {
+    if (!canContain(here, element)) return true;
+    const next = childAt(here, element);
+    if (next === undefined) return false;
+    here = next;
+  }
+  return true;
+}
+
+/** The server's default for a merge key that a manifest may omit. */
+export function defaultOfKey(key: string): Json | undefined {
+  return key === "protocol" ? "TCP" : undefined;
+}
+
+function canContain(container: Json, element: PathElement): boolean {
+  return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
+}
+
+function childAt(container: Json, element: PathElement): Json | undefined {
+  switch (element.kind) {
+    case "field":
+      return valueAt(container, element.name);
+    case "index":
+      return valueAt(container, element.index);
+    case "value":
+      return isJsonList(container)
+        ? container.find((item) => isJsonEqual(item, element.value))
+        : undefined;
+    case "key":
+      return isJsonList(container) ? itemWithKeys(container, element.keys) : undefined;
+  }
+}
+
+function itemWithKeys(list: readonly Json[], keys: ReadonlyMap<string, Json>): Json | undefined {
+  const exact = list.find((item) => matchesKeys(item, keys, { allowAbsent: false }));
+  if (exact !== undefined) return exact;
+  const loose = list.filter((item) => matchesKeys(item, keys, { allowAbsent: true }));
+  return loose.length === 1 ? loose[0] : undefined;
+}
+
+function matchesKeys(
+  item: Json,
+  keys: ReadonlyMap<string, Json>,
+  options: { readonly allowAbsent: boolean },
+): boolean {
+  if (!isJsonObject(item)) return false;
+  let present = 0;
+  for (const [key, wanted] of keys) {
+    const written = valueAt(item, key);
+    if (written !== undefined) present += 1;
+    const value = written ?? defaultOfKey(key);
+    const isMatch = value === undefined ? options.allowAbsent : isJsonEqual(value, wanted);
+    if (!isMatch) return false;
+  }
+  // An item with none of the keys cannot be identified.
+  return present > 0;
+}
+
+export function valueIn(body: Json, path: FieldPath): Json | undefined {
+  const found = resolvePath(body, path);
+  return found.kind === "found" ? found.value : undefined;
+}

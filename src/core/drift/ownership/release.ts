@@ -1,0 +1,126 @@
+import { type Operation } from "fast-json-patch";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
+import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
+import { resourceVersionOf } from "../../model/object/live-object.ts";
+import { pointerOf } from "../../model/object/pointer.ts";
+import { hasPath } from "./fields/field-set.ts";
+import { type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
+import { fieldPath } from "./fields/path.ts";
+
+interface ReleaseInput {
+  readonly live: JsonObject;
+  /** Lockstep's field manager, and its earlier names. */
+  readonly managers: readonly string[];
+  /** The time of the release, as RFC 3339 in whole seconds. */
+  readonly time: string;
+}
+
+/**
+ * Plans the release of an object, which removes Lockstep's Apply entry, labels and annotations. All
+ * other values and entries are kept. Lockstep's fields become unowned, so the next tool can apply
+ * them without conflicts.
+ * @returns A JSON patch guarded by the resourceVersion. It is empty if the object has nothing of
+ * Lockstep's.
+ */
+export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
+  const { live } = input;
+  const operations = [...removeControlKeys(live), ...removeOwnEntries(input)];
+  if (operations.length === 0) return [];
+  const value = resourceVersionOf(live);
+  return [...operations, { op: "replace", path: "/metadata/resourceVersion", value }];
+}
+
+/** Annotations on the pod template are kept, because removing them would restart the pods. */
+function removeControlKeys(live: JsonObject): readonly Operation[] {
+  return [
+    ...keysOf(live, "labels").filter(isOurLabel).map(metadataPointer("labels")),
+    ...keysOf(live, "annotations").filter(isOurAnnotation).map(metadataPointer("annotations")),
+  ].map((path) => ({ op: "remove", path }));
+}
+
+function keysOf(live: JsonObject, field: "labels" | "annotations"): readonly string[] {
+  return Object.keys(objectAt(live, "metadata", field) ?? {});
+}
+
+function isOurLabel(key: string): boolean {
+  const isName = key === CONTROL_KEYS.stack || key === CONTROL_KEYS.partOf;
+  return isName || key.startsWith(CONTROL_PREFIXES.source);
+}
+
+function isOurAnnotation(key: string): boolean {
+  return (
+    key === CONTROL_KEYS.revision ||
+    key === CONTROL_KEYS.rendered ||
+    key.startsWith(CONTROL_PREFIXES.seen)
+  );
+}
+
+function metadataPointer(field: "labels" | "annotations"): (key: string) => string {
+  return (key) => pointerOf(["metadata", field, key]);
+}
+
+/**
+ * Works on the raw entries, so that Lockstep's entry is removed even if its fields cannot be
+ * parsed.
+ */
+function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
+  const list = listAt(live, "metadata", "managedFields");
+  const own = list.filter((raw) => isOwn(raw, managers));
+  if (own.length === 0) return [];
+  const markers = readManagerEntries(live).entries.filter(isReleaseMarker);
+  const others = list.filter(
+    (raw) => !own.includes(raw) && !markers.some((marker) => marker.raw === raw),
+  );
+  const mark = renderReleaseMarker(textAt(own[0], "apiVersion") ?? "", time);
+  return [{ op: "replace", path: "/metadata/managedFields", value: [...others, mark] }];
+}
+
+function isOwn(raw: Json, managers: readonly string[]): boolean {
+  return (
+    managers.includes(textAt(raw, "manager") ?? "") &&
+    textAt(raw, "operation") === "Apply" &&
+    (textAt(raw, "subresource") ?? "") === ""
+  );
+}
+
+/** The field manager of the release marker. */
+const MANAGER = "lockstep-released";
+
+/** The marker owns this annotation, but it is never set on the object. */
+const KEY = "lockstep.dev/released";
+
+const PATH = fieldPath(["metadata", "annotations", KEY]);
+
+/**
+ * An entry that replaces Lockstep's on a released object, and owns no existing field.
+ *
+ * An empty `managedFields` would be a reset: the server would stop tracking updates, and the next
+ * apply would conflict with `before-first-apply`. If Lockstep takes the object back, the marker
+ * also shows that the unowned fields were its own.
+ * @param time RFC 3339 in whole seconds.
+ */
+function renderReleaseMarker(apiVersion: string, time: string): JsonObject {
+  return {
+    manager: MANAGER,
+    operation: "Update",
+    apiVersion,
+    time,
+    fieldsType: "FieldsV1",
+    fieldsV1: { "f:metadata": { "f:annotations": { [`f:${KEY}`]: {} } } },
+  };
+}
+
+export function isReleaseMarker({
+  manager,
+  operation,
+  subresource,
+  fields,
+}: ManagerEntry): boolean {
+  const isMarkerEntry = manager === MANAGER && operation === "Update" && subresource === "";
+  return isMarkerEntry && hasPath(fields, PATH);
+}
+
+/** Whether Lockstep managed the object and released it. */
+export function wasReleased(live: JsonObject): boolean {
+  return readManagerEntries(live).entries.some(isReleaseMarker);
+}

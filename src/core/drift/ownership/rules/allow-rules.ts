@@ -1,0 +1,246 @@
+import { CATALOGUE } from "../../../catalogue/catalogue.ts";
+import { ECK } from "../../../catalogue/data/eck.ts";
+import type { JsonObject } from "../../../model/object/json.ts";
+import { annotationOf } from "../../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../../model/object/object-id.ts";
+import { hasPath } from "../fields/field-set.ts";
+import { isOwnEntry, type ManagerEntry } from "../fields/manager-entry.ts";
+import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
+import { matchesPattern } from "../fields/pattern.ts";
+import { explainAddition, type ManagedObject } from "./controller-fields.ts";
+import {
+  compilePattern,
+  isProgram,
+  type KnownManagers,
+  type ManagerPattern,
+  matchesManager,
+} from "./field-managers.ts";
+
+/** Allows another manager to own fields, so that they are not drift. */
+export interface AllowRule {
+  /**
+   * Allows only fields that Git does not set. Any client can use any manager name, so most built-in
+   * rules set this.
+   */
+  readonly addsOnly?: boolean | undefined;
+  readonly manager: ManagerPattern;
+  readonly operation: "Apply" | "Update" | undefined;
+  /** Kinds such as `Deployment.apps`. Empty means every kind. */
+  readonly kinds: readonly string[];
+  /** Patterns for `matchesPattern`. Empty means every path. */
+  readonly paths: readonly string[];
+  /** The rule applies only to objects that have this annotation in Git. */
+  readonly annotation?: string | undefined;
+  /** The rule applies only while the manager owns this annotation on the live object. */
+  readonly marker?: string | undefined;
+  readonly reason?: string | undefined;
+  /** The catalogue entry that the rule comes from. */
+  readonly integration?: string;
+}
+
+/** Lockstep's own manager names, and the user's ownership settings. */
+export interface OwnershipRules extends KnownManagers {
+  readonly allow: readonly AllowRule[];
+  /** `ownership.strict`. */
+  readonly isStrict?: boolean;
+  /** `ownership.revert`. */
+  readonly revertPaths?: readonly string[];
+}
+
+/**
+ * How Lockstep treats a `managedFields` entry.
+ *
+ * - `own`: Lockstep's Apply entry.
+ * - `apart`: a subresource whose fields Lockstep never owns, such as `status`.
+ * - `legacy`: left by a client-side apply, `before-first-apply`, or an earlier name of Lockstep.
+ * - `other`: foreign, unless a rule allows it (`isAllowed`).
+ */
+export type ManagerRole = "own" | "apart" | "legacy" | "other";
+
+/** @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply */
+const LEGACY_MANAGERS: readonly string[] = ["kubectl-client-side-apply", "before-first-apply"];
+
+export function managerRoleOf(entry: ManagerEntry, rules: OwnershipRules): ManagerRole {
+  if (!isOfMainResource(entry)) return "apart";
+  if (entry.subresource !== "") return "other";
+  if (isOwnEntry(entry, rules.manager)) return "own";
+  if (rules.renamedFrom.includes(entry.manager)) return "legacy";
+  const isLegacy = LEGACY_MANAGERS.includes(entry.manager) && entry.operation === "Update";
+  return isLegacy ? "legacy" : "other";
+}
+
+/**
+ * Whether an entry can own fields that Git sets. `scale` writes the replicas, and `resize` the
+ * resources of a Pod's containers. Other subresources have separate fields.
+ */
+export function isOfMainResource({ subresource }: Pick<ManagerEntry, "subresource">): boolean {
+  return ["", "scale", "resize"].includes(subresource);
+}
+
+/** Whether a configured or built-in rule lets the entry own the path on this object. */
+export function isAllowed(entry: ManagerEntry, target: RuleTarget, rules: OwnershipRules): boolean {
+  return findAllowRule(entry, target, rules) !== undefined;
+}
+
+/**
+ * The first rule that lets the entry own the path. The user's rules come before the built-in ones.
+ */
+export function findAllowRule(
+  entry: ManagerEntry,
+  target: RuleTarget,
+  rules: OwnershipRules,
+): AllowRule | undefined {
+  const own = rules.allow.find((rule) => covers(rule, entry, target));
+  // Only the user's rules apply to subresources. Autoscaled paths are already unmanaged at this
+  // point.
+  if (own !== undefined || entry.subresource !== "") return own;
+  const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, target));
+  if (builtIn !== undefined || isAlwaysReverted(target.path, rules)) return builtIn;
+  return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
+    (rule) =>
+      covers(rule, entry, target) &&
+      (nameManagers(rule.manager) !== "*" || isProgram(entry, rules)),
+  );
+}
+
+/** The user's rule that lets a manager write the path without further conditions. */
+export function findUnconditionalRule(
+  manager: string,
+  { id, path }: RuleTarget,
+  { allow }: OwnershipRules,
+): AllowRule | undefined {
+  return allow.find(
+    (rule) =>
+      rule.addsOnly !== true &&
+      (rule.operation ?? rule.annotation ?? rule.marker) === undefined &&
+      matchesManager(rule.manager, manager) &&
+      coversTarget(rule, { id, path }),
+  );
+}
+
+/**
+ * Why the entry may keep a field that Git does not set, inferred from the object instead of a rule.
+ */
+export function inferAllowance(
+  entry: ManagerEntry,
+  path: FieldPath,
+  { object, rules }: { readonly object: ManagedObject; readonly rules: OwnershipRules },
+): string | undefined {
+  return mayInfer(entry, formatPath(path), rules)
+    ? explainAddition(entry, path, object)
+    : undefined;
+}
+
+/** Whether the entry can be allowed at this path without a rule. */
+export function mayInfer(entry: ManagerEntry, path: string, rules: OwnershipRules): boolean {
+  if (rules.isStrict === true || entry.subresource !== "") return false;
+  return isProgram(entry, rules) && !isAlwaysReverted(path, rules);
+}
+
+function isAlwaysReverted(path: string, { revertPaths = [] }: OwnershipRules): boolean {
+  return revertPaths.some((pattern) => matchesPattern(pattern, path));
+}
+
+interface RuleTarget {
+  readonly id: ObjectId;
+  /** From `formatPath`. */
+  readonly path: string;
+  /** Git sets the path, and the entry has changed its value. */
+  readonly isSetByGit?: boolean;
+  readonly git?: JsonObject | undefined;
+}
+
+function covers(rule: AllowRule, entry: ManagerEntry, target: RuleTarget): boolean {
+  return (
+    (rule.addsOnly !== true || target.isSetByGit !== true) &&
+    matchesManager(rule.manager, entry.manager) &&
+    (rule.operation === undefined || rule.operation === entry.operation) &&
+    (rule.annotation === undefined ||
+      annotationOf(target.git ?? {}, rule.annotation) !== undefined) &&
+    (rule.marker === undefined || ownsAnnotation(entry, rule.marker)) &&
+    coversTarget(rule, target)
+  );
+}
+
+function coversTarget(rule: AllowRule, target: RuleTarget): boolean {
+  return (
+    (rule.kinds.length === 0 || rule.kinds.includes(kindKey(target.id))) &&
+    (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, target.path)))
+  );
+}
+
+function ownsAnnotation({ fields }: ManagerEntry, key: string): boolean {
+  return hasPath(fields, fieldPath(["metadata", "annotations", key]));
+}
+
+/**
+ * Kubernetes' own controllers. Reverting their fields would only make them write those again. A
+ * controller's manager name is its User-Agent up to the first slash, or is fixed in its source.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
+ */
+const BUILT_IN_RULES: readonly AllowRule[] = [
+  // Finalizers, claim bindings, Job and ReplicaSet metadata, load balancer state and token Secrets.
+  controller("kube-controller-manager"),
+  // Aggregated `rules` of a ClusterRole with an `aggregationRule`, by server-side apply.
+  // https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clusterroles
+  {
+    ...controller("clusterrole-aggregation-controller"),
+    kinds: ["ClusterRole.rbac.authorization.k8s.io"],
+    paths: ["/rules"],
+    addsOnly: false,
+  },
+  // The node chosen for a pod, and for a claim (`volume.kubernetes.io/selected-node`).
+  controller("kube-scheduler"),
+  // Nodes and pods.
+  controller("kubelet"),
+  // Default classes, reconciled RBAC, flow schemas and other objects that the server maintains.
+  controller("kube-apiserver"),
+  // Service load balancers, node addresses and their finalizers.
+  controller("cloud-controller-manager"),
+  // Taints and annotations on nodes and pods.
+  controller("cluster-autoscaler"),
+];
+
+/**
+ * In the catalogue, the manager `*` matches any program, but not interactive tools such as kubectl.
+ */
+const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownership }) =>
+  (ownership?.allow ?? []).map(({ manager, operation, kinds = [], paths = [], ...rest }) => ({
+    ...rest,
+    manager: compilePattern(manager),
+    operation,
+    kinds,
+    paths,
+    integration: name,
+  })),
+);
+
+/** `ownership.strict` keeps only the catalogue's rules for ECK, as in the first release. */
+const STRICT_RULES = CATALOGUE_RULES.filter((rule) => rule.integration === ECK.name);
+
+function controller(name: string): AllowRule {
+  const manager = { kind: "exact", text: name } as const;
+  return { manager, operation: undefined, kinds: [], paths: [], addsOnly: true };
+}
+
+/** Describes a rule for messages, such as `ownership.allow helm on /data/*`. */
+export function nameAllowRule(rule: AllowRule): string {
+  const name = nameManagers(rule.manager);
+  if (BUILT_IN_RULES.includes(rule)) return `built-in rule for ${name}`;
+  const reason = rule.reason === undefined ? "" : `: ${rule.reason}`;
+  if (rule.integration !== undefined) return `built-in rule for ${rule.integration}${reason}`;
+  const paths = rule.paths.length === 0 ? "" : ` on ${rule.paths.join(", ")}`;
+  return `ownership.allow ${name}${paths}${reason}`;
+}
+
+/** Formats a manager pattern as in the configuration: `helm`, `flux*` or `/^gke-/`. */
+export function nameManagers(pattern: ManagerPattern): string {
+  switch (pattern.kind) {
+    case "exact":
+      return pattern.text;
+    case "prefix":
+      return `${pattern.text}*`;
+    case "regex":
+      return `/${pattern.pattern.source}/`;
+  }
+}

@@ -1,0 +1,157 @@
+import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  parseJsonText,
+  textsAt,
+} from "../../../model/object/json.ts";
+import { isBuiltInKind } from "../../../model/object/kind-family.ts";
+import { annotationOf, idOf } from "../../../model/object/live-object.ts";
+import { kindKey } from "../../../model/object/object-id.ts";
+import { nodeAt } from "../fields/field-set.ts";
+import { type ManagerEntry, readManagerEntries } from "../fields/manager-entry.ts";
+import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
+import { matchesPattern } from "../fields/pattern.ts";
+import { resolvePath, setsPath } from "../fields/resolution.ts";
+import { isAttributable, isDeployTool } from "./field-managers.ts";
+
+/** A live object and its manifest. */
+export interface ManagedObject {
+  readonly live: JsonObject;
+  readonly git: JsonObject;
+}
+
+const DATA_FIELDS = ["data", "binaryData"];
+const STATUS = fieldPath(["status"]);
+const FINALIZERS = fieldPath(["metadata", "finalizers"]);
+
+/** Why a program may keep a field that Git does not set although no rule names it, or `undefined` if it may not. */
+export function explainAddition(
+  entry: ManagerEntry,
+  path: FieldPath,
+  object: ManagedObject,
+): string | undefined {
+  const pointer = formatPath(path);
+  if (isDataKind(object.git) && isFilledData(entry, pointer)) {
+    if (declaresNoData(object.git)) return "Git gives it no data, and a program filled it";
+    if ([object.git, object.live].flatMap(readDataWriters).includes(entry.manager)) {
+      return "this program filled it before Git gave it data";
+    }
+  }
+  const role = findControllerRole(entry, object);
+  const isCustom = !isBuiltInKind(object.live);
+  if (role !== undefined && (isCustom || isControllerMetadata(pointer, role))) {
+    return `added by the object's controller, which ${role}`;
+  }
+  return isCustom && isEmptyMember(entry, path, object.live)
+    ? "an empty member from a whole-object update"
+    : undefined;
+}
+
+export function isDataKind(body: JsonObject): boolean {
+  return ["Secret", "ConfigMap"].includes(kindKey(idOf(body)));
+}
+
+export function ownsData({ fields }: ManagerEntry): boolean {
+  return DATA_FIELDS.some(
+    (name) => (nodeAt(fields, [{ kind: "field", name }])?.children.nodes.size ?? 0) > 0,
+  );
+}
+
+/** The field managers in the `filled-by` annotation. */
+export function readDataWriters(body: JsonObject | undefined): readonly string[] {
+  const text = body && annotationOf(body, CONTROL_KEYS.filledBy);
+  return text === undefined ? [] : textsAt(parseJsonText(text)?.value);
+}
+
+/** Whether it is a Secret or ConfigMap without data. A TLS Secret must list its keys, so placeholders do not count. */
+export function declaresNoData(manifest: JsonObject): boolean {
+  if (!isDataKind(manifest)) return false;
+  const { kind } = idOf(manifest);
+  return DATA_FIELDS.every((field) =>
+    Object.values(objectAt(manifest, field) ?? {}).every(
+      (each) => kind === "Secret" && isPlaceholder(each),
+    ),
+  );
+}
+
+/**
+ * Whether a value is base64 for an empty string, a newline, or the `{}` that a registry Secret
+ * requires.
+ */
+export function isPlaceholder(value: Json): boolean {
+  return (
+    value === null || (typeof value === "string" && ["", "Cg==", "e30=", "e30K"].includes(value))
+  );
+}
+
+/**
+ * Annotations count too, because programs record there what they wrote, and write it again if those
+ * are removed.
+ */
+function isFilledData(entry: ManagerEntry, pointer: string): boolean {
+  const isBookkeeping = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
+  return (
+    DATA_FIELDS.some((name) => matchesPattern(`/${name}`, pointer)) ||
+    (isBookkeeping && ownsData(entry))
+  );
+}
+
+type ControllerRole = "writes its status" | "holds a finalizer";
+
+/** The evidence that a program is the object's controller, if there is any. */
+export function findControllerRole(
+  entry: ManagerEntry,
+  { live, git }: ManagedObject,
+): ControllerRole | undefined {
+  if (isDeployTool(entry) || !isAttributable(entry)) return undefined;
+  const sets = readManagerEntries(live)
+    .entries.filter(({ manager }) => manager === entry.manager)
+    .map(({ fields }) => fields);
+  if (sets.some((set) => (nodeAt(set, STATUS)?.children.nodes.size ?? 0) > 0)) {
+    return "writes its status";
+  }
+  const holdsFinalizer = sets
+    .flatMap((set) => [...(nodeAt(set, FINALIZERS)?.children.nodes.values() ?? [])])
+    .some(({ element }) => !setsPath(git, [...FINALIZERS, element]));
+  return holdsFinalizer ? "holds a finalizer" : undefined;
+}
+
+/**
+ * The metadata that a controller may add to a built-in kind. Labels can grant rights, and any
+ * editor can add a finalizer, so labels require writing the status.
+ */
+function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
+  return (
+    matchesPattern("/metadata/annotations", pointer) ||
+    (role === "writes its status" && matchesPattern("/metadata/labels", pointer))
+  );
+}
+
+/**
+ * Fields that matter even when empty. An empty selector selects everything, and a label may have an
+ * empty value.
+ */
+const MEANINGFUL_WHEN_EMPTY = /selector$|^labels$|^annotations$/i;
+
+/** Go clients serialize unset struct fields, so an update of the whole object adds members such as `auth: {}`. */
+function isEmptyMember(entry: ManagerEntry, path: FieldPath, live: JsonObject): boolean {
+  if (entry.operation !== "Update" || isDeployTool(entry)) return false;
+  if (path.some((each) => each.kind === "field" && MEANINGFUL_WHEN_EMPTY.test(each.name))) {
+    return false;
+  }
+  const found = resolvePath(live, path);
+  return found.kind === "found" && isEmpty(found.value);
+}
+
+/** Whether a value holds nothing but empty maps, lists and strings. */
+export function isEmpty(value: Json): boolean {
+  if (isJsonList(value)) return value.length === 0;
+  if (!isJsonObject(value)) return value === null || value === "";
+  return Object.entries(value).every(
+    ([name, member]) => !MEANINGFUL_WHEN_EMPTY.test(name) && isEmpty(member),
+  );
+}

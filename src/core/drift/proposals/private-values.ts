@@ -1,0 +1,94 @@
+import { type SecretValues, textsOf } from "../../manifests/inputs/secret-values.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
+import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import { redactStored, withoutSetItem } from "../../report/documents/redaction.ts";
+import type { DriftStatus, StackStatus } from "../../report/documents/status-document.ts";
+import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
+import { findComputed } from "../adopt/eligibility.ts";
+import { followPath } from "../adopt/paths.ts";
+import { parsePath } from "../ownership/fields/path.ts";
+
+/**
+ * Shorter values would match by chance. The fields that they are substituted into are still
+ * recognized by path.
+ */
+const VARIABLE_LENGTH_MIN = 4;
+const HIDDEN = "(hidden)";
+
+/** Recognizes the values of a stack that must stay out of Git: decrypted, substituted and generated ones. */
+export class PrivateValues {
+  readonly #manifests: readonly Manifest[];
+  readonly #secrets: SecretValues;
+  readonly #variables: readonly string[];
+  readonly #statuses = new WeakMap<StackStatus, StackStatus>();
+
+  /** @param manifests Sorted by key. */
+  constructor(manifests: readonly Manifest[], secrets: SecretValues, variables: readonly string[]) {
+    this.#manifests = manifests;
+    this.#secrets = secrets;
+    this.#variables = variables.filter(({ length }) => length >= VARIABLE_LENGTH_MIN);
+  }
+
+  /** Why a drift's values are private. People also paste such values into other fields and objects. */
+  find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
+    const texts = textsOf([live ?? null, desired ?? null]);
+    if (texts.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
+    if (this.#secrets.isPasted(live, desired)) return "credential";
+    const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
+    const computed = manifest && findComputed(manifest, path);
+    const contained = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
+    if (computed !== undefined || contained.length === 0) return computed;
+    const { left, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
+    const inGit = left.length === 0 ? textsOf(value) : [];
+    return contained.every((each) => inGit.some((text) => text.includes(each)))
+      ? undefined
+      : "rendered";
+  }
+
+  hideInDrift<Entry extends DriftStatus>(drift: Entry): Entry {
+    const id = parseObjectId(drift.id);
+    return id === undefined || this.find({ ...drift, id }) === undefined
+      ? drift
+      : hideValues(drift);
+  }
+
+  /** Blockers quote versions, which may come from variables. */
+  hideInBlockers(status: StackStatus): StackStatus {
+    if (this.#variables.length === 0) return status;
+    const hidden = this.#statuses.get(status) ?? mapBlockers(status, (text) => this.#hide(text));
+    this.#statuses.set(status, hidden);
+    return hidden;
+  }
+
+  #hide(text: string): string {
+    return this.#variables.reduce((rest, value) => rest.replaceAll(value, HIDDEN), text);
+  }
+}
+
+/** Hides an entry's values, but keeps whether Git and the cluster have one. */
+export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
+  const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
+    value === null || value === "(secret)" ? value : redactStored(HIDDEN),
+  );
+  return { ...drift, path: withoutSetItem(drift.path), desired, live };
+}
+
+/** A status whose blockers quote no version or message. */
+export function hideBlockers(status: StackStatus): StackStatus {
+  return mapBlockers(status, (text) => text && HIDDEN);
+}
+
+function mapBlockers(status: StackStatus, hide: (text: string) => string): StackStatus {
+  const objects = status.objects.map((object) => {
+    if (object.blockers.length === 0) return object;
+    const blockers = object.blockers.map((each) => ({
+      ...each,
+      want: hide(each.want),
+      have: hide(each.have),
+      ...(each.note === undefined ? {} : { note: hide(each.note) }),
+    }));
+    return { ...object, blockers };
+  });
+  return { ...status, objects };
+}

@@ -1,0 +1,152 @@
+import { maskedName } from "../../model/base/masking.ts";
+import { holdsCredential } from "../../model/object/credentials.ts";
+import { canonicalText, type Json } from "../../model/object/json.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { isLastApplied, isSetByAgent } from "../../report/documents/drift-entries.ts";
+import { redactValue, showPath, withoutSetItem } from "../../report/documents/redaction.ts";
+import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
+import type { Drift, DriftAction, NonEnforcingMode } from "../drift.ts";
+
+/** A drift that may appear in a pull request (`isReportable`), and what the pass did about it. */
+export interface ProposalCandidate {
+  readonly drift: ProposedDrift;
+  readonly action: DriftAction;
+  /** The mode that prevented a revert. */
+  readonly mode?: NonEnforcingMode;
+  readonly unadoptable?: Unadoptable;
+}
+
+/** The values are unredacted, unless they are withheld. */
+export interface ProposedDrift
+  extends Pick<Drift, "id" | "class" | "path" | "desired" | "live" | "manager"> {
+  /** Why its values were dropped. Such a drift is only reported, never adopted. */
+  readonly withheld?: UnadoptedReason;
+}
+
+/** A change in the cluster that users can adopt into Git by merging a pull request. */
+export interface ProposedChange {
+  readonly drift: ProposedDrift;
+  /**
+   * `open`: still in the cluster. `reverted`: Lockstep reverted it, but users may still want it.
+   */
+  readonly state: "open" | "reverted";
+  /** When a pass last found it, in epoch milliseconds. */
+  readonly foundAtMs: number;
+  /** The last pull request that proposed it: 0 if none did, or `OPENING`. */
+  readonly pullRequest: number;
+  /**
+   * True if a user closed that pull request without merging it. The change is not proposed again
+   * until it differs.
+   */
+  readonly isDeclined: boolean;
+  /** The pull request that first listed it as having no edit. It opens no second one. */
+  readonly reportedIn?: number;
+}
+
+/** Stands for a pull request whose creation the forge has not confirmed yet. */
+export const OPENING = -1;
+
+/** The proposed changes of a stack, oldest first. This is plain data, so that it can be stored. */
+export type ProposalList = readonly ProposedChange[];
+
+/** Stored facts about the pull request itself. */
+interface PullRequestNotes {
+  /** The last commit that Lockstep pushed to its branch; empty if unknown. */
+  readonly pushed: string;
+  /**
+   * The newest pull request number before Lockstep tried to open one. A higher number identifies
+   * the one that it opened.
+   */
+  readonly newest: number;
+  /**
+   * True until the new pull request gets its labels. The default is false, so that labels that
+   * users removed are not added again.
+   */
+  readonly isUnlabelled: boolean;
+  /** The last pull request that Lockstep closed because it had no changes left; 0 if none. */
+  readonly closed: number;
+  /** Epoch milliseconds. */
+  readonly closedAtMs: number;
+  /** How many pull requests Lockstep closed in quick succession. */
+  readonly ownCloses: number;
+}
+
+export const NO_NOTES: PullRequestNotes = {
+  pushed: "",
+  newest: 0,
+  isUnlabelled: false,
+  closed: 0,
+  closedAtMs: 0,
+  ownCloses: 0,
+};
+
+/** What is stored across restarts. */
+export interface StoredProposals {
+  readonly book: ProposalList;
+  readonly notes: PullRequestNotes;
+}
+
+/** The most changes that one pull request proposes. The newest adoptable ones are chosen. */
+export const PROPOSALS_MAX = 100;
+
+/** The most drifts that are tracked, adoptable or not. The newest are kept. */
+export const TRACKED_PROPOSALS_MAX = 1_000;
+
+/** A map key for a drift: object, path, manager and live value. */
+export function identityOf({ id, path, manager, live }: ProposedDrift): string {
+  const value = live === undefined ? "" : canonicalText(live);
+  return JSON.stringify([objectKey(id), path, manager, value]);
+}
+
+/**
+ * The classes in which a value differs from Git. In the others, the object is missing or only its
+ * owners differ.
+ */
+const CLASSES: ReadonlySet<ProposedDrift["class"]> = new Set(["changed", "added", "removed"]);
+
+/**
+ * Whether a drift's values may be proposed. Anything that a report would mask or truncate is
+ * excluded: Secret data, credentials and values over 1 KiB.
+ */
+export function isProposable(drift: ProposedDrift): boolean {
+  return (
+    drift.class !== "missing" &&
+    isReportable(drift) &&
+    isUnredacted(drift, drift.live) &&
+    isUnredacted(drift, drift.desired)
+  );
+}
+
+/** Whether a pull request may name a drift, if only without its values. */
+export function isReportable(drift: ProposedDrift): boolean {
+  return (
+    (drift.class === "missing" || (CLASSES.has(drift.class) && drift.path !== "")) &&
+    !isSetByAgent(drift.path) &&
+    !isLastApplied(drift.path) &&
+    showPath(drift.path) === drift.path &&
+    maskedName(drift.manager) === drift.manager
+  );
+}
+
+/** Drops values that must not reach Git, before anything stores them. */
+export function withholdValues(
+  candidate: ProposalCandidate,
+  privacy?: UnadoptedReason,
+): ProposalCandidate {
+  const { drift, unadoptable } = candidate;
+  if (privacy === undefined && isProposable(drift)) return candidate;
+  const masked = holdsCredential(drift.path, drift.live) ? "credential" : "masked";
+  const withheld = drift.withheld ?? unadoptable?.reason ?? privacy ?? masked;
+  return { ...candidate, drift: withoutValues(drift, withheld) };
+}
+
+/** A drift that can only be reported. */
+export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): ProposedDrift {
+  // The path of an item of a set list holds its value.
+  const path = withoutSetItem(drift.path);
+  return { ...drift, path, desired: undefined, live: undefined, withheld };
+}
+
+function isUnredacted(drift: ProposedDrift, value: Json | undefined): boolean {
+  return value === undefined || canonicalText(redactValue(drift, value)) === canonicalText(value);
+}

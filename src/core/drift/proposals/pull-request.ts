@@ -1,0 +1,203 @@
+import { takeFitting } from "../../model/base/encoding.ts";
+import { countText } from "../../model/base/text.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { readablePath } from "../../model/object/pointer.ts";
+import { explainUnadopted } from "../../report/messages/adoption.ts";
+import {
+  codeOfValue,
+  codeOrUnknown,
+  commitText,
+  type MarkdownTable,
+  markdownCode,
+  markdownRow,
+  markdownSection,
+  markdownTable,
+} from "../../report/messages/markdown.ts";
+import type { Adoption, AdoptionRequest, UnadoptedDrift } from "../adopt/adoption.ts";
+import { planAdoption } from "../adopt/plan.ts";
+import type { ProposedChange, ProposedDrift } from "./proposal.ts";
+import { largestStoredText, type ProposalBudget } from "./storage.ts";
+
+/** The texts of a pull request and of its commit. */
+export interface RenderedPullRequest {
+  readonly title: string;
+  readonly body: string;
+  /** The commit message. It has only names and paths, because live values are untrusted. */
+  readonly message: string;
+}
+
+interface PullRequestContent {
+  readonly stack: string;
+  readonly cluster: string;
+  readonly adoption: Adoption<ProposedDrift>;
+  /** The number of changes that are deferred to a later pull request. */
+  readonly later: number;
+  /** Keyed by the drifts in `adoption`. */
+  readonly offers: ReadonlyMap<ProposedDrift, ProposedChange>;
+  /** The location of the stack's drift report. */
+  readonly report: {
+    readonly path: string;
+    readonly branch: string;
+    /** The URL of its web page, if known. */
+    readonly page: string | undefined;
+  };
+  /** The forge's limit on the length of a body, in characters. */
+  readonly bodyMax: number;
+}
+
+/** The row limits that are tried in turn until the body fits. */
+const ROWS: readonly number[] = [100, 25, 5, 0];
+
+/** Renders a pull request. Equal input gives equal text. */
+export function renderPullRequest(content: PullRequestContent): RenderedPullRequest {
+  const { stack, cluster, adoption } = content;
+  const count = adoption.edited.length;
+  const title =
+    count === 0
+      ? `Report ${countText(adoption.refused.length, "change")} made in ${cluster} to stack ${stack}`
+      : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
+  const bodies = ROWS.map((rows) => (count === 0 ? renderReportBody : renderBody)(content, rows));
+  const body = bodies.find((text) => text.length <= content.bodyMax) ?? bodies.at(-1) ?? "";
+  const lines = (count === 0 ? adoption.refused.slice(0, ROWS[0]) : adoption.edited).map(
+    ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
+  );
+  const trailer = `Lockstep-Offer: ${cluster}/${stack}`;
+  return { title, body, message: `${title}\n\n${lines.join("\n")}\n\n${trailer}\n` };
+}
+
+/** Reviewers see the changes first, then how to respond to them. */
+function renderBody(content: PullRequestContent, rows: number): string {
+  const { adoption, report } = content;
+  const left = adoption.refused.length;
+  return `${[
+    renderIntro(content),
+    ...markdownSection("Changes", renderTable(editedTable(content), rows)),
+    ...renderDeferred(content),
+    ...markdownSection("What to do", [renderChoices(content)]),
+    `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
+    ...markdownSection(
+      `Not included: ${countText(left, "more difference")}`,
+      renderTable(unadoptedTable(adoption), rows),
+    ),
+  ].join("\n\n")}\n`;
+}
+
+function renderReportBody(content: PullRequestContent, rows: number): string {
+  const { adoption, report, stack, cluster } = content;
+  return `${[
+    `Stack ${markdownCode(stack)} was changed in cluster ${markdownCode(cluster)}, and Lockstep has no edit to propose. This pull request holds only the drift report.`,
+    ...markdownSection("Changes", renderTable(unadoptedTable(adoption), rows)),
+    ...renderDeferred(content),
+    ...markdownSection("What to do", [
+      "- To keep a change, commit it yourself.\n- **Close** or **merge** to acknowledge the report. Neither changes the cluster, and the same changes open no new pull request.",
+    ]),
+    `The full drift report, which says what was reverted, is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
+  ].join("\n\n")}\n`;
+}
+
+function linkTo({ path, page }: PullRequestContent["report"]): string {
+  return page === undefined ? markdownCode(path) : `[${markdownCode(path)}](${page})`;
+}
+
+function renderIntro(content: PullRequestContent): string {
+  const { adoption, stack, cluster } = content;
+  const count = adoption.edited.length;
+  const reverted = countReverted(content);
+  const [was, it] = count === 1 ? ["was", "it"] : ["were", "they"];
+  const open = count - reverted;
+  const what = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
+  if (reverted === 0) return `${what}, and still ${open === 1 ? "differs" : "differ"} from Git.`;
+  if (open === 0) return `${what}, and ${it} ${was} reverted.`;
+  return `${what}: ${reverted} reverted, ${open} still in the cluster.`;
+}
+
+function renderDeferred({ later }: PullRequestContent): readonly string[] {
+  if (later === 0) return [];
+  const [is, them] = later === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
+  return [
+    `${countText(later, "more difference")} ${is} older than these, or in files that were not read: ${them} until some of these are resolved.`,
+  ];
+}
+
+function renderChoices(content: PullRequestContent): string {
+  const reverted = countReverted(content);
+  const applied = reverted === 0 ? "" : " Lockstep then reapplies the values that it reverted.";
+  const isOpen = reverted < content.adoption.edited.length;
+  const left = isOpen ? " Values that were not reverted remain as drift." : "";
+  return [
+    `- **Merge** to adopt the cluster's values into Git.${applied}`,
+    `- **Close** to keep the values in Git. The same changes are not proposed again.${left}`,
+    "- **Leave it open** to decide later. Lockstep updates it when the drift changes, and closes it when nothing is left to propose.",
+    "- To adopt only some changes, commit them yourself. Lockstep then removes them from this pull request.",
+  ].join("\n");
+}
+
+function countReverted({ adoption, offers }: PullRequestContent): number {
+  return adoption.edited.filter(({ drift }) => offers.get(drift)?.state === "reverted").length;
+}
+
+/** Field paths do not wrap, so a fourth column would be cut off. */
+function editedTable({ adoption, offers }: PullRequestContent): MarkdownTable {
+  const rows = adoption.edited.map(({ drift, file, line }) =>
+    markdownRow([
+      [
+        `**${markdownCode(objectKey(drift.id))}**`,
+        markdownCode(readablePath(drift.path)),
+        `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
+        `in ${markdownCode(`${file}:${line}`)}`,
+      ].join("<br>"),
+      codeOrUnknown(drift.manager),
+      offers.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
+    ]),
+  );
+  return { columns: ["Difference: Git → cluster", "Changed by", "State"], rows };
+}
+
+function fieldText({ id, path }: ProposedDrift): string {
+  if (path === "") return markdownCode(objectKey(id));
+  return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
+}
+
+function unadoptedTable({ refused }: Adoption<ProposedDrift>): MarkdownTable {
+  const rows = refused.map((each) =>
+    markdownRow([fieldText(each.drift), renderUnadoptedReason(each)]),
+  );
+  return { columns: ["Difference", "Reason"], rows };
+}
+
+function renderUnadoptedReason({ reason, file, line }: UnadoptedDrift<ProposedDrift>): string {
+  const where =
+    file === undefined ? "" : ` (${markdownCode(line === undefined ? file : `${file}:${line}`)})`;
+  return `${explainUnadopted(reason)}${where}`;
+}
+
+function renderTable(table: MarkdownTable, rows: number): readonly string[] {
+  return markdownTable(table, rows, (more) =>
+    more === 0
+      ? []
+      : [`${countText(more, "more row")} ${more === 1 ? "does" : "do"} not fit here.`],
+  );
+}
+
+/** The edits that fit into one pull request. */
+export interface NewestAdoption {
+  readonly adoption: Adoption<ProposedDrift>;
+  /** The number of adoptable changes that exceed the limit. */
+  readonly later: number;
+}
+
+/** Plans the edit of the newest drifts that can be adopted. @param drifts - The oldest first. */
+export function planNewest(
+  request: AdoptionRequest<ProposedDrift>,
+  { offers, bytes }: ProposalBudget,
+): NewestAdoption {
+  const all = planAdoption(request);
+  const newest = all.edited.map(({ drift }) => drift).toReversed();
+  const later =
+    all.edited.length - takeFitting(newest.slice(0, offers), bytes, largestStoredText).length;
+  if (later === 0) return { adoption: all, later };
+  const chosen = new Set(all.edited.slice(later).map(({ drift }) => drift));
+  const drifts = request.drifts.filter((drift) => chosen.has(drift));
+  const made = planAdoption({ ...request, drifts });
+  return { adoption: { ...made, refused: [...all.refused, ...made.refused] }, later };
+}

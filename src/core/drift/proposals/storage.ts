@@ -1,0 +1,180 @@
+import { z } from "zod";
+import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
+import { canonicalText, type Json, parseJsonText } from "../../model/object/json.ts";
+import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import { unadoptedReason } from "../../report/documents/published-schemas.ts";
+import {
+  isProposable,
+  isReportable,
+  NO_NOTES,
+  OPENING,
+  PROPOSALS_MAX,
+  type ProposalList,
+  type ProposedChange,
+  type ProposedDrift,
+  type StoredProposals,
+  TRACKED_PROPOSALS_MAX,
+} from "./proposal.ts";
+
+/**
+ * The size limit in the state ConfigMap. A value has at most 1 KiB, so nearly always everything
+ * fits.
+ */
+const TEXT_MAX = 60_000;
+
+const CLASSES = ["changed", "added", "removed", "missing", "coowned", "legacy"] as const;
+const STATES = ["open", "reverted"] as const;
+
+/**
+ * Values are stored as JSON text, so the schema never recurses into deep nesting. Escaping can make
+ * 1 KiB six times as long.
+ */
+const jsonText = z.string().max(6_200).exactOptional();
+
+/** The maximum leaves room to add `reports.offer` and still get a valid `Date`. */
+const timeMs = z.number().min(0).max(8.6e15);
+
+const storedProposal = z.object({
+  id: z.string(),
+  class: z.enum(CLASSES),
+  path: z.string(),
+  desired: jsonText,
+  live: jsonText,
+  manager: z.string(),
+  state: z.enum(STATES),
+  foundAtMs: timeMs,
+  pullRequest: z.int().min(OPENING),
+  isDeclined: z.boolean(),
+  withheld: unadoptedReason.exactOptional(),
+  reportedIn: z.int().min(1).exactOptional(),
+});
+
+const storedProposals = z.object({
+  notes: z.object({
+    pushed: z.string().max(64),
+    newest: z.int().min(0),
+    isUnlabelled: z.boolean(),
+    closed: z.int().min(0),
+    closedAtMs: timeMs,
+    ownCloses: z.int().min(0),
+  }),
+  offers: z.array(z.unknown()),
+});
+
+/** The part of `TEXT_MAX` that is reserved for the notes and the brackets. */
+const NOTES_MAX = 500;
+
+/**
+ * Serializes for the state ConfigMap; empty if there is nothing to store. If not all changes fit,
+ * declined ones are kept first, then those in a pull request (which may yet be declined), then the
+ * newest.
+ */
+export function serializeProposals({ book: proposals, notes }: StoredProposals): string {
+  if (proposals.length === 0 && JSON.stringify(notes) === JSON.stringify(NO_NOTES)) return "";
+  const newest = proposals.toReversed();
+  const ranked = newest.toSorted((a, b) => rankOf(b) - rankOf(a));
+  const budget = TEXT_MAX - JSON.stringify({ notes, offers: [] }).length;
+  const kept = new Set(takeFitting(ranked, budget, proposalText));
+  return JSON.stringify({
+    notes,
+    offers: proposals.filter((each) => kept.has(each)).map(toStoredProposal),
+  });
+}
+
+function rankOf({ isDeclined, pullRequest }: ProposedChange): number {
+  if (isDeclined) return 2;
+  return pullRequest === 0 ? 0 : 1;
+}
+
+/** How much more one pull request may propose. */
+export interface ProposalBudget {
+  readonly offers: number;
+  /** Measured with `largestStoredText`. */
+  readonly bytes: number;
+}
+
+/**
+ * The budget that declined changes leave. Everything in a pull request must fit into the state,
+ * since it may be declined too.
+ */
+export function findProposalBudget(proposals: ProposalList): ProposalBudget {
+  const declined = proposals.filter(({ isDeclined }) => isDeclined).map(proposalText);
+  return { offers: PROPOSALS_MAX, bytes: TEXT_MAX - NOTES_MAX - utf8Size(declined.join("")) };
+}
+
+export function spendProposalBudget(
+  { offers, bytes }: ProposalBudget,
+  taken: readonly ProposedDrift[],
+): ProposalBudget {
+  return {
+    offers: offers - taken.length,
+    bytes: bytes - utf8Size(taken.map(largestStoredText).join("")),
+  };
+}
+
+/** The stored form of a drift, with the longest possible metadata. */
+export function largestStoredText(drift: ProposedDrift): string {
+  const longest = {
+    state: "reverted",
+    foundAtMs: 8.6e15,
+    pullRequest: Number.MAX_SAFE_INTEGER,
+  } as const;
+  return proposalText({ drift, ...longest, isDeclined: false });
+}
+
+function proposalText(proposal: ProposedChange): string {
+  return `${JSON.stringify(toStoredProposal(proposal))},`;
+}
+
+/**
+ * Parses the stored text. Users can edit the ConfigMap, so malformed entries and values that may
+ * not be proposed are dropped.
+ */
+export function parseProposals(text: string): StoredProposals {
+  const isShort = text !== "" && text.length <= TEXT_MAX;
+  const parsed = storedProposals.safeParse(isShort ? parseJsonText(text)?.value : undefined);
+  if (!parsed.success) return { book: [], notes: NO_NOTES };
+  const { notes, offers } = parsed.data;
+  return { book: offers.flatMap(parseProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
+}
+
+function toStoredProposal({ drift, ...rest }: ProposedChange): z.input<typeof storedProposal> {
+  const { id, class: kind, path, desired, live, manager, withheld } = drift;
+  return {
+    id: objectKey(id),
+    // Earlier releases skip this class. They would read an entry without values as a removal.
+    ...(withheld === undefined ? { class: kind } : { class: "missing", withheld }),
+    path,
+    ...(desired === undefined ? {} : { desired: canonicalText(desired) }),
+    ...(live === undefined ? {} : { live: canonicalText(live) }),
+    manager,
+    ...rest,
+  };
+}
+
+function readValue(text: string | undefined): Json | undefined {
+  return text === undefined ? undefined : parseJsonText(text)?.value;
+}
+
+function parseProposal(text: unknown): readonly ProposedChange[] {
+  const { data: each } = storedProposal.safeParse(text);
+  const id = each === undefined ? undefined : parseObjectId(each.id);
+  if (each === undefined || id === undefined) return [];
+  const { id: _, class: kind, path, manager, withheld, ...others } = each;
+  const { desired: desiredText, live: liveText, ...rest } = others;
+  const [desired, live] = [desiredText, liveText].map(readValue);
+  // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
+  if ((live === undefined) !== (liveText === undefined)) return [];
+  const drift = { id, class: kind, path, desired, live, manager };
+  if (withheld !== undefined && isReportable(drift)) {
+    const bare: ProposedDrift = {
+      ...drift,
+      class: path === "" ? "missing" : "changed",
+      desired: undefined,
+      live: undefined,
+      withheld,
+    };
+    return [{ drift: bare, ...rest }];
+  }
+  return isProposable(drift) ? [{ drift, ...rest }] : [];
+}

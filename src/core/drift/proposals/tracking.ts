@@ -1,0 +1,233 @@
+import { isJsonEqual } from "../../model/object/json.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { redactValue } from "../../report/documents/redaction.ts";
+import type { DeclinedStatus } from "../../report/documents/status-document.ts";
+import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
+import {
+  identityOf,
+  OPENING,
+  type ProposalCandidate,
+  type ProposalList,
+  type ProposedChange,
+  TRACKED_PROPOSALS_MAX,
+} from "./proposal.ts";
+
+/** The drift that one pass found. */
+export interface DriftScan {
+  readonly found: readonly ProposalCandidate[];
+  /** The keys of the objects that were checked. All of their drift is in `found`. */
+  readonly judged: Pick<ReadonlySet<string>, "has">;
+  /** Epoch milliseconds. */
+  readonly nowMs: number;
+}
+
+/** `reports.people`, and `reports.offer` in milliseconds. */
+export interface ProposalRules {
+  readonly people: readonly ManagerPattern[];
+  readonly proposalMs: number;
+}
+
+/**
+ * Updates the proposals after a pass. A drift is proposed while it is present, and for some days
+ * after a user's change was reverted. Each field keeps only its newest drift. A drift with the same
+ * identity keeps its pull request and stays declined.
+ */
+export function updateProposals(
+  proposals: ProposalList,
+  scan: DriftScan,
+  rules: ProposalRules,
+): ProposalList {
+  const known = new Map(proposals.map((proposal) => [identityOf(proposal.drift), proposal]));
+  const found = scan.found.flatMap((each) => toProposal(each, known, { snapshot: scan, rules }));
+  const taken = new Set(found.map(fieldKey));
+  const kept = proposals.filter(
+    (proposal) => !taken.has(fieldKey(proposal)) && isStillProposed(proposal, scan, rules),
+  );
+  const next = [...kept, ...found].slice(-TRACKED_PROPOSALS_MAX);
+  return isSameList(proposals, next) ? proposals : next;
+}
+
+function toProposal(
+  { drift, action, mode }: ProposalCandidate,
+  proposals: ReadonlyMap<string, ProposedChange>,
+  { snapshot: scan, rules }: { readonly snapshot: DriftScan; readonly rules: ProposalRules },
+): readonly ProposedChange[] {
+  const state = stateOf(action, mode);
+  if (state === undefined) return [];
+  // Reverted changes of controllers are not proposed. Only a user may have meant the change to
+  // stay.
+  const isPerson = isPersonLike(drift.manager, rules.people);
+  if ((state === "reverted" || action === "contested") && !isPerson) return [];
+  const { id, path, desired, live, manager, withheld } = drift;
+  const known = proposals.get(identityOf(drift));
+  return [
+    {
+      drift: {
+        id,
+        class: drift.class,
+        path,
+        desired,
+        live,
+        manager,
+        ...(withheld && { withheld }),
+      },
+      state,
+      foundAtMs: scan.nowMs,
+      pullRequest: known?.pullRequest ?? 0,
+      isDeclined: known?.isDeclined ?? false,
+      ...(known?.reportedIn === undefined ? {} : { reportedIn: known.reportedIn }),
+    },
+  ];
+}
+
+/** Drift that is ignored, skipped or allowed by `create-only` is not proposed. */
+function stateOf(
+  action: ProposalCandidate["action"],
+  mode: ProposalCandidate["mode"],
+): ProposedChange["state"] | undefined {
+  switch (action) {
+    case "reverted":
+      return "reverted";
+    case "observed":
+      return mode === "create-only" ? undefined : "open";
+    case "open":
+    case "failed":
+    case "contested":
+      return "open";
+    case "ignored":
+    case "skipped":
+      return undefined;
+  }
+}
+
+function isStillProposed(proposal: ProposedChange, scan: DriftScan, rules: ProposalRules): boolean {
+  if (proposal.state === "open") return !scan.judged.has(objectKey(proposal.drift.id));
+  // The time may be in the future, after a clock error or an edit of the state ConfigMap.
+  return Math.abs(scan.nowMs - proposal.foundAtMs) < rules.proposalMs;
+}
+
+function fieldKey({ drift }: ProposedChange): string {
+  return `${objectKey(drift.id)} ${drift.path}`;
+}
+
+/** Ignores `foundAtMs` of open drift, which changes on every pass. */
+function isSameList(proposals: ProposalList, next: ProposalList): boolean {
+  return (
+    proposals.length === next.length &&
+    proposals.every((proposal, index) => {
+      const other = next[index];
+      return other !== undefined && isSameProposal(proposal, other);
+    })
+  );
+}
+
+function isSameProposal(proposal: ProposedChange, other: ProposedChange): boolean {
+  return (
+    proposal.state === other.state &&
+    (proposal.state === "open" || proposal.foundAtMs === other.foundAtMs) &&
+    identityOf(proposal.drift) === identityOf(other.drift) &&
+    proposal.drift.withheld === other.drift.withheld &&
+    isJsonEqual(proposal.drift.desired, other.drift.desired)
+  );
+}
+
+/** The stack's pull request as the forge shows it. */
+interface ObservedPullRequest {
+  readonly number: number;
+  readonly state: "open" | "merged" | "closed";
+  /** The target branch. */
+  readonly base: string;
+}
+
+/**
+ * Records the state of the pull request. Closing it without a merge declines its changes, and
+ * reopening it undoes that. Lockstep itself closes only pull requests that have no changes left.
+ *
+ * @param synced The synced branch. Changes that were merged into another branch count as declined.
+ */
+export function applyPullRequestState(
+  proposals: ProposalList,
+  seen: ObservedPullRequest | undefined,
+  synced: string,
+): ProposalList {
+  if (seen === undefined || (seen.state === "merged" && seen.base === synced)) return proposals;
+  const isDeclined = seen.state !== "open";
+  return mapChanged(proposals, (proposal) =>
+    proposal.pullRequest === seen.number && proposal.isDeclined !== isDeclined
+      ? { ...proposal, isDeclined }
+      : proposal,
+  );
+}
+
+/** Replaces `OPENING` with the number of the new pull request. */
+export function setOpenedNumber(proposals: ProposalList, number: number): ProposalList {
+  return mapChanged(proposals, (proposal) =>
+    proposal.pullRequest === OPENING ? { ...proposal, pullRequest: number } : proposal,
+  );
+}
+
+/**
+ * Records which changes a pull request contains. Its number is `OPENING` before it is created.
+ *
+ * @param proposed The `identityOf` each change. Changes that it contained before are unassigned.
+ */
+export function assignPullRequest(
+  proposals: ProposalList,
+  number: number,
+  proposed: ReadonlySet<string>,
+): ProposalList {
+  return mapChanged(proposals, (proposal) => {
+    const isDropped = proposal.pullRequest === number || proposal.pullRequest === OPENING;
+    const others = isDropped ? 0 : proposal.pullRequest;
+    const next = proposed.has(identityOf(proposal.drift)) ? number : others;
+    return next === proposal.pullRequest ? proposal : { ...proposal, pullRequest: next };
+  });
+}
+
+/** Notes which pull request listed drifts that have no edit. @param reported `identityOf` each. */
+export function markReported(
+  proposals: ProposalList,
+  number: number,
+  reported: ReadonlySet<string>,
+): ProposalList {
+  return mapChanged(proposals, (proposal) =>
+    proposal.reportedIn === undefined && reported.has(identityOf(proposal.drift))
+      ? { ...proposal, reportedIn: number }
+      : proposal,
+  );
+}
+
+export function dropProposals(proposals: ProposalList, dropped: ReadonlySet<string>): ProposalList {
+  return dropped.size === 0
+    ? proposals
+    : proposals.filter(({ drift }) => !dropped.has(identityOf(drift)));
+}
+
+function mapChanged(
+  proposals: ProposalList,
+  change: (proposal: ProposedChange) => ProposedChange,
+): ProposalList {
+  const next = proposals.map(change);
+  return next.every((proposal, index) => proposal === proposals[index]) ? proposals : next;
+}
+
+/** The declined changes, for the status. */
+export function describeDeclined(
+  proposals: ProposalList,
+  {
+    proposalMs: offerMs,
+    timeText,
+  }: { readonly proposalMs: number; readonly timeText: (ms: number) => string },
+): readonly DeclinedStatus[] {
+  return proposals
+    .filter(({ isDeclined }) => isDeclined)
+    .map(({ drift, state, foundAtMs, pullRequest }) => ({
+      id: objectKey(drift.id),
+      path: drift.path,
+      live: redactValue(drift, drift.live),
+      manager: drift.manager,
+      pullRequest,
+      // Open drift stays declined until its value changes.
+      ...(state === "open" ? {} : { until: timeText(foundAtMs + offerMs) }),
+    }));
+}

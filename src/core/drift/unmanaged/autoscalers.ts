@@ -1,0 +1,201 @@
+import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { evaluateExpression } from "../../catalogue/expression/evaluation.ts";
+import { fieldAt } from "../../catalogue/expression/expression.ts";
+import { compileExpression, compilePath } from "../../catalogue/schema/entries.ts";
+import type { AutoscalerEntry } from "../../catalogue/schema/integration.ts";
+import {
+  canonicalText,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import {
+  groupOf,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+  parseKind,
+} from "../../model/object/object-id.ts";
+import { namedItem } from "../ownership/fields/atomic-values.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+
+/**
+ * The kinds that set `replicas` on other objects. KEDA creates an HPA for each ScaledObject, but
+ * scales to and from zero itself, and deletes the HPA while paused. A VerticalPodAutoscaler is not
+ * listed, because it changes pods and not workloads.
+ * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/
+ * @see https://keda.sh/docs/latest/reference/scaledobject-spec/
+ */
+export const AUTOSCALERS = {
+  horizontal: { group: "autoscaling", kind: "HorizontalPodAutoscaler" },
+  keda: { group: "keda.sh", kind: "ScaledObject" },
+} as const;
+
+/** An autoscaler that uses the scale subresource, or one with policies. */
+export type Scaler = ObjectKey | (ScalingPolicies & { readonly key: ObjectKey });
+
+/** Workloads that have replicas whether or not Git sets them. */
+const SCALED_KINDS: ReadonlySet<string> = new Set([
+  "Deployment.apps",
+  "ReplicaSet.apps",
+  "StatefulSet.apps",
+]);
+
+/** The kinds of autoscaler that could scale the object. A CRD may put its scale subresource on any number in the spec. */
+export function autoscalerKindsOf(
+  id: ObjectId,
+  body: JsonObject,
+  configured?: readonly AutoscalerEntry[],
+): readonly Pick<ObjectId, "group" | "kind">[] {
+  if (id.namespace === "") return [];
+  const own = autoscalerEntries(configured)
+    .filter(({ target }) => target === kindKey(id))
+    .map(({ kind }) => parseKind(kind));
+  const size = isBuiltInKind(body) ? valueAt(body, "spec", "replicas") : body["spec"];
+  return SCALED_KINDS.has(kindKey(id)) || hasNumber(size)
+    ? [...own, ...Object.values(AUTOSCALERS)]
+    : own;
+}
+
+function hasNumber(value: Json | undefined): boolean {
+  return isJsonObject(value) ? Object.values(value).some(hasNumber) : typeof value === "number";
+}
+
+export function isAutoscaler(id: ObjectId, configured?: readonly AutoscalerEntry[]): boolean {
+  return usesScale(id) || autoscalerEntries(configured).some(({ kind }) => kind === kindKey(id));
+}
+
+const SCALE_SUBRESOURCE_KINDS = Object.values(AUTOSCALERS);
+
+function usesScale(id: ObjectId): boolean {
+  return SCALE_SUBRESOURCE_KINDS.some(({ group, kind }) => kind === id.kind && group === id.group);
+}
+
+/** Indexes autoscalers by the key of their target. Other objects are skipped. */
+export function indexAutoscalers(
+  bodies: Iterable<JsonObject>,
+  configured?: readonly AutoscalerEntry[],
+): ReadonlyMap<ObjectKey, readonly Scaler[]> {
+  const index = new Map<ObjectKey, readonly Scaler[]>();
+  function add(target: ObjectKey, scaler: Scaler): void {
+    const known = index.get(target) ?? [];
+    if (!known.includes(scaler)) index.set(target, [...known, scaler]);
+  }
+  for (const body of bodies) {
+    const id = idOf(body);
+    const scaled = findScaleTarget(body);
+    if (scaled !== undefined) add(scaled, objectKey(id));
+    for (const entry of autoscalerEntries(configured).filter(({ kind }) => kind === kindKey(id))) {
+      const policies = readPolicies(body, entry);
+      const target = {
+        ...parseKind(entry.target),
+        namespace: id.namespace,
+        name: policies.targetName,
+      };
+      add(objectKey(target), { ...policies, key: objectKey(id) });
+    }
+  }
+  return index;
+}
+
+/** A ScaledObject's target defaults to an `apps/v1` Deployment. */
+function findScaleTarget(body: JsonObject): ObjectKey | undefined {
+  const id = idOf(body);
+  if (!usesScale(id)) return undefined;
+  const target = objectAt(body, "spec", "scaleTargetRef");
+  const name = textAt(target, "name");
+  const isKeda = id.kind === AUTOSCALERS.keda.kind;
+  const kind = textAt(target, "kind") ?? (isKeda ? "Deployment" : undefined);
+  if (name === undefined || kind === undefined) return undefined;
+  const apiVersion = textAt(target, "apiVersion") ?? (isKeda ? "apps/v1" : "");
+  return objectKey({ group: groupOf(apiVersion), kind, namespace: id.namespace, name });
+}
+
+const BUILT_IN = CATALOGUE.flatMap(({ ownership }) => ownership?.autoscalers ?? []);
+
+/** The catalogue's autoscalers and the configured ones, which replace those of the same kind. */
+export function autoscalerEntries(
+  configured?: readonly AutoscalerEntry[],
+): readonly AutoscalerEntry[] {
+  if (configured === undefined) return BUILT_IN;
+  const kept = BUILT_IN.filter(({ kind }) => !configured.some((each) => each.kind === kind));
+  return [...configured, ...kept];
+}
+
+/** The policies of one autoscaler, and the entry that defines how to read them. */
+interface ScalingPolicies {
+  readonly entry: AutoscalerEntry;
+  readonly targetName: string;
+  readonly policies: readonly Json[];
+}
+
+function readPolicies(autoscaler: JsonObject, entry: AutoscalerEntry): ScalingPolicies {
+  return {
+    entry,
+    targetName: textAt(read(autoscaler, entry.targetName)) ?? "",
+    policies:
+      entry.policies === undefined ? [autoscaler] : listAt(read(autoscaler, entry.policies)),
+  };
+}
+
+/**
+ * The path patterns that an autoscaler's policies control.
+ * @param targets The target in Git and in the cluster. The live one may still have items that Git
+ * has removed.
+ */
+export function findAutoscaledPaths(
+  { entry, policies }: ScalingPolicies,
+  targets: readonly JsonObject[],
+): readonly string[] {
+  const paths = targets
+    .flatMap((target) => itemsOf(target, entry))
+    .flatMap(({ item, prefix }) =>
+      policies
+        .filter((policy) => appliesTo(policy, item, entry))
+        .flatMap((policy) => autoscaledFields(policy, entry).map((path) => `${prefix}${path}`)),
+    );
+  return [...new Set(paths)];
+}
+
+function itemsOf(
+  target: JsonObject,
+  { items }: AutoscalerEntry,
+): readonly { readonly item: Json; readonly prefix: string }[] {
+  if (items === undefined) return [{ item: target, prefix: "" }];
+  const steps = items.split(".");
+  return listAt(target, ...steps).map((item) => ({
+    item,
+    prefix: `/${steps.join("/")}${formatPath([namedItem(textAt(item, "name") ?? "")])}`,
+  }));
+}
+
+/** An item without the field matches every policy, because assuming that it is scaled cannot remove replicas. */
+function appliesTo(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
+  if (match === undefined) return true;
+  const value = match.item.map((field) => read(item, field)).find((each) => each !== undefined);
+  return value === undefined || setText(value) === setText(read(policy, match.policy));
+}
+
+function setText(value: Json | undefined): string {
+  const names = typeof value === "string" ? value.split(",") : textsAt(value);
+  return canonicalText(names.map((name) => name.trim()).toSorted());
+}
+
+function autoscaledFields(policy: Json, { fields }: AutoscalerEntry): readonly string[] {
+  return fields.flatMap(({ paths, when }) => {
+    const condition = compileExpression(when);
+    return condition === undefined || evaluateExpression(condition, policy) === "true" ? paths : [];
+  });
+}
+
+function read(value: Json, field: string): Json | undefined {
+  return fieldAt(value, compilePath(field));
+}

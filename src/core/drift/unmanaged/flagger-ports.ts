@@ -1,0 +1,33 @@
+import { listAt, valueAt } from "../../model/object/json.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { nodeAt, sortedNodes } from "../ownership/fields/field-set.ts";
+import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { fieldPath, formatPath } from "../ownership/fields/path.ts";
+import { setsPath } from "../ownership/fields/resolution.ts";
+import type { PlaceholderSubject } from "./placeholders.ts";
+import type { UnmanagedPath } from "./unmanaged-path.ts";
+
+const PORTS = fieldPath(["spec", "ports"]);
+
+/**
+ * Treats a Service's ports as unmanaged if Flagger has replaced one of them with another number. An
+ * allow rule cannot cover that: a removal has no field manager, and an apply would add Git's port
+ * again under a duplicate name.
+ * @see https://github.com/fluxcd/flagger/blob/HEAD/pkg/router/kubernetes_default.go
+ */
+export function findReplacedPorts(
+  id: ObjectId,
+  { body, live }: PlaceholderSubject,
+): readonly UnmanagedPath[] {
+  if (live === undefined || kindKey(id) !== "Service") return [];
+  const numbers = new Set(listAt(live, "spec", "ports").map((each) => valueAt(each, "port")));
+  if (listAt(body, "spec", "ports").every((each) => numbers.has(valueAt(each, "port")))) return [];
+  const isReplaced = readManagerEntries(live).entries.some(({ manager, fields }) => {
+    const ports = manager === "flagger" ? nodeAt(fields, PORTS) : undefined;
+    const items = ports === undefined ? [] : sortedNodes(ports.children);
+    return items.some(({ isMember, element }) => isMember && !setsPath(body, [...PORTS, element]));
+  });
+  if (!isReplaced) return [];
+  const advice = "give the Service the ports of its Canary";
+  return [{ kind: "place", path: formatPath(PORTS), by: "controller", holder: "Flagger", advice }];
+}

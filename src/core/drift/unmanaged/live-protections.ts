@@ -1,0 +1,58 @@
+import { findProtections, type ProtectionMark } from "../../catalogue/protections/matching.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { hasPath } from "../ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
+import { matchesPattern } from "../ownership/fields/pattern.ts";
+import type { OwnershipRules } from "../ownership/rules/allow-rules.ts";
+import type { UnmanagedPath } from "./unmanaged-path.ts";
+
+type Managers = Pick<OwnershipRules, "manager" | "renamedFrom">;
+
+/**
+ * The protections that were set on the live object and do not come from Git. One that Lockstep applied is left out, so
+ * that a commit can remove it again.
+ */
+export function findLiveProtections(
+  live: JsonObject,
+  git: JsonObject,
+  { manager, renamedFrom }: Managers,
+): readonly ProtectionMark[] {
+  const marks = findProtections(live);
+  if (marks.length === 0) return marks;
+  const inGit = findProtections(git);
+  const own = readManagerEntries(live).entries.filter((entry) =>
+    [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),
+  );
+  return marks.filter(
+    (mark) =>
+      !inGit.some((each) => isSameMark(each, mark)) &&
+      !own.some(({ fields }) => hasPath(fields, pathOf(mark))),
+  );
+}
+
+/**
+ * Treats live protections as unmanaged, so that no revert, commit or takeover removes them, even if
+ * Git sets another value.
+ */
+export function findProtectedPaths(
+  { body, live }: { readonly body: JsonObject; readonly live: JsonObject | undefined },
+  rules: OwnershipRules | undefined,
+): readonly UnmanagedPath[] {
+  if (live === undefined || rules === undefined) return [];
+  return findLiveProtections(live, body, rules).flatMap((mark): readonly UnmanagedPath[] => {
+    const path = formatPath(pathOf(mark));
+    if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
+    const holder = `a protection on the live object`;
+    const advice = "add the protection to the manifest, or remove it from the object";
+    return [{ kind: "place", path, by: "controller", holder, advice }];
+  });
+}
+
+function isSameMark(a: ProtectionMark, b: ProtectionMark): boolean {
+  return a.field === b.field && a.key === b.key && a.value === b.value;
+}
+
+function pathOf({ field, key }: ProtectionMark): FieldPath {
+  return fieldPath(["metadata", field, key]);
+}

@@ -1,0 +1,73 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf, idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { leavesOf } from "../ownership/fields/field-set.ts";
+import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+import { matchesPattern } from "../ownership/fields/pattern.ts";
+import { resolvePath } from "../ownership/fields/resolution.ts";
+import { mayInfer, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
+import {
+  declaresNoData,
+  isPlaceholder,
+  readDataWriters,
+} from "../ownership/rules/controller-fields.ts";
+import { CA_BUNDLE_PATHS } from "../ownership/rules/never-touched.ts";
+import type { UnmanagedPath } from "./unmanaged-path.ts";
+
+export interface PlaceholderSubject {
+  /** The desired object. */
+  readonly body: JsonObject;
+  readonly live: JsonObject | undefined;
+  /** The programs that filled it before Git gave it data. By default, those that the live object records. */
+  readonly dataWriters?: readonly string[];
+}
+
+/**
+ * Finds values that are blank in Git and that a program has filled: CA bundles, and the keys of a
+ * Secret that has or had no data in Git.
+ */
+export function findFilledPlaceholders(
+  { body, live, dataWriters = readDataWriters(live) }: PlaceholderSubject,
+  rules: OwnershipRules | undefined,
+): readonly UnmanagedPath[] {
+  const kind = kindKey(idOf(body));
+  const isShared = kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
+  const pattern = isShared || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
+  if (pattern === undefined || live === undefined || rules === undefined) return [];
+  const entries = readManagerEntries(live).entries.filter(
+    ({ manager }) => !isShared || dataWriters.includes(manager),
+  );
+  return entries.flatMap((entry) =>
+    leavesOf(entry.fields).flatMap((leaf): readonly UnmanagedPath[] => {
+      const path = formatPath(leaf);
+      if (!matchesPattern(pattern, path) || !mayInfer(entry, path, rules)) return [];
+      const wanted = resolvePath(body, leaf);
+      if (wanted.kind === "missing" || !isPlaceholder(wanted.value)) return [];
+      return [{ kind: "place", path, by: "controller", holder: "a program", isPlaceholder: true }];
+    }),
+  );
+}
+
+/**
+ * The annotations that request a CA bundle from cert-manager's injector. Many charts also set a
+ * placeholder bundle, and reverting to it would make the webhook unreachable.
+ * @see https://cert-manager.io/docs/concepts/ca-injector/
+ */
+const INJECT_ANNOTATIONS: readonly string[] = [
+  "cert-manager.io/inject-apiserver-ca",
+  "cert-manager.io/inject-ca-from",
+  "cert-manager.io/inject-ca-from-secret",
+];
+
+/** The path that the CA injector sets, if the manifest requests injection. */
+export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly UnmanagedPath[] {
+  const path = CA_BUNDLE_PATHS.get(kindKey(id));
+  if (
+    path === undefined ||
+    INJECT_ANNOTATIONS.every((key) => annotationOf(body, key) === undefined)
+  ) {
+    return [];
+  }
+  return [{ kind: "pattern", path, by: "controller", holder: "the CA injector of cert-manager" }];
+}

@@ -1,0 +1,154 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  valueAt,
+} from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { escapedSegments } from "../../model/object/pointer.ts";
+import { elementOf } from "../ownership/fields/diff.ts";
+import type { MergeShape } from "../ownership/fields/merge-shape.ts";
+import { type FieldPath, formatPath, type PathElement } from "../ownership/fields/path.ts";
+import { matchesSegment } from "../ownership/fields/pattern.ts";
+import { findUnmanaged, type UnmanagedPath } from "./unmanaged-path.ts";
+
+/** A value that a body sets at an unmanaged path. */
+export interface UnmanagedValue {
+  readonly path: FieldPath;
+  readonly value: Json;
+  readonly by: UnmanagedPath;
+}
+
+export interface Replacement {
+  readonly released: readonly UnmanagedPath[];
+  /** The object's merge shape, which provides the keys of its list items. */
+  readonly shape: MergeShape | undefined;
+  /** Returns the replacement for an unmanaged value, or `undefined` to omit it. */
+  readonly choose: (path: FieldPath) => Json | undefined;
+}
+
+/**
+ * Replaces or omits each unmanaged value in a body. A map or list that becomes empty is omitted
+ * too. A list item that remains keeps its merge keys.
+ */
+export function replaceUnmanaged(
+  body: JsonObject,
+  { released, shape, choose }: Replacement,
+): { readonly body: JsonObject; readonly places: readonly UnmanagedValue[] } {
+  const trails = released
+    .filter(({ kind }) => kind !== "member")
+    .map((by) => ({ by, rest: escapedSegments(by.path) }));
+  const places: UnmanagedValue[] = [];
+  // Without a schema, the server removes a map that an apply omits together with other managers' fields in it.
+  function keepsEmpty(cursor: Cursor): boolean {
+    const isLive = shape === undefined || cursor.shape !== undefined;
+    return isLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata";
+  }
+  const walk: Walk = { places, choose, released, keepsEmpty };
+  const replaced = replaceFields(body, { path: [], trails, shape, keys: NO_KEYS }, walk);
+  return { body: replaced ?? {}, places };
+}
+
+interface Walk {
+  readonly keepsEmpty: (cursor: Cursor) => boolean;
+  readonly places: UnmanagedValue[];
+  readonly choose: Replacement["choose"];
+  readonly released: readonly UnmanagedPath[];
+}
+
+/** An unmanaged path, with the segments that are still to be matched. */
+interface PartialMatch {
+  readonly by: UnmanagedPath;
+  readonly rest: readonly string[];
+}
+
+interface Cursor {
+  readonly path: FieldPath;
+  readonly trails: readonly PartialMatch[];
+  readonly shape: MergeShape | undefined;
+  /** The merge keys of the current list item. */
+  readonly keys: ReadonlyMap<string, Json>;
+}
+
+const NO_KEYS: ReadonlyMap<string, Json> = new Map();
+
+function replaceAt(value: Json, cursor: Cursor, walk: Walk): Json | undefined {
+  if (cursor.trails.length === 0) return value;
+  const isHere = cursor.trails.some(({ rest }) => rest.length === 0);
+  const by = isHere ? findUnmanaged(walk.released, formatPath(cursor.path)) : undefined;
+  if (by !== undefined) {
+    walk.places.push({ path: cursor.path, value, by });
+    return walk.choose(cursor.path);
+  }
+  if (isJsonObject(value)) return replaceFields(value, cursor, walk);
+  return isJsonList(value) ? replaceItems(value, cursor, walk) : value;
+}
+
+function replaceFields(value: JsonObject, cursor: Cursor, walk: Walk): JsonObject | undefined {
+  const names = Object.keys(value);
+  const kept = names.flatMap((name): readonly (readonly [string, Json])[] => {
+    const below = valueAt(value, name) ?? null;
+    const element: PathElement = { kind: "field", name };
+    const next = cursor.keys.has(name) ? undefined : stepInto(cursor, element);
+    const changed = next === undefined ? below : replaceAt(below, next, walk);
+    return changed === undefined ? [] : [[name, changed]];
+  });
+  const isEmptied = kept.length === 0 && names.length > 0;
+  return isEmptied && !walk.keepsEmpty(cursor) ? undefined : Object.fromEntries(kept);
+}
+
+function replaceItems(
+  list: readonly Json[],
+  cursor: Cursor,
+  walk: Walk,
+): readonly Json[] | undefined {
+  const kept = list.flatMap((item) => {
+    const element = nameItem(item, cursor);
+    const changed = element === undefined ? item : replaceAt(item, stepInto(cursor, element), walk);
+    return changed === undefined ? [] : [changed];
+  });
+  return kept.length === 0 && list.length > 0 ? undefined : kept;
+}
+
+function stepInto(cursor: Cursor, element: PathElement): Cursor {
+  const segment = formatPath([element]).slice(1);
+  return {
+    path: [...cursor.path, element],
+    trails: cursor.trails.flatMap((match) => advance(match, segment)),
+    shape: element.kind === "field" ? cursor.shape?.fields.get(element.name) : cursor.shape?.item,
+    keys: element.kind === "key" ? element.keys : NO_KEYS,
+  };
+}
+
+function advance({ by, rest }: PartialMatch, segment: string): readonly PartialMatch[] {
+  const [first, ...others] = rest;
+  if (first === undefined) return [];
+  const isMatch = by.kind === "place" ? first === segment : matchesSegment(first, segment);
+  return isMatch ? [{ by, rest: others }] : [];
+}
+
+/**
+ * The path element of a list item. It uses the server's merge keys if they are known, and otherwise
+ * the keys in the unmanaged paths.
+ */
+function nameItem(item: Json, { shape, trails }: Cursor): PathElement | undefined {
+  const known = shape === undefined ? undefined : elementOf(item, shape);
+  if (known !== undefined) return known;
+  const names = trails.flatMap(({ by, rest }) =>
+    by.kind === "copied" ? ["name"] : keyNamesIn(rest[0] ?? ""),
+  );
+  const keys = new Map(
+    names.flatMap((name): readonly (readonly [string, Json])[] => {
+      const value = valueAt(item, name);
+      return value === undefined ? [] : [[name, value]];
+    }),
+  );
+  return keys.size === 0 ? undefined : { kind: "key", keys };
+}
+
+/** The key names in a segment, such as `name` in `[name=web]`. */
+function keyNamesIn(segment: string): readonly string[] {
+  if (!segment.startsWith("[")) return [];
+  return [...segment.matchAll(/[[,]([A-Za-z]\w*)=/g)].map(([, name = ""]) => name);
+}

@@ -1,0 +1,113 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { EMPTY_SET, type FieldSet, filterSet } from "../ownership/fields/field-set.ts";
+import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
+import { isAtOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
+import { nameManagers } from "../ownership/rules/allow-rules.ts";
+import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
+
+/**
+ * A path that Lockstep does not manage on one object. It is sent only on create, and never counts
+ * as drift.
+ */
+export interface UnmanagedPath {
+  /**
+   * - `pattern`: a pattern for `matchesPattern`.
+   * - `place`: an exact path from `formatPath`, with everything below it.
+   * - `member`: an exact path without its children. It is not drift, but is still applied.
+   * - `copied`: a pattern that an apply cannot omit, so the apply repeats its live value.
+   */
+  readonly kind: "pattern" | "place" | "member" | "copied";
+  readonly path: string;
+  /**
+   * Whether a controller sets the path, or an `ignore` rule covers it. Only ignored paths have
+   * their differences reported.
+   */
+  readonly by: "controller" | "ignore";
+  /**
+   * The controller's description, the autoscaler's id, or the rule's name from `nameIgnoreRule`.
+   */
+  readonly holder: string;
+  /** Git gives only an empty value, which the API server may require, so there is nothing to warn about. */
+  readonly isPlaceholder?: true;
+  /** The advice to show if Git sets the path. The default is to remove it from the manifest. */
+  readonly advice?: string;
+}
+
+/** The unmanaged path that covers a path from `formatPath`, if any. */
+export function findUnmanaged(
+  unmanaged: readonly UnmanagedPath[],
+  pathText: string,
+): UnmanagedPath | undefined {
+  if (CONTROL_PATHS.has(pathText)) return undefined;
+  return unmanaged.find((each) => covers(each, pathText));
+}
+
+/** The unmanaged path inside the atomic list at this path, if any. */
+export function findUnmanagedInside(
+  unmanaged: readonly UnmanagedPath[],
+  pathText: string,
+): UnmanagedPath | undefined {
+  const depth = pathText.split("/").length;
+  return unmanaged.find(
+    ({ kind, path }) =>
+      kind === "copied" && matchesPattern(path.split("/", depth).join("/"), pathText),
+  );
+}
+
+/** Lockstep identifies its objects by these keys, so they can never be unmanaged. */
+const CONTROL_PATHS: ReadonlySet<string> = new Set(
+  ["labels", "annotations"].flatMap((field) =>
+    Object.values(CONTROL_KEYS).map((key) => formatPath(fieldPath(["metadata", field, key]))),
+  ),
+);
+
+function covers({ kind, path }: UnmanagedPath, text: string): boolean {
+  if (kind === "pattern" || kind === "copied") return matchesPattern(path, text);
+  return kind === "place" ? isAtOrBelow(path, text) : text === path;
+}
+
+/** Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. */
+export function explainUnmanaged({ by, holder }: UnmanagedPath): string {
+  return by === "ignore" ? `released by a rule (${holder})` : `released: ${holder} sets it`;
+}
+
+/** The unmanaged paths of a set. A list item that stays managed keeps its merge keys. */
+export function filterUnmanaged(set: FieldSet, unmanaged: readonly UnmanagedPath[]): FieldSet {
+  const omitted = unmanaged.filter(({ kind }) => kind !== "member" && kind !== "copied");
+  if (omitted.length === 0) return EMPTY_SET;
+  return filterSet(set, (path) => isOmitted(path, omitted));
+}
+
+function isOmitted(path: FieldPath, unmanaged: readonly UnmanagedPath[]): boolean {
+  const isUnmanaged = findUnmanaged(unmanaged, formatPath(path)) !== undefined;
+  return isUnmanaged && (!isItemKey(path) || isOmitted(path.slice(0, -1), unmanaged));
+}
+
+function isItemKey(path: FieldPath): boolean {
+  const [item, field] = path.slice(-2);
+  return item?.kind === "key" && field?.kind === "field" && item.keys.has(field.name);
+}
+
+/** A configured rule that lets others set a path, regardless of Git. */
+export interface IgnoreRule {
+  /** Kinds such as `Deployment.apps`. Empty means every kind. */
+  readonly kinds: readonly string[];
+  /** Object names, with `*` as a wildcard. Empty means every name. */
+  readonly names: readonly string[];
+  /** A pattern for `matchesPattern`. */
+  readonly path: string;
+  /**
+   * Limits the rule to the paths that this manager currently owns. `undefined` means any manager.
+   */
+  readonly manager: ManagerPattern | undefined;
+  /** When the rule expires, in epoch milliseconds. `undefined` means never. */
+  readonly untilMs: number | undefined;
+}
+
+/**
+ * Describes a rule for messages, such as `ignore /data/*` or `ignore /metadata/annotations/* of
+ * tuner*`.
+ */
+export function nameIgnoreRule({ path, manager }: IgnoreRule): string {
+  return `ignore ${path}${manager === undefined ? "" : ` of ${nameManagers(manager)}`}`;
+}

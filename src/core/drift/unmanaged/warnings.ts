@@ -1,0 +1,71 @@
+import type { AutoscalerEntry } from "../../catalogue/schema/integration.ts";
+import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { readablePath } from "../../model/object/pointer.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+import { AUTOSCALERS, indexAutoscalers } from "./autoscalers.ts";
+import { findUnmanagedPaths, type UnmanagedPaths } from "./detection.ts";
+import { replaceUnmanaged, type UnmanagedValue } from "./replacement.ts";
+
+/**
+ * Warns about fields that a manifest sets at unmanaged paths, and about rules that have no effect.
+ */
+export function warnOfUnmanagedPaths(
+  { id, location: place }: Manifest,
+  { atomic, overruled = [] }: UnmanagedPaths,
+  places: readonly UnmanagedValue[],
+): readonly Warning[] {
+  const where = formatLocation(place);
+  const object = objectKey(id);
+  const set = places
+    .filter(({ by }) => by.isPlaceholder !== true)
+    .map(({ path, by }) => {
+      const named = `${readablePath(formatPath(path))} of ${object}`;
+      const reason =
+        by.by === "ignore"
+          ? "an ignore rule covers it"
+          : `${by.holder} sets it; ${by.advice ?? "remove it from the manifest"}`;
+      return `${named} is applied only when the object is created: ${reason}`;
+    });
+  const whole = atomic.map(
+    ({ rule, location: above }) =>
+      `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(above)} is an atomic field; ignore the whole field`,
+  );
+  const reverted = overruled.map(
+    ({ path, holder }) =>
+      `ownership.strict reverts what ${holder} sets on ${object}: to keep it, add an ignore rule for ${path}`,
+  );
+  return [...new Set([...set, ...whole, ...reverted])].map((what) => ({ where, what }));
+}
+
+/** Warns about namespaces whose autoscalers cannot be listed. */
+export function warnOfUnlistedAutoscalers(
+  unlisted: ReadonlyMap<string, string>,
+): readonly Warning[] {
+  const kind = kindKey(AUTOSCALERS.horizontal);
+  return [...unlisted].map(([namespace, reason]) => ({
+    where: `${kind}/${namespace}`,
+    what: `cannot list autoscalers (${reason}): unless the autoscaler is in Git, replicas are preserved only where kube-controller-manager scaled them`,
+  }));
+}
+
+/**
+ * Warns about manifests that set replicas although an autoscaler in Git controls them. It needs no
+ * cluster.
+ */
+export function warnOfAutoscaledReplicas(
+  manifests: readonly Manifest[],
+  configured: readonly AutoscalerEntry[] | undefined,
+): readonly Warning[] {
+  const autoscalers = indexAutoscalers(
+    manifests.map(({ body }) => body),
+    configured,
+  );
+  const inputs = { autoscalers, unlisted: new Map<string, string>(), ignore: [], nowMs: 0 };
+  return manifests.flatMap((manifest) => {
+    const { id, body } = manifest;
+    const released = findUnmanagedPaths({ id, body, live: undefined }, inputs);
+    const replacement = { released: released.paths, shape: undefined, choose: () => undefined };
+    return warnOfUnmanagedPaths(manifest, released, replaceUnmanaged(body, replacement).places);
+  });
+}

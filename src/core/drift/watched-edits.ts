@@ -1,0 +1,202 @@
+import { CONTROL_KEYS } from "../model/base/control-keys.ts";
+import {
+  canonicalText,
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  valueAt,
+} from "../model/object/json.ts";
+import { isBuiltInKind } from "../model/object/kind-family.ts";
+import { type AtomicEdit, recordAtomicEdits } from "./atomic-edits.ts";
+import type { Drift } from "./drift.ts";
+import { diffJson } from "./ownership/fields/diff.ts";
+import { differenceSets, hasPath, isEmptySet } from "./ownership/fields/field-set.ts";
+import {
+  identityOf,
+  type ManagerEntry,
+  readManagerEntries,
+} from "./ownership/fields/manager-entry.ts";
+import { shapeOf } from "./ownership/fields/merge-shape.ts";
+import { fieldPath, formatPath } from "./ownership/fields/path.ts";
+import { isAtOrBelow } from "./ownership/fields/pattern.ts";
+import { isAttributable } from "./ownership/rules/field-managers.ts";
+
+export type WatchedEdit = ValueEdit | AtomicEdit;
+
+/** A removal, or a value set by another manager's apply, as seen by the watch. */
+interface ValueEdit {
+  /** The highest path that differs, from `formatPath`. */
+  readonly path: string;
+  /** `undefined` if the path was absent. */
+  readonly before: Json | undefined;
+  /** `undefined` if the path was removed. */
+  readonly after: Json | undefined;
+  /** The manager that made the write, if `managedFields` shows it. */
+  readonly writer: AtomicEdit["writer"] | undefined;
+}
+
+/**
+ * The edits seen up to one resourceVersion. They do not apply to later versions, because a write
+ * may have been missed.
+ */
+export interface WatchedHistory {
+  readonly resourceVersion: string;
+  readonly edits: readonly WatchedEdit[];
+}
+
+/** The most edits kept for one object. The oldest are dropped. */
+const EDITS_MAX = 16;
+/** The largest value kept, in characters. Edits of larger values stay unattributed. */
+const VALUE_CHARACTERS_MAX = 4096;
+
+/**
+ * Records what one write removed, and what another manager's apply set. `managedFields` shows the
+ * writer of neither afterwards. Earlier edits of the same paths are dropped.
+ *
+ * The two versions must be consecutive, so they must come from a watch and not from a list.
+ * @returns `known` itself if no compared field changed.
+ */
+export function recordEdits(
+  known: readonly WatchedEdit[],
+  before: JsonObject,
+  after: JsonObject,
+): readonly WatchedEdit[] {
+  const [left, right] = [comparedPart(before), comparedPart(after)];
+  if (isJsonEqual(left, right)) return known;
+  const [old, now] = [readManagerEntries(before), readManagerEntries(after)];
+  const shape = shapeOf([...old.entries, ...now.entries].map(({ fields }) => fields));
+  const changes = diffJson(left, right, shape);
+  const differences = changes.map((each) => ({
+    ...each,
+    path: formatPath(each.path),
+  }));
+  const kept = known
+    .filter(isValueEdit)
+    .filter(({ path }) => !differences.some((each) => isRelated(path, each.path)));
+  const writer = findWriter(old.entries, now.entries);
+  const recorded = differences
+    .filter(({ after: value }) => value === undefined || isForeignApply(writer))
+    .filter(({ kind, ...values }) => kind === "value" && isSmall(values.after ?? values.before))
+    .map((each) => ({
+      path: each.path,
+      before: each.before,
+      after: each.after,
+      writer: writerOf(writer),
+    }));
+  const entries = now.entries.filter((each) => each.operation === "Update" || isForeignApply(each));
+  const atomic = isBuiltInKind(after)
+    ? []
+    : recordAtomicEdits(known.filter(isAtomicEdit), { differences: changes, after, entries });
+  return [...[...kept, ...recorded].slice(-EDITS_MAX), ...atomic];
+}
+
+export function isAtomicEdit(edit: WatchedEdit): edit is AtomicEdit {
+  return "members" in edit;
+}
+
+function isValueEdit(edit: WatchedEdit): edit is ValueEdit {
+  return !isAtomicEdit(edit);
+}
+
+function isSmall(value: Json = null): boolean {
+  return canonicalText(value).length <= VALUE_CHARACTERS_MAX;
+}
+
+/** Lockstep's own applies are recognized by the `part-of` label that they own. */
+function isForeignApply(writer: ManagerEntry | undefined): boolean {
+  return writer?.operation === "Apply" && !hasPath(writer.fields, PART_OF);
+}
+
+const PART_OF = fieldPath(["metadata", "labels", CONTROL_KEYS.partOf]);
+
+/** Omits the entry's field set, to save memory. */
+function writerOf(writer: ManagerEntry | undefined): WatchedEdit["writer"] {
+  if (writer === undefined) return undefined;
+  const { manager, operation, time } = writer;
+  return { manager, operation, time };
+}
+
+/**
+ * Finds the manager that made a write: the one entry that is new, has a new time, or gained fields.
+ * Other entries can only lose fields.
+ *
+ * The writer is unknown if the write only removed fields, or if the server merged entries at the
+ * same time, so that two gained.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+ */
+function findWriter(
+  before: readonly ManagerEntry[],
+  after: readonly ManagerEntry[],
+): ManagerEntry | undefined {
+  const earlier = new Map(before.map((entry) => [identityOf(entry), entry]));
+  const [writer, ...others] = after.filter((entry) =>
+    hasGained(earlier.get(identityOf(entry)), entry),
+  );
+  const isCertain = writer !== undefined && others.length === 0 && isAttributable(writer);
+  return isCertain && writer.subresource === "" ? writer : undefined;
+}
+
+function hasGained(before: ManagerEntry | undefined, after: ManagerEntry): boolean {
+  if (before === undefined || before.time !== after.time) return true;
+  return !isEmptySet(differenceSets(after.fields, before.fields));
+}
+
+/** The parts of an object that Git can set. */
+function comparedPart(object: JsonObject): JsonObject {
+  const { status: _, metadata, ...rest } = object;
+  if (!isJsonObject(metadata)) return rest;
+  const { labels = {}, annotations = {} } = metadata;
+  return { ...rest, metadata: { labels, annotations } };
+}
+
+/** Whether two paths are equal, or one contains the other. */
+function isRelated(a: string, b: string): boolean {
+  return isAtOrBelow(a, b) || isAtOrBelow(b, a);
+}
+
+/**
+ * Attributes a drift that `managedFields` cannot, if the watch saw the write that caused it.
+ * Lockstep's own applies are never blamed.
+ *
+ * For a removal, that write must have removed the whole desired value. For a value that only Apply
+ * entries own, it must have set exactly the live value.
+ */
+export function attributeFromWatch(
+  drift: Drift,
+  watched: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string },
+): Drift {
+  if (!isUnattributed(drift)) return drift;
+  const found = watched.edits.filter(isValueEdit).findLast(({ path }) => path === drift.path);
+  if (found?.writer === undefined || !isCausedBy(drift, found)) return drift;
+  const { manager, operation, time = "" } = found.writer;
+  if (manager === watched.ownManager && operation === "Apply") return drift;
+  return { ...drift, manager, operation, at: time, attribution: "recorded", sharedWith: [] };
+}
+
+function isUnattributed({ class: kind, manager, operation, attribution }: Drift): boolean {
+  if (kind === "removed") return manager === "";
+  const isValue = kind === "changed" || kind === "added";
+  return isValue && attribution === "unknown" && operation === "Apply";
+}
+
+function isCausedBy(drift: Drift, { before = null, after }: ValueEdit): boolean {
+  if (drift.class === "removed") return after === undefined && isContainedIn(drift.desired, before);
+  return after !== undefined && isJsonEqual(drift.live, after);
+}
+
+/** Whether `actual` has every desired value. It may also have defaults that the server added. */
+function isContainedIn(wanted: Json | undefined, actual: Json): boolean {
+  if (isJsonObject(wanted)) {
+    return Object.keys(wanted).every((key) => {
+      const below = valueAt(actual, key);
+      return below !== undefined && isContainedIn(valueAt(wanted, key), below);
+    });
+  }
+  if (isJsonList(wanted)) {
+    const isAsLong = isJsonList(actual) && actual.length === wanted.length;
+    return isAsLong && wanted.every((item, index) => isContainedIn(item, actual[index] ?? null));
+  }
+  return isJsonEqual(wanted, actual);
+}

@@ -1,0 +1,42 @@
+// Files in a repository that change what Argo CD renders.
+// Source: reposerver/repository/repository.go in github.com/argoproj/argo-cd.
+
+import type { Problem } from "../../model/base/problem.ts";
+import { isJsonObject, type Json } from "../../model/object/json.ts";
+import { parseYaml } from "../yaml/parser.ts";
+
+/** Anywhere in a file of a directory source, it makes Argo CD skip that file. */
+export const SKIP_MARKER = "+argocd:skip-file-rendering";
+
+/** Argo CD merges these into an Application's source. Image Updater commits new versions to them. */
+export const OVERRIDE_FILE = /(?:^|\/)\.argocd-source(?:-[^/]+)?\.yaml$/;
+
+/** Argo CD ignores these keys in an override file. */
+const IGNORED_KEYS: ReadonlySet<string> = new Set(["chart", "path", "repoURL", "targetRevision"]);
+
+const DESTINATIONS: ReadonlyMap<string, string> = new Map([
+  ["kustomize", "kustomization.yaml"],
+  ["helm", "a values file or the stack's helm settings"],
+  ["directory", ".lockstepignore"],
+]);
+
+/** Rendering without the overrides would silently undo them, for example roll an image back. */
+export function checkOverrideFile(path: string, text: string): readonly Problem[] {
+  const [document] = parseYaml(text);
+  const keys = Object.entries(isJsonObject(document?.value) ? document.value : {})
+    .filter(([key, value]) => !IGNORED_KEYS.has(key) && hasSetting(value))
+    .map(([key]) => key);
+  if (keys.length === 0 && document?.isBroken !== true) return [];
+  const destination = keys.flatMap((key) => DESTINATIONS.get(key) ?? [])[0] ?? "the manifests";
+  return [
+    {
+      where: path,
+      what: "Lockstep does not apply Argo CD's parameter overrides, so a sync would undo them",
+      expected: `its settings moved into ${destination}, and this file deleted or listed in .lockstepignore`,
+    },
+  ];
+}
+
+function hasSetting(value: Json): boolean {
+  return value !== null && (typeof value !== "object" || Object.values(value).some(hasSetting));
+}

@@ -1,0 +1,41 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+} from "../../model/object/json.ts";
+
+/** A value that SOPS encrypted. It looks the same in YAML, JSON, dotenv, INI and binary files. */
+export const CIPHERTEXT = /ENC\[AES256_GCM,data:[\w+/=]*,iv:[\w+/=]{16}/;
+
+/** The start of such a value in base64, at each of the three byte offsets. */
+const ENCODED_CIPHERTEXT =
+  /RU5DW0FFUzI1Nl9HQ00sZGF0|TkNbQUVTMjU2X0dDTSxkYXRh|Q1tBRVMyNTZfR0NNLGRhdGE6/;
+
+/** Whether an operator in the cluster decrypts the object, so that it must be applied as it is. */
+export function isDecryptedInCluster(object: Json): boolean {
+  return (
+    isJsonObject(object) &&
+    (object["kind"] === "SopsSecret" || object["kind"] === "GlobalSopsSecret")
+  );
+}
+
+/** The path of the first field that holds SOPS ciphertext, as text or in base64. */
+export function findCiphertext(object: JsonObject): readonly Step[] | undefined {
+  return isDecryptedInCluster(object) ? undefined : findIn(object);
+}
+
+function findIn(value: Json): readonly Step[] | undefined {
+  if (typeof value === "string") {
+    // kustomize wraps base64 into lines.
+    const isFound = CIPHERTEXT.test(value) || ENCODED_CIPHERTEXT.test(value.replaceAll("\n", ""));
+    return isFound ? [] : undefined;
+  }
+  if (value === null || typeof value !== "object") return undefined;
+  for (const [step, child] of isJsonList(value) ? value.entries() : Object.entries(value)) {
+    const path = findIn(child);
+    if (path !== undefined) return [step, ...path];
+  }
+  return undefined;
+}

@@ -1,0 +1,70 @@
+// The files that Flux leaves out of a source.
+// Source: sourceignore/sourceignore.go and sourceignore/gitignore in github.com/fluxcd/pkg.
+
+import ignore from "ignore";
+import { quoted } from "../../model/base/text.ts";
+import { folderOf, foldersAbove, isWithin } from "./source-tree.ts";
+
+export const SOURCE_IGNORE = ".sourceignore";
+
+export interface FluxRule {
+  readonly pattern: string;
+  /** The folder that the pattern is relative to. */
+  readonly folder: string;
+  /** `file:line`; absent for a default. */
+  readonly where?: string;
+}
+
+const DEFAULT_RULES: readonly FluxRule[] = [
+  ".gitignore .gitmodules .gitattributes",
+  "*.jpg *.jpeg *.gif *.png *.wmv *.flv *.tar.gz *.zip",
+  ".github/ .circleci/ .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml cloudbuild.yaml",
+  "codeship-services.yml codeship-steps.yml .goreleaser.yml .sops.yaml .flux.yaml",
+].flatMap((group) => group.split(" ").map((pattern) => ({ pattern, folder: "." })));
+
+/**
+ * The rule that excludes each path, for those that have one. The last matching rule wins, and deeper files come later.
+ * Unlike in Git, `!` brings back a file below an excluded folder.
+ *
+ * @param ignoreFiles - The text of each `.sourceignore`, by its path.
+ */
+export function findFluxExclusions(
+  paths: readonly string[],
+  ignoreFiles: ReadonlyMap<string, string>,
+): ReadonlyMap<string, FluxRule> {
+  const written = [...ignoreFiles]
+    .toSorted(([a], [b]) => foldersAbove(a).length - foldersAbove(b).length)
+    .flatMap(([path, text]) => parseRules(path, text));
+  const excluded = new Map<string, FluxRule>();
+  for (const rule of [...DEFAULT_RULES, ...written]) {
+    for (const path of findMatches(rule, paths)) {
+      if (rule.pattern.startsWith("!")) excluded.delete(path);
+      else excluded.set(path, rule);
+    }
+  }
+  return excluded;
+}
+
+export function describeFluxRule({ pattern, where }: FluxRule): string {
+  return where === undefined
+    ? `Flux's default rule ${quoted(pattern)}`
+    : `Flux's rule ${quoted(pattern)} at ${where}`;
+}
+
+function parseRules(path: string, text: string): readonly FluxRule[] {
+  return text
+    .split(/\r?\n/)
+    .map((pattern, index) => ({ pattern, folder: folderOf(path), where: `${path}:${index + 1}` }))
+    .filter(({ pattern }) => pattern.trim() !== "" && !pattern.startsWith("#"));
+}
+
+function findMatches({ pattern, folder }: FluxRule, paths: readonly string[]): readonly string[] {
+  const glob = pattern.replace(/^!/, "");
+  // This runs for every commit, and a substring search is much faster than the matcher.
+  const literal = /[\w.-]+/.exec(glob.replace(/\[.*/, ""))?.[0] ?? "";
+  const candidates = paths.filter((path) => path.includes(literal) && isWithin(path, folder));
+  if (candidates.length === 0) return candidates;
+  const matcher = ignore({ ignorecase: false, allowRelativePaths: true }).add(glob);
+  const prefixLength = folder === "." ? 0 : folder.length + 1;
+  return candidates.filter((path) => matcher.ignores(path.slice(prefixLength)));
+}

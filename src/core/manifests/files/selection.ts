@@ -1,0 +1,374 @@
+import ignore from "ignore";
+import type { Problem } from "../../model/base/problem.ts";
+import { textsAt } from "../../model/object/json.ts";
+import type { SkippedInput } from "../manifest.ts";
+import { parseYaml } from "../yaml/parser.ts";
+import { OVERRIDE_FILE } from "./argocd-files.ts";
+import {
+  folderOf,
+  foldersAbove,
+  isWithin,
+  normalizeFolder,
+  SourceTree,
+  type Target,
+  type TreeEntry,
+} from "./source-tree.ts";
+import { isInert } from "./unread-input.ts";
+
+/** Limits for one stack. */
+const FILES_MAX = 50_000;
+const KUSTOMIZATIONS_MAX = 1_000;
+const LINKED_FOLDERS_MAX = 1_000;
+
+const MANIFEST_FILE = /\.(?:yaml|yml|json)$/i;
+export const KUSTOMIZATION_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization)$/;
+
+interface SelectOptions {
+  /** File names that give a whole folder to a renderer, such as `Chart.yaml`. */
+  readonly markers: readonly string[];
+  /** The stack's folder or its only file; `.` for the repository's root. */
+  readonly path: string;
+  /** The folder for drift reports, which is never read as manifests. */
+  readonly reportsPath: string;
+  /**
+   * The content of an entry for which `isTextNeeded` is true. For a symlink, that is its target.
+   */
+  readonly textOf: (path: string) => string | undefined;
+}
+
+/**
+ * How each entry of a stack is used. Paths are relative to the repository's root, with folder links
+ * resolved.
+ */
+export interface Selection {
+  /** Files to read as manifests. */
+  readonly plain: readonly SelectedFile[];
+  /** The marker file of each folder that is built on its own. */
+  readonly builds: readonly SelectedFile[];
+  /** Files that no renderer reads. Their content decides whether they hold pruning. */
+  readonly unclaimed: readonly SelectedFile[];
+  /** Argo CD's override files in the folders that are read or built on their own. */
+  readonly overrides: readonly SelectedFile[];
+  /** Input that is not read and holds pruning. */
+  readonly unread: readonly SkippedInput[];
+  /** If there are any errors, the other files are read only to report more errors. */
+  readonly problems: readonly Problem[];
+}
+
+export interface SelectedFile {
+  readonly path: string;
+  /** The entry that holds the content: the file itself, or a symlink's final target. */
+  readonly entry: TreeEntry;
+}
+
+interface Found {
+  readonly path: string;
+  readonly target: Target;
+}
+
+const NOTHING: Selection = {
+  plain: [],
+  builds: [],
+  unclaimed: [],
+  overrides: [],
+  unread: [],
+  problems: [],
+};
+
+/** Whether `selectFiles` may ask for the entry's text. */
+export function isTextNeeded({ path, kind }: TreeEntry): boolean {
+  if (kind === "submodule") return false;
+  return kind === "symlink" || isIgnoreFile(path) || KUSTOMIZATION_FILE.test(path);
+}
+
+/**
+ * Accounts for every entry under the stack's path. Only ignored and inert files are dropped without a trace.
+ * Inside a kustomization or a chart, that tool decides which files count.
+ */
+export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): Selection {
+  const tree = new SourceTree(entries, options.textOf);
+  const path = normalizeFolder(options.path);
+  const target = tree.resolve(path);
+  if (target.kind === "folder") return selectFolder(target.path, tree, options);
+  if (target.kind !== "file") {
+    const what =
+      target.kind === "submodule" ? SUBMODULE : "no such file or folder in the repository";
+    const expected = "source.path to name a folder or file with manifests";
+    return { ...NOTHING, problems: [{ where: path, what, expected }] };
+  }
+  return isBuildFile(path, options)
+    ? selectFolder(folderOf(target.entry.path), tree, options)
+    : { ...NOTHING, plain: [{ path, entry: target.entry }] };
+}
+
+const SUBMODULE = "Git submodules are not supported";
+
+function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): Selection {
+  const found = walk(folder, tree, options);
+  const files = found.flatMap(({ path, target }) =>
+    target.kind === "file" ? [{ path, entry: target.entry }] : [],
+  );
+  const built = builtFolders(files, options);
+  const { kustomizations, others } = findBuilds(files, built, options);
+  const excess = [
+    ...checkLimit(files.filter(isManifest).length, FILES_MAX, "files"),
+    ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
+  ];
+  if (excess.length > 0) return { ...NOTHING, problems: excess };
+  const { roots, unused } = chooseKustomizeRoots(kustomizations, tree);
+  const loose = files.filter(({ path }) => !isInside(path, built));
+  const fault = "the kustomization in a parent folder does not refer to this one";
+  const builds = [
+    ...files.filter(({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path))),
+    ...others,
+  ];
+  const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
+  return {
+    plain: loose.filter(isManifest),
+    builds,
+    overrides: files.filter(
+      ({ path }) =>
+        OVERRIDE_FILE.test(path) && (buildFolders.has(folderOf(path)) || !isInside(path, built)),
+    ),
+    unclaimed: loose.filter((file) => !isManifest(file) && !isInert(file.path)),
+    unread: [...found.flatMap(findUnread), ...unused.map((where) => ({ where, fault }))],
+    problems: found.flatMap(findLinkProblem),
+  };
+}
+
+/** The outermost build file decides which tool owns a folder. Beside a chart, a kustomization wins. */
+function findBuilds(
+  files: readonly SelectedFile[],
+  built: ReadonlySet<string>,
+  options: SelectOptions,
+): {
+  readonly kustomizations: ReadonlyMap<string, string>;
+  readonly others: readonly SelectedFile[];
+} {
+  const texts = new Map(
+    files
+      .filter(({ path }) => KUSTOMIZATION_FILE.test(path))
+      .map(({ path, entry }) => [folderOf(path), options.textOf(entry.path) ?? ""]),
+  );
+  const owned = new Set([...built].filter((each) => !texts.has(each) && !isInside(each, built)));
+  return {
+    kustomizations: new Map([...texts].filter(([folder]) => !isInside(folder, owned))),
+    others: files.filter(({ path }) => isBuildFile(path, options) && owned.has(folderOf(path))),
+  };
+}
+
+/**
+ * The entries that are not ignored, each once, including those of linked folders.
+ * Ignore rules match the path that a checkout shows (`shownAs`), not the link's target.
+ */
+function walk(start: string, tree: SourceTree, options: SelectOptions): readonly Found[] {
+  const reports = normalizeFolder(options.reportsPath);
+  const ignoreFiles = new Map<string, string>();
+  const seen = new Set<string>();
+  const found: Found[] = [];
+  const folders = [{ folder: start, shownAs: start }];
+  for (const { folder, shownAs } of folders) {
+    const listed = tree
+      .list(folder)
+      .filter(({ path }) => reports === "." || !isWithin(path, reports))
+      .map((entry) => ({
+        path: entry.path,
+        kind: entry.kind,
+        shown:
+          folder === "." || folder === shownAs
+            ? entry.path
+            : shownAs + entry.path.slice(folder.length),
+        target:
+          entry.kind === "file" ? ({ kind: "file", entry } as const) : tree.resolve(entry.path),
+      }));
+    for (const each of listed.filter(({ path, kind }) => kind === "file" && isIgnoreFile(path))) {
+      ignoreFiles.set(folderOf(each.shown), options.textOf(each.path) ?? "");
+    }
+    const isIgnored = findIgnored(ignoreFiles);
+    const kept = listed.filter(({ shown, target }) => !isIgnored(shown, target.kind !== "file"));
+    const built = builtFolders(kept, options);
+    for (const each of kept.filter(({ path }) => !seen.has(path))) {
+      const { path, shown, target } = each;
+      seen.add(path);
+      if (target.kind !== "folder") found.push(each);
+      else if (isInside(path, built) || target.path === start) continue;
+      // A link to a parent of the stack would also deploy its sibling environments.
+      else if (isWithin(start, target.path) || folders.length > LINKED_FOLDERS_MAX) {
+        found.push(each);
+      } else folders.push({ folder: target.path, shownAs: shown });
+    }
+  }
+  return found;
+}
+
+function findUnread({ path, target }: Found): readonly SkippedInput[] {
+  if (target.kind === "submodule") return [{ where: path, fault: SUBMODULE }];
+  if (target.kind === "folder") {
+    const fault = `the symlink points to a parent of the stack, or more than ${LINKED_FOLDERS_MAX} folders are linked`;
+    return [{ where: path, fault }];
+  }
+  const isBroken = target.kind === "missing" && !isInert(path) && !isManifest({ path });
+  return isBroken ? [{ where: path, fault: "the symlink is broken" }] : [];
+}
+
+function findLinkProblem({ path, target }: Found): readonly Problem[] {
+  const isBroken = target.kind === "missing" && isManifest({ path });
+  if (!isBroken && target.kind !== "outside") return [];
+  const what = isBroken ? "the symlink is broken" : "the symlink leaves the repository";
+  const expected = "a target in the repository, or the link listed in .lockstepignore";
+  return [{ where: path, what, expected }];
+}
+
+function builtFolders(
+  files: readonly { readonly path: string }[],
+  options: SelectOptions,
+): ReadonlySet<string> {
+  return new Set(
+    files.filter(({ path }) => isBuildFile(path, options)).map(({ path }) => folderOf(path)),
+  );
+}
+
+function isInside(path: string, folders: ReadonlySet<string>): boolean {
+  return folders.size > 0 && foldersAbove(path).some((folder) => folders.has(folder));
+}
+
+export function isBuildFile(path: string, { markers }: Pick<SelectOptions, "markers">): boolean {
+  return markers.includes(path.slice(path.lastIndexOf("/") + 1));
+}
+
+export function isManifest({ path }: { readonly path: string }): boolean {
+  return MANIFEST_FILE.test(path);
+}
+
+export function isIgnoreFile(path: string): boolean {
+  return path === IGNORE_FILE || path.endsWith(`/${IGNORE_FILE}`);
+}
+
+function checkLimit(count: number, max: number, noun: string): readonly Problem[] {
+  const expected = `at most ${max}; split the stack or list some in .lockstepignore`;
+  return count > max ? [{ where: ".", what: `the stack has ${count} ${noun}`, expected }] : [];
+}
+
+/** Lists files to skip, in `.gitignore` syntax. */
+const IGNORE_FILE = ".lockstepignore";
+
+/**
+ * Builds a predicate from a repository's ignore files. As in Git, a deeper file wins, and a path
+ * below an ignored folder cannot be re-included.
+ *
+ * @param files - The text of each ignore file, by its folder.
+ * @see https://git-scm.com/docs/gitignore
+ */
+export function findIgnored(
+  files: ReadonlyMap<string, string>,
+): (path: string, isFolder: boolean) => boolean {
+  const rules = new Map(
+    Array.from(files, ([folder, text]) => [
+      folder,
+      ignore({ ignorecase: false, allowRelativePaths: true }).add(text),
+    ]),
+  );
+  const folders = new Map<string, boolean>([[".", false]]);
+
+  function decide(path: string, isFolder: boolean): boolean {
+    if (isFolderIgnored(folderOf(path))) return true;
+    for (const folder of foldersAbove(path)) {
+      const relative = folder === "." ? path : path.slice(folder.length + 1);
+      const verdict = rules.get(folder)?.test(isFolder ? `${relative}/` : relative);
+      if (verdict?.ignored === true || verdict?.unignored === true) return verdict.ignored;
+    }
+    return false;
+  }
+
+  function isFolderIgnored(folder: string): boolean {
+    const known = folders.get(folder);
+    if (known !== undefined) return known;
+    const isIgnored = decide(folder, true);
+    folders.set(folder, isIgnored);
+    return isIgnored;
+  }
+
+  return (path, isFolder) => rules.size > 0 && decide(path, isFolder);
+}
+
+/** Which of the folders with a kustomization are built. */
+interface KustomizeChoice {
+  /** Sorted. */
+  readonly roots: readonly string[];
+  /**
+   * Kustomizations that are never built, because they are inside another one that does not refer to
+   * them. Sorted.
+   */
+  readonly unused: readonly string[];
+}
+
+/** The fields of a kustomization that may name other folders. */
+const REFERENCES = ["resources", "bases", "components", "generators", "transformers"] as const;
+
+/**
+ * Decides which kustomizations are built on their own. One that another refers to is built as part
+ * of it. One inside another's folder is left to that parent, unless it refers to the parent (an
+ * overlay below its base). Kustomizations that refer to each other are all roots, so that kustomize
+ * reports the cycle.
+ *
+ * @param kustomizations - The text of each kustomization, by folder. At most `KUSTOMIZATIONS_MAX`.
+ * @see https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/
+ */
+function chooseKustomizeRoots(
+  kustomizations: ReadonlyMap<string, string>,
+  tree: SourceTree,
+): KustomizeChoice {
+  const folders = [...kustomizations.keys()].toSorted();
+  const direct = new Map(
+    Array.from(kustomizations, ([folder, text]) => [
+      folder,
+      new Set(referencesOf(folder, text, tree).filter((each) => kustomizations.has(each))),
+    ]),
+  );
+  const reachable = new Map(folders.map((folder) => [folder, reachableFrom(folder, direct)]));
+  const independent = folders.filter((folder) => isIndependent(folder, reachable));
+  const roots = independent.filter(
+    (folder) => !independent.some((referrer) => isPartOf(folder, referrer, reachable)),
+  );
+  const used = new Set(roots.flatMap((root) => [root, ...(reachable.get(root) ?? [])]));
+  return { roots, unused: folders.filter((folder) => !used.has(folder)) };
+}
+
+/**
+ * For each folder, those that it refers to, directly or not. It includes itself only in a cycle.
+ */
+type Reachable = ReadonlyMap<string, ReadonlySet<string>>;
+
+function isIndependent(folder: string, reachable: Reachable): boolean {
+  return foldersAbove(folder).every(
+    (above) => !reachable.has(above) || reachable.get(folder)?.has(above) === true,
+  );
+}
+
+function isPartOf(folder: string, referrer: string, reachable: Reachable): boolean {
+  return (
+    reachable.get(referrer)?.has(folder) === true && reachable.get(folder)?.has(referrer) !== true
+  );
+}
+
+/**
+ * The repository folders that a kustomization refers to. Invalid YAML gives none, and kustomize
+ * reports the error.
+ */
+function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
+  const [document] = parseYaml(text);
+  return REFERENCES.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {
+    const found = tree.resolve(`${folder}/${target}`);
+    return found.kind === "folder" ? [found.path] : [];
+  });
+}
+
+function reachableFrom(
+  folder: string,
+  direct: ReadonlyMap<string, ReadonlySet<string>>,
+): ReadonlySet<string> {
+  const reachable = new Set(direct.get(folder));
+  // The loop also visits the folders that it adds.
+  for (const each of reachable) for (const next of direct.get(each) ?? []) reachable.add(next);
+  return reachable;
+}

@@ -1,0 +1,100 @@
+// Input that was not understood may still define objects, so it holds pruning. This module decides what is known to
+// define none. Everything else gets a `fault` in its `SkippedInput` entry.
+
+import type { Problem } from "../../model/base/problem.ts";
+import { isJsonObject, type Json } from "../../model/object/json.ts";
+import type { SkippedInput } from "../manifest.ts";
+import { CIPHERTEXT } from "./ciphertext.ts";
+import { normalizeFolder } from "./source-tree.ts";
+import { decodeText } from "./text-encoding.ts";
+
+const LFS_POINTER = "version https://git-lfs";
+
+/** Documentation, programs, media and key stores. They may quote a manifest, but no GitOps tool deploys them. */
+const INERT_EXTENSIONS: ReadonlySet<string> = new Set(
+  [
+    "md mdx markdown rst adoc html css pdf doc docx xls xlsx ppt pptx odt ods odp ipynb patch diff",
+    "sh bash zsh bats ps1 bat cmd mk go py pyc js mjs cjs ts tsx jsx rb rs java kt cs php groovy rego",
+    "png jpg jpeg gif svg ico webp avif bmp drawio excalidraw mp3 mp4 mov webm woff woff2 ttf otf eot",
+    "der p12 pfx jks ds_store swp",
+  ].flatMap((group) => group.split(" ")),
+);
+const INERT_NAME =
+  /(?:^|\/)(?:(?:readme|license|changelog|notes|notice)(?:\.txt)?|(?:make|docker|jenkins|just|tilt|vagrant)file|thumbs\.db)$/i;
+
+/** Languages that compute manifests: their text need not contain any key of an object. */
+const GENERATOR = /\.(?:jsonnet|libsonnet|cue|dhall|pkl|ncl|k|star)$/i;
+const ARMORED = /^-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)|^\$ANSIBLE_VAULT;/;
+
+/** The error for a file whose text starts like a Git LFS pointer. */
+export function findLfsPointer(path: string, text: string): Problem | undefined {
+  if (!text.startsWith(LFS_POINTER)) return undefined;
+  return {
+    where: `${path}:1:1`,
+    what: "the file is a Git LFS pointer, which is not supported",
+    expected: "the file itself in Git",
+  };
+}
+
+/** Whether the name alone shows that a file defines no objects. */
+export function isInert(path: string): boolean {
+  const extension = /\.([^./]+)$/.exec(path)?.[1] ?? "";
+  return INERT_EXTENSIONS.has(extension.toLowerCase()) || INERT_NAME.test(path);
+}
+
+/** Why a file that no renderer reads may define objects; `undefined` if it defines none. */
+export function explainUnreadFile(path: string, bytes: Uint8Array): string | undefined {
+  const extension = GENERATOR.exec(path)?.[0];
+  if (extension !== undefined) return `${extension} files are not supported`;
+  const { text } = decodeText(bytes);
+  if (text.startsWith("#!/")) return undefined;
+  if (text.startsWith(LFS_POINTER)) return "Git LFS is not supported";
+  // oxlint-disable-next-line no-control-regex -- control characters tell binary data from text
+  if (/[\u0000-\u0006]/.test(text)) return "it is an archive or another binary file";
+  if (isEncrypted(text)) return "it is encrypted";
+  return hasObjectKeys(text)
+    ? "it looks like a manifest, but its name does not end in .yaml, .yml or .json"
+    : undefined;
+}
+
+/** Why a YAML document that is not an object may still define objects; `undefined` if it defines none. */
+export function explainUnreadDocument(value: Json): string | undefined {
+  if (isJsonObject(value) && value["kind"] === "Kustomization") {
+    return "it is a kustomization, but is not named kustomization.yaml";
+  }
+  if (isJsonObject(value) && isJsonObject(value["sops"])) return "it is encrypted";
+  if (typeof value === "string" && isEncrypted(value)) return "it is encrypted";
+  const isWrapper = typeof value === "string" ? hasObjectKeys(value) : containsObject(value);
+  return isWrapper ? "it contains objects below the top level" : undefined;
+}
+
+/** A file that `path` names directly is meant to be a manifest, so not understanding it is an error. */
+export function findNamedFileProblems(
+  path: string,
+  leftOut: readonly SkippedInput[],
+): readonly Problem[] {
+  return leftOut.flatMap(({ where, fault }) =>
+    fault !== null &&
+    [":", " ("].some((end) => (where + end).startsWith(normalizeFolder(path) + end))
+      ? [{ where, what: fault, expected: "Kubernetes objects in YAML or JSON" }]
+      : [],
+  );
+}
+
+/** Unlike a reference such as `scaleTargetRef`, an object also has metadata. */
+export function isWholeObject(value: Json): boolean {
+  return isJsonObject(value) && ["apiVersion", "kind", "metadata"].every((key) => key in value);
+}
+
+function containsObject(value: Json): boolean {
+  if (value === null || typeof value !== "object") return false;
+  return isWholeObject(value) || Object.values(value).some(containsObject);
+}
+
+function isEncrypted(text: string): boolean {
+  return ARMORED.test(text) || CIPHERTEXT.test(text);
+}
+
+function hasObjectKeys(text: string): boolean {
+  return /apiVersion\\*["']?\s*[:=]/.test(text) && /kind\\*["']?\s*[:=]/.test(text);
+}

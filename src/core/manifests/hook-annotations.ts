@@ -1,0 +1,114 @@
+import { type JsonObject, textAt } from "../model/object/json.ts";
+import { annotationOf, idOf } from "../model/object/live-object.ts";
+import { kindKey, type ObjectKey } from "../model/object/object-id.ts";
+
+export type HookOperation = "install" | "upgrade";
+
+/** An object's hook settings for one phase. */
+export interface Hook {
+  readonly tool: "helm" | "argo";
+  readonly phase: "pre" | "sync" | "post";
+  readonly occasions: readonly HookOperation[];
+  readonly weight: number;
+  /** A task runs to completion. Any other hook is a support object, such as a ServiceAccount. */
+  readonly isTask: boolean;
+  readonly deleteWhen: { readonly complete: boolean; readonly failed: boolean };
+  /** The object's key in Git, if the hook was renamed. */
+  readonly writtenAs?: ObjectKey;
+}
+
+const ARGO_HOOK = "argocd.argoproj.io/hook";
+const HELM_HOOK = "helm.sh/hook";
+const WAVE = "argocd.argoproj.io/sync-wave";
+
+/** Kinds that run to completion. */
+export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
+
+/**
+ * The events of each phase, in lower case.
+ *
+ * @see https://helm.sh/docs/topics/charts_hooks/
+ * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
+ */
+const PHASES = [
+  { phase: "pre", install: ["presync", "pre-install"], upgrade: ["presync", "pre-upgrade"] },
+  { phase: "sync", install: ["sync"], upgrade: ["sync"] },
+  { phase: "post", install: ["postsync", "post-install"], upgrade: ["postsync", "post-upgrade"] },
+] as const;
+
+const OTHER_EVENT = /^(?:test(?:-success|-failure)?|(?:pre|post)-?(?:delete|rollback)|syncfail)$/;
+
+/** One entry for each phase in which the object is a hook, earliest first. */
+export function readHooks(body: JsonObject): readonly Hook[] {
+  const events = eventsOf(body);
+  if (events.length === 0) return [];
+  const policies = [ARGO_HOOK, HELM_HOOK]
+    .flatMap((key) => wordsOf(body, `${key}-delete-policy`))
+    .map((word) => word.replaceAll("-", ""));
+  const common = {
+    tool: hookKeyOf(body) === ARGO_HOOK ? "argo" : "helm",
+    weight: integerOf(body, WAVE) ?? integerOf(body, `${HELM_HOOK}-weight`) ?? 0,
+    isTask: TASK_KINDS.has(kindKey(idOf(body))),
+    deleteWhen: {
+      complete: policies.includes("hooksucceeded"),
+      failed: policies.includes("hookfailed"),
+    },
+  } as const;
+  return PHASES.flatMap((entry) => {
+    const occasions = (["install", "upgrade"] as const).filter((occasion) =>
+      entry[occasion].some((event) => events.includes(event)),
+    );
+    return occasions.length === 0 ? [] : [{ ...common, phase: entry.phase, occasions }];
+  });
+}
+
+export function isHookTask(body: JsonObject): boolean {
+  return readHooks(body).some(({ isTask }) => isTask);
+}
+
+export function waveOf(body: JsonObject): number {
+  return integerOf(body, WAVE) ?? 0;
+}
+
+/** Whether Argo CD's `Skip` asks that the object is neither applied nor pruned. */
+export function isSkipHook(body: JsonObject): boolean {
+  return eventsOf(body).includes("skip");
+}
+
+/** Why a test, delete, rollback or failure hook is left out; `undefined` for any other object. */
+export function findExclusion(body: JsonObject): string | undefined {
+  const isOther = eventsOf(body).some((event) => OTHER_EVENT.test(event));
+  return isOther && readHooks(body).length === 0 ? describeExclusion(body) : undefined;
+}
+
+export function describeExclusion(body: JsonObject): string {
+  const key = hookKeyOf(body);
+  const name = textAt(body, "metadata", "name") ?? textAt(body, "metadata", "generateName");
+  const { kind } = idOf(body);
+  // Charts often give test Pods random names, which would change the stored status on every render.
+  const isTestPod = kind === "Pod" && eventsOf(body).some((event) => event.startsWith("test"));
+  const subject = isTestPod ? "A test Pod" : `${kind} ${name}`;
+  return `${subject} is not applied: "${key}: ${annotationOf(body, key)}" is not part of a sync`;
+}
+
+/** The events that the object names. Helm 2's `crd-install` marks an ordinary object. */
+export function eventsOf(body: JsonObject): readonly string[] {
+  return wordsOf(body, hookKeyOf(body)).filter((event) => event !== "crd-install");
+}
+
+function hookKeyOf(body: JsonObject): string {
+  return (annotationOf(body, ARGO_HOOK) ?? "") === "" ? HELM_HOOK : ARGO_HOOK;
+}
+
+function wordsOf(body: JsonObject, key: string): readonly string[] {
+  return (
+    annotationOf(body, key)
+      ?.toLowerCase()
+      .match(/[^\s,]+/g) ?? []
+  );
+}
+
+function integerOf(body: JsonObject, key: string): number | undefined {
+  const text = annotationOf(body, key)?.trim() ?? "";
+  return /^[+-]?\d{1,15}$/.test(text) ? Number(text) : undefined;
+}

@@ -1,0 +1,91 @@
+import type { Problem } from "../../model/base/problem.ts";
+import { quoted } from "../../model/base/text.ts";
+import { objectAt, textAt } from "../../model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import {
+  describeExclusion,
+  eventsOf,
+  type Hook,
+  isSkipHook,
+  readHooks,
+} from "../hook-annotations.ts";
+import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
+
+/** Each hook takes one line of the state ConfigMap. */
+const HOOKS_MAX = 500;
+
+/** The name of a Job becomes a label value of its pods. */
+const NAME_LENGTH_MAX = 63;
+
+interface Expansion {
+  readonly manifests: readonly Manifest[];
+  /** Objects with Argo CD's `Skip`. */
+  readonly skipped: ReadonlySet<ObjectKey>;
+  readonly lints: readonly Warning[];
+  readonly problems: readonly Problem[];
+}
+
+/**
+ * Sets `hook` on the manifests that are hooks. A task gets one manifest for each of its phases. `generateName` becomes a
+ * stable name, so each run replaces the previous one.
+ */
+export function expandHooks(written: readonly Manifest[]): Expansion {
+  const taken = new Set(written.map(({ id }) => objectKey(id)));
+  const skipped = written.filter(({ body }) => isSkipHook(body));
+  const manifests = written
+    .filter(({ body }) => !isSkipHook(body))
+    .flatMap((each) => expand(each, taken));
+  return {
+    manifests,
+    skipped: new Set(skipped.map(({ id }) => objectKey(id))),
+    lints: skipped.map((each) => ({
+      where: formatLocation(each.location),
+      what: describeExclusion(each.body),
+    })),
+    problems: findProblems(manifests),
+  };
+}
+
+function expand(manifest: Manifest, taken: Set<ObjectKey>): readonly Manifest[] {
+  const hooks = readHooks(manifest.body);
+  const [first] = hooks;
+  if (first === undefined) return [manifest];
+  const occasions = [...new Set(hooks.flatMap((hook) => hook.occasions))];
+  const isNamed = textAt(manifest.body, "metadata", "name") !== undefined;
+  return (first.isTask ? hooks : [{ ...first, occasions }]).map((hook, index) =>
+    isNamed && index === 0 ? { ...manifest, hook } : withPhaseName(manifest, hook, taken),
+  );
+}
+
+function withPhaseName(manifest: Manifest, hook: Hook, taken: Set<ObjectKey>): Manifest {
+  let { id } = manifest;
+  for (let count = 1; taken.has(objectKey(id)) && count <= HOOKS_MAX; count += 1) {
+    const suffix = count === 1 ? `-${hook.phase}` : `-${hook.phase}-${count}`;
+    const stem = manifest.id.name.slice(0, NAME_LENGTH_MAX - suffix.length).replace(/[-.]$/, "");
+    id = { ...id, name: stem + suffix };
+  }
+  taken.add(objectKey(id));
+  const { generateName: _, ...metadata } = objectAt(manifest.body, "metadata") ?? {};
+  const body = { ...manifest.body, metadata: { ...metadata, name: id.name } };
+  return { ...manifest, id, body, hook: { ...hook, writtenAs: objectKey(manifest.id) } };
+}
+
+function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
+  const excess = manifests.filter(({ hook }) => hook !== undefined)[HOOKS_MAX];
+  if (excess !== undefined) {
+    return [
+      {
+        where: formatLocation(excess.location),
+        what: "the stack has too many hooks",
+        expected: `at most ${HOOKS_MAX}`,
+      },
+    ];
+  }
+  return manifests
+    .filter(({ hook, body }) => hook === undefined && eventsOf(body).length > 0)
+    .map((each) => ({
+      where: formatLocation(each.location),
+      what: `${objectKey(each.id)}: unknown hook ${quoted(eventsOf(each.body).join(","))}`,
+      expected: "a hook of Helm or Argo CD, such as pre-upgrade or PreSync",
+    }));
+}

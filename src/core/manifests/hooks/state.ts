@@ -1,0 +1,55 @@
+import type { HookOperation } from "../hook-annotations.ts";
+
+/** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
+export const RETRY_KEY = "lockstep.dev/retry-hooks";
+
+/** `lost`: the task was deleted before its outcome was seen. */
+const STATUSES = ["pending", "running", "complete", "failed", "lost"] as const;
+
+/** The latest run of one hook. */
+export interface Run {
+  readonly status: (typeof STATUSES)[number];
+  /** The task's run annotation, or the uid of a task that was applied without one. */
+  readonly id: string;
+  /** Digest of the desired content that the run is for. */
+  readonly content: string;
+  /** When the outcome was first seen; 0 until then. */
+  readonly endedAtMs: number;
+}
+
+/** What the state ConfigMap records about hooks. */
+export interface HookState {
+  readonly occasion: HookOperation;
+  /** Digest of all desired content. */
+  readonly content: string;
+  /** Digest of the last retry request. */
+  readonly retry: string;
+  /** By object key. */
+  readonly runs: ReadonlyMap<string, Run>;
+}
+
+export function hasFailed(run: Run | undefined): boolean {
+  return run?.status === "failed" || run?.status === "lost";
+}
+
+export function renderHookState({ occasion, content, retry, runs }: HookState): string {
+  const lines = [...runs].map(
+    ([key, run]) => `${key} ${run.status} ${run.id} ${run.content} ${run.endedAtMs}`,
+  );
+  return [`${occasion} ${content} ${retry}`, ...lines].join("\n");
+}
+
+/** Malformed lines are ignored. */
+export function parseHookState(text: string): HookState | undefined {
+  const [head = [], ...lines] = text.split("\n").map((line) => line.split(" "));
+  const [occasion, content = "", retry = ""] = head;
+  if (occasion !== "install" && occasion !== "upgrade") return undefined;
+  const runs = lines.flatMap(([key = "", word, id = "", digest = "", time]): [string, Run][] => {
+    const status = STATUSES.find((each) => each === word);
+    const endedAtMs = Number(time);
+    return status === undefined || Number.isNaN(endedAtMs)
+      ? []
+      : [[key, { status, id, content: digest, endedAtMs }]];
+  });
+  return { occasion, content, retry, runs: new Map(runs) };
+}

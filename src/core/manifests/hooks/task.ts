@@ -1,0 +1,59 @@
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../../model/object/json.ts";
+import { annotationOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
+import { conditionStatus } from "../../rollout/status-fields.ts";
+import { isHookTask } from "../hook-annotations.ts";
+import type { Run } from "./state.ts";
+
+const RUN_KEY = "lockstep.dev/hook-run";
+
+/** A finished Job must outlive an outage of the agent, or its outcome is lost. The agent enforces shorter TTLs itself. */
+const TTL_SECONDS_MIN = 7 * 24 * 60 * 60;
+
+const START_ERRORS: ReadonlySet<string> = new Set([
+  "ErrImagePull",
+  "ImagePullBackOff",
+  "InvalidImageName",
+  "CreateContainerConfigError",
+]);
+
+/** The Job or Pod to create for a run. */
+export function stampTask(body: JsonObject, run: Run): JsonObject {
+  const annotations = { ...objectAt(body, "metadata", "annotations"), [RUN_KEY]: run.id };
+  const stamped = { ...body, metadata: { ...objectAt(body, "metadata"), annotations } };
+  return shortTtlMsOf(body) === undefined
+    ? stamped
+    : { ...stamped, spec: { ...objectAt(body, "spec"), ttlSecondsAfterFinished: TTL_SECONDS_MIN } };
+}
+
+export function shortTtlMsOf(body: JsonObject): number | undefined {
+  const seconds = valueAt(body, "spec", "ttlSecondsAfterFinished");
+  return typeof seconds === "number" && seconds < TTL_SECONDS_MIN ? seconds * 1_000 : undefined;
+}
+
+export function belongsToRun(task: JsonObject | undefined, run: Run): boolean {
+  return task !== undefined && (annotationOf(task, RUN_KEY) === run.id || uidOf(task) === run.id);
+}
+
+export function statusOf(task: JsonObject): "running" | "complete" | "failed" {
+  const phase = textAt(task, "status", "phase");
+  if (phase === "Failed" || conditionStatus(task, "Failed") === "True") return "failed";
+  // A Pod that is deleted halfway also reports Succeeded if it exits with 0 on SIGTERM.
+  const hasSucceeded = phase === "Succeeded" && !isTerminating(task);
+  return hasSucceeded || conditionStatus(task, "Complete") === "True" ? "complete" : "running";
+}
+
+export function isFinishedTask(object: JsonObject): boolean {
+  return isHookTask(object) && statusOf(object) !== "running";
+}
+
+/** Whether a pod cannot start and runs no container, so that deleting it interrupts nothing. */
+export function cannotStart(pod: JsonObject): boolean {
+  if (conditionStatus(pod, "PodScheduled") === "False") return true;
+  const states = ["initContainerStatuses", "containerStatuses"]
+    .flatMap((field) => listAt(pod, "status", field))
+    .map((status) => objectAt(status, "state"));
+  return (
+    states.some((state) => START_ERRORS.has(textAt(state, "waiting", "reason") ?? "")) &&
+    states.every((state) => valueAt(state, "running") === undefined)
+  );
+}

@@ -1,0 +1,192 @@
+import { decodeBytes, encodeBytes } from "../../../model/base/encoding.ts";
+import {
+  canonicalText,
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../../model/object/json.ts";
+import {
+  fillPattern,
+  findLiveValues,
+  findTextPattern,
+  generatedValues,
+  type TextPattern,
+} from "./generated-text.ts";
+
+/** A field that a chart renders differently each time, such as a password, a certificate or a checksum of one. */
+export interface GeneratedField {
+  readonly path: readonly Step[];
+  /** Absent when the field is not a string. */
+  readonly pattern?: TextPattern;
+  /** The pattern describes the decoded bytes. */
+  readonly isBase64?: boolean;
+}
+
+/** Compares two renders of one object. */
+export function findGeneratedFields(
+  first: JsonObject,
+  second: JsonObject,
+): readonly GeneratedField[] {
+  function compare(path: readonly Step[]): readonly GeneratedField[] {
+    const [one = null, other = null] = [first, second].map((body) => valueAt(body, ...path));
+    if (isJsonEqual(one, other) || isReordered(one, other)) return [];
+    if (typeof one === "string" && typeof other === "string") {
+      const mayBeBase64 =
+        (first["kind"] === "Secret" && path[0] === "data") || path.at(-1) === "caBundle";
+      const [bytes, otherBytes] = mayBeBase64 ? [one, other].map(decodeBytes) : [];
+      return bytes === undefined || otherBytes === undefined
+        ? [{ path, pattern: findTextPattern(one, other) }]
+        : [{ path, pattern: findTextPattern(bytes, otherBytes), isBase64: true }];
+    }
+    if (isJsonList(one)) return one.flatMap((_, index) => compare([...path, index]));
+    return isJsonObject(one)
+      ? Object.keys(one).flatMap((key) => compare([...path, key]))
+      : [{ path }];
+  }
+  return compare([]);
+}
+
+/** Helm's `keys` and `values` return a random order. Keeping such a field would hide later changes to it. */
+function isReordered(one: Json, other: Json): boolean {
+  const [words, others] = [one, other].map((value) =>
+    canonicalText(value)
+      .split(/(\\n|\W)/)
+      .toSorted(),
+  );
+  return isJsonEqual(words, others);
+}
+
+/** What every render of the object has in common. */
+export function withoutGeneratedValues(
+  body: JsonObject,
+  fields: readonly GeneratedField[],
+): JsonObject {
+  return fields.reduce(
+    (rest, { path, pattern = [] }) => setField(rest, path, fillPattern(pattern, [])),
+    body,
+  );
+}
+
+export interface GeneratedObject {
+  readonly body: JsonObject;
+  readonly fields: readonly GeneratedField[];
+  /** Versions of the live object, newest first. A deleted field is taken from an older version. */
+  readonly live: readonly JsonObject[];
+}
+
+/** Pairs each generated value with the live value that replaces it. */
+export function findReplacements(object: GeneratedObject): readonly (readonly [string, string])[] {
+  return object.fields.flatMap((field) => {
+    const rendered = generatedValues(field.pattern ?? []);
+    const live = liveValuesOf(field, findLiveField(object, field)) ?? [];
+    return live.map((value, index) => [unquote(rendered[index] ?? ""), unquote(value)] as const);
+  });
+}
+
+/**
+ * Replaces the generated fields of the body with their live values.
+ *
+ * @param replacements The pairs from the whole render, so that a new field reuses a password that
+ * another object already has.
+ * @returns Also `conflicts`: fields whose fixed text changed so much that the live value cannot be
+ * located.
+ */
+export function keepLiveValues(
+  object: GeneratedObject,
+  replacements: ReadonlyMap<string, string>,
+): { readonly body: JsonObject; readonly conflicts: readonly GeneratedField[] } {
+  const conflicts: GeneratedField[] = [];
+  let { body } = object;
+  for (const field of object.fields) {
+    const { path, pattern, isBase64 = false } = field;
+    const live = findLiveField(object, field);
+    const values =
+      live === undefined
+        ? generatedValues(pattern ?? []).map((value) => replaceKnown(value, replacements))
+        : liveValuesOf(field, live);
+    if (pattern !== undefined && values !== undefined) {
+      const text = fillPattern(pattern, values);
+      body = setField(body, path, isBase64 ? encodeBytes(text) : text);
+    } else if (live !== undefined) {
+      if (pattern !== undefined) conflicts.push(field);
+      body = setField(body, path, live);
+    }
+  }
+  return { body, conflicts };
+}
+
+/** Shorter generated values may occur inside others by chance. */
+const SHARED_LENGTH_MIN = 5;
+
+function replaceKnown(value: string, replacements: ReadonlyMap<string, string>): string {
+  return [...replacements]
+    .filter(([rendered]) => rendered.length >= SHARED_LENGTH_MIN)
+    .reduce((text, [rendered, live]) => text.replaceAll(rendered, () => live), value);
+}
+
+function unquote(value: string): string {
+  return value.replace(/^(["'])(.*)\1,?$/, "$2");
+}
+
+function liveValuesOf(
+  { pattern, isBase64 }: GeneratedField,
+  live: Json | undefined,
+): readonly string[] | undefined {
+  if (pattern === undefined || typeof live !== "string") return undefined;
+  return findLiveValues(pattern, isBase64 === true ? (decodeBytes(live) ?? "") : live);
+}
+
+export function findLiveField(
+  { body, live }: GeneratedObject,
+  field: GeneratedField,
+): Json | undefined {
+  return live
+    .map((object) => findLiveValue(body, object, field.path))
+    .find((value) => value !== undefined);
+}
+
+/** List items may have moved, so they are matched by name, and arguments by the preceding flag. */
+function findLiveValue(
+  body: Json | undefined,
+  live: Json | undefined,
+  [step, ...path]: readonly Step[],
+): Json | undefined {
+  if (step === undefined) return live;
+  // An item whose name is itself generated can be found only by its position.
+  const isMovable = typeof step === "number" && path[0] !== "name";
+  const liveStep = isMovable ? findItem(listAt(body), listAt(live), step) : step;
+  return findLiveValue(valueAt(body, step), valueAt(live, liveStep), path);
+}
+
+function findItem(rendered: readonly Json[], live: readonly Json[], index: number): number {
+  const identity = identityOf(rendered, index);
+  if (identity === undefined || identity === identityOf(live, index)) return index;
+  return live.findIndex((_, other) => identityOf(live, other) === identity);
+}
+
+function identityOf(items: readonly Json[], index: number): string | undefined {
+  const item = items[index];
+  if (typeof item !== "string") return textAt(item, "name");
+  return (/^--?[\w.-]+=/.exec(item) ?? /^--?[\w.-]+$/.exec(textAt(items, index - 1) ?? ""))?.[0];
+}
+
+export function setField(
+  body: JsonObject,
+  [key = "", ...rest]: readonly Step[],
+  value: Json,
+): JsonObject {
+  return { ...body, [key]: setValue(valueAt(body, key), rest, value) };
+}
+
+function setValue(target: Json | undefined, path: readonly Step[], value: Json): Json {
+  const [step, ...rest] = path;
+  if (step === undefined) return value;
+  if (!isJsonList(target)) return setField(isJsonObject(target) ? target : {}, path, value);
+  return target.map((item, index) => (index === step ? setValue(item, rest, value) : item));
+}

@@ -1,0 +1,165 @@
+import { WITHHELD } from "../../model/base/credential-names.ts";
+import { base64Of, decodeBytes } from "../../model/base/encoding.ts";
+import { maskValue } from "../../model/object/credentials.ts";
+import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
+
+/** Shorter values occur in ordinary words. Values are indexed by this many of their first characters. */
+const OWN_LENGTH_MIN = 4;
+
+/**
+ * The minimum for other stacks' values and for messages. Shorter ones are mostly words such as
+ * `admin`.
+ */
+const SHARED_LENGTH_MIN = 8;
+
+/** Of a longer value, only the start is kept. A multiple of four, so that base64 stays valid. */
+const VALUE_LENGTH_MAX = 64 * 1024;
+
+/** The limit on all values together, in characters. The oldest are evicted first. */
+const TOTAL_LENGTH_MAX = 16 * 1024 * 1024;
+
+/** What delimits a value in a URL or a configuration file. */
+const DELIMITERS = /[\s"'=:@,;&<>]+/;
+
+/**
+ * The values of all Secrets and SOPS files that a process has seen, also after a rotation. Unlike `SecretValues`, it
+ * matches whole values only: certificates and configuration files share long runs of text with harmless values.
+ */
+export class KnownSecrets {
+  /** The stacks that each value or encoding belongs to, oldest entry first. */
+  readonly #owners = new Map<string, readonly string[]>();
+  /** For each prefix, the lengths of the values that start with it. */
+  readonly #lengths = new Map<string, Set<number>>();
+  readonly #added = new Map<string, WeakSet<object>>();
+  #totalLength = 0;
+
+  get isEmpty(): boolean {
+    return this.#owners.size === 0;
+  }
+
+  /** Adds a Secret from Git or the cluster. Adding the same object again costs one lookup. */
+  addSecret(stack: string, secret: JsonObject): void {
+    if (!this.#isNew(stack, secret)) return;
+    // The controller adds the namespace and the cluster's CA, which are public.
+    const isToken = textAt(secret, "type") === "kubernetes.io/service-account-token";
+    for (const [key, value] of Object.entries(objectAt(secret, "data") ?? {})) {
+      if (typeof value !== "string" || (isToken && key !== "token")) continue;
+      this.#addValue(stack, decodeText(value.replaceAll(/\s/g, "").slice(0, VALUE_LENGTH_MAX)));
+    }
+    for (const value of Object.values(objectAt(secret, "stringData") ?? {})) {
+      if (typeof value === "string") this.#addValue(stack, value);
+    }
+  }
+
+  /** Adds decrypted values and variables from Secrets. */
+  addValues(stack: string, values: ReadonlySet<string>): void {
+    if (!this.#isNew(stack, values)) return;
+    for (const value of values) this.#addValue(stack, value);
+  }
+
+  /** The values in a text that a stack must withhold. */
+  findIn(text: string, stack: string): readonly string[] {
+    const found: string[] = [];
+    for (let start = 0; start + OWN_LENGTH_MIN <= text.length; start += 1) {
+      for (const length of this.#lengths.get(text.slice(start, start + OWN_LENGTH_MIN)) ?? []) {
+        if (start + length > text.length) continue;
+        const value = text.slice(start, start + length);
+        const owners = this.#owners.get(value);
+        if (owners && (length >= SHARED_LENGTH_MIN || owners.includes(stack))) found.push(value);
+      }
+    }
+    return found;
+  }
+
+  /** Masks values that a message quotes. Names such as `shop/postgres-0` stay, even if a Secret holds `postgres`. */
+  maskMessage(text: string): string {
+    return [...new Set(this.findIn(text, ""))]
+      .toSorted((a, b) => b.length - a.length)
+      .reduce(
+        (masked, value) =>
+          masked.replaceAll(value, (_, at: number) => {
+            const around = masked.charAt(at - 1) + masked.charAt(at + value.length);
+            return /[\w/-]/.test(around) && /^[a-z-]+$/.test(value) ? value : WITHHELD;
+          }),
+        text,
+      );
+  }
+
+  #isNew(stack: string, container: object): boolean {
+    const added = this.#added.get(stack) ?? new WeakSet();
+    if (added.has(container)) return false;
+    this.#added.set(stack, added.add(container));
+    return true;
+  }
+
+  #addValue(stack: string, whole: string): void {
+    const value = whole.slice(0, VALUE_LENGTH_MAX).trim();
+    if (value.length < OWN_LENGTH_MIN || /^(?:true|false|null)$/.test(value)) return;
+    const encoded = value.length < SHARED_LENGTH_MIN ? [] : encodingsOf(value);
+    for (const variant of new Set([value, ...encoded, ...credentialsIn(value)])) {
+      this.#add(stack, variant);
+    }
+  }
+
+  #add(stack: string, variant: string): void {
+    const owners = this.#owners.get(variant) ?? [];
+    if (!this.#owners.delete(variant)) this.#totalLength += variant.length;
+    this.#owners.set(variant, owners.includes(stack) ? owners : [...owners, stack]);
+    this.#index(variant);
+    if (this.#totalLength > TOTAL_LENGTH_MAX) this.#forgetOldest();
+  }
+
+  #index(variant: string): void {
+    const start = variant.slice(0, OWN_LENGTH_MIN);
+    this.#lengths.set(start, (this.#lengths.get(start) ?? new Set<number>()).add(variant.length));
+  }
+
+  #forgetOldest(): void {
+    this.#lengths.clear();
+    for (const variant of this.#owners.keys()) {
+      if (this.#totalLength <= TOTAL_LENGTH_MAX * 0.75) this.#index(variant);
+      else {
+        this.#owners.delete(variant);
+        this.#totalLength -= variant.length;
+      }
+    }
+  }
+}
+
+/** Binary data stays in base64, which is how it would be pasted. */
+function decodeText(encoded: string): string {
+  const bytes = decodeBytes(encoded);
+  if (bytes === undefined) return encoded;
+  const escaped = bytes.replaceAll(
+    /[%\u0080-\u00ff]/g,
+    (byte) => `%${byte.charCodeAt(0).toString(16)}`,
+  );
+  try {
+    return decodeURIComponent(escaped);
+  } catch {
+    return encoded;
+  }
+}
+
+/**
+ * The value in base64 (minus the tail, which depends on what follows it), URL-encoded and
+ * JSON-escaped.
+ */
+function encodingsOf(value: string): readonly string[] {
+  return [
+    base64Of(value).replace(/.=+$/, ""),
+    encodeURIComponent(value.replaceAll(/\p{Cs}/gu, "")),
+    JSON.stringify(value).slice(1, -1),
+  ];
+}
+
+/** The credentials inside a URL or configuration file, which people paste on their own. */
+function credentialsIn(value: string): readonly string[] {
+  const masked = maskValue("", value);
+  if (masked === value || typeof masked !== "string") return [];
+  const shown = new Set(masked.split(DELIMITERS));
+  return value
+    .split(DELIMITERS)
+    .filter((part) => part.length >= SHARED_LENGTH_MIN && !shown.has(part))
+    .filter((part) => !part.includes("-----"));
+}

@@ -1,0 +1,153 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { pathText } from "../../model/base/text.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { TASK_KINDS } from "../hook-annotations.ts";
+import type { Manifest, ParsedFile, ParsedManifest, Warning } from "../manifest.ts";
+import { describeObject } from "../parsing/object.ts";
+import type { RenderedFile } from "../render/rendered-file.ts";
+import {
+  findGeneratedFields,
+  type GeneratedField,
+  setField,
+} from "./generated/generated-fields.ts";
+import { SecretValues } from "./secret-values.ts";
+
+/**
+ * Records on each manifest of a file which fields are generated, and whether it holds secret
+ * values.
+ */
+export function markRendering(
+  file: RenderedFile,
+  first: ParsedFile,
+  second: ParsedFile,
+): ParsedFile {
+  const { hasExternalInputs = false, secrets, secondText } = file;
+  if (!first.ok || (!hasExternalInputs && secrets === undefined && secondText === undefined)) {
+    return first;
+  }
+  if (!second.ok) return second;
+  const { manifests } = first.value;
+  const others = pairUp(manifests, second.value.manifests);
+  if (others === undefined) {
+    return { ok: false, problems: [unstableNames(file.path)], rest: manifests };
+  }
+  const values = new SecretValues(withoutIdentities(secrets ?? [], manifests));
+  const marked = manifests.map((manifest, index) => {
+    const other = others[index] ?? manifest;
+    const stable = withStableName(manifest, other);
+    const generated = findGeneratedFields(stable.body, withStableName(other, manifest).body);
+    const holdsSecret =
+      secrets !== undefined &&
+      (file.isEncrypted === true ||
+        kindKey(manifest.id) === "Secret" ||
+        values.occursIn(manifest.body));
+    const isSensitive = holdsSecret || manifest.rendering?.isSensitive === true;
+    return {
+      ...stable,
+      body: withRestarts(stable.body, generated),
+      rendering: { ...manifest.rendering, generated, isSensitive, isBuilt: file.isBuilt === true },
+    };
+  });
+  return { ok: true, value: { ...first.value, manifests: marked } };
+}
+
+/** SOPS may encrypt a whole manifest, but kinds and names appear in every output. */
+export function withoutIdentities(
+  secrets: readonly string[],
+  manifests: readonly ParsedManifest[],
+): readonly string[] {
+  if (secrets.length === 0) return secrets;
+  const rest = new Set(secrets);
+  for (const { id, apiVersion } of manifests) {
+    for (const identity of [apiVersion, id.kind, id.namespace, id.name]) rest.delete(identity);
+  }
+  return [...rest];
+}
+
+/** The second render's object for each of the first; `undefined` when they differ in more than the names of tasks. */
+function pairUp(
+  first: readonly ParsedManifest[],
+  second: readonly ParsedManifest[],
+): readonly ParsedManifest[] | undefined {
+  const byKey = new Map(second.map((each) => [objectKey(each.id), each]));
+  const pairs = first.map(({ id }, index) => {
+    const same = second[index];
+    if (same === undefined || objectKey(same.id) === objectKey(id)) return same;
+    return (
+      byKey.get(objectKey(id)) ??
+      (TASK_KINDS.has(kindKey(id)) && same.id.kind === id.kind ? same : undefined)
+    );
+  });
+  return first.length === second.length && pairs.every((each) => each !== undefined)
+    ? pairs
+    : undefined;
+}
+
+function unstableNames(where: string): Problem {
+  return {
+    where,
+    what: "the objects have different names on each render, so each render would replace them",
+    expected: "names without random or time-based parts",
+  };
+}
+
+/**
+ * Removes the random suffix that a chart gives a Job to rerun it. The Job then reruns only when it
+ * changes.
+ */
+function withStableName(manifest: ParsedManifest, other: ParsedManifest): ParsedManifest {
+  if (manifest.id.name === other.id.name) return manifest;
+  const parts = manifest.id.name.split("-");
+  const otherParts = other.id.name.split("-");
+  const stem = parts
+    .slice(
+      0,
+      parts.findIndex((part, index) => part !== otherParts[index]),
+    )
+    .join("-");
+  const name = stem.replace(/(?:-\d+)+$/, "") || manifest.id.kind.toLowerCase();
+  const body = withDefault(
+    setField(manifest.body, ["metadata", "name"], name),
+    CONTROL_KEYS.recreate,
+    "allowed",
+  );
+  const place = { ...manifest.location, object: describeObject(body) };
+  return { ...manifest, id: { ...manifest.id, name }, body, location: place };
+}
+
+/**
+ * A checksum annotation over a generated value keeps its live value, so it no longer rolls the pods
+ * when their Secret changes. Enable Lockstep's restarts instead.
+ */
+function withRestarts(body: JsonObject, generated: readonly GeneratedField[]): JsonObject {
+  const hasKeptChecksum = generated.some(({ path }) =>
+    /^spec\.template\.metadata\.annotations\..*(?:checksum|hash)/i.test(path.join(".")),
+  );
+  return hasKeptChecksum ? withDefault(body, CONTROL_KEYS.restart, "on") : body;
+}
+
+function withDefault(body: JsonObject, annotation: string, value: string): JsonObject {
+  return setField(
+    body,
+    ["metadata", "annotations", annotation],
+    annotationOf(body, annotation) ?? value,
+  );
+}
+
+export function describeGenerated({
+  id,
+  location: place,
+  rendering,
+}: Manifest): readonly Warning[] {
+  const paths = rendering?.generated.map(({ path }) => pathText(path)) ?? [];
+  if (paths.length === 0) return [];
+  return [
+    {
+      where: place.file,
+      what: `${objectKey(id)}: live values are kept for the fields generated on each render: ${paths.join(", ")}`,
+    },
+  ];
+}

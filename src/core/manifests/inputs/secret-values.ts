@@ -1,0 +1,206 @@
+import { dequal } from "dequal";
+import { WITHHELD } from "../../model/base/credential-names.ts";
+import { base64Of, decodeBytes } from "../../model/base/encoding.ts";
+import { memoize } from "../../model/base/memoize.ts";
+import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
+import { redactStored, withoutSetItem } from "../../report/documents/redaction.ts";
+import type { DriftStatus } from "../../report/documents/status-document.ts";
+import type { KnownSecrets } from "./known-secrets.ts";
+
+/** Any run of this many characters of a secret counts: templates split values, and servers truncate what they quote. */
+const FRAGMENT_LENGTH = 12;
+
+/** Shorter secrets occur inside ordinary words, so they count only as a whole word. */
+const SUBSTRING_LENGTH_MIN = 4;
+
+/** A checksum of a secret lets a reader test guesses. */
+const CHECKSUM = /^[0-9a-f]{40,128}$/;
+
+/** Fields of errors, warnings and status that hold free text. */
+const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
+  "what",
+  "expected",
+  "fault",
+  "message",
+  "want",
+  "have",
+  "note",
+  "declared",
+  "running",
+]);
+
+/** The secrets known to the whole process, and the stack whose output is masked. */
+export interface StackSecrets {
+  readonly known: KnownSecrets;
+  readonly stack: string;
+}
+
+/** Recognizes decrypted values, and variables from Secrets, in objects and messages. */
+export class SecretValues {
+  readonly #fragments = new Set<string>();
+  readonly #lengths = new Set<number>();
+  readonly #words = new Set<string>();
+  readonly #shared: StackSecrets | undefined;
+
+  /** @param shared Used only for live values and messages. */
+  constructor(secrets: Iterable<string>, shared?: StackSecrets) {
+    this.#shared = shared;
+    for (const secret of new Set(secrets)) {
+      const trimmed = secret.trim();
+      if (trimmed.length >= SUBSTRING_LENGTH_MIN) {
+        for (const encoding of encodingsOf(trimmed)) this.#add(encoding);
+      } else if (trimmed !== "") this.#words.add(trimmed);
+    }
+  }
+
+  /** Whether a value holds a secret: as it is, in base64, or possibly as a checksum. */
+  occursIn(value: Json): boolean {
+    if (isJsonList(value)) return value.some((item) => this.occursIn(item));
+    if (isJsonObject(value)) return this.occursIn(Object.values(value));
+    const text = String(value);
+    return CHECKSUM.test(text) || this.#isIn(text) || this.#isIn(decodeBytes(text) ?? "");
+  }
+
+  /**
+   * Whether a live value contains a secret that the desired value does not. Masking text that Git
+   * shows openly would reveal that it is also a secret.
+   */
+  isPasted(live: Json | undefined, desired: Json | undefined): boolean {
+    const inGit = textsOf(desired);
+    return textsOf(live).some(
+      (text) =>
+        !inGit.includes(text) &&
+        (this.mask(text) !== text ||
+          this.#findShared(text).some((secret) => !inGit.some((each) => each.includes(secret)))),
+    );
+  }
+
+  /** Masks a live value into which a secret was pasted. */
+  maskPasted(live: Json | undefined, desired: Json | undefined): Json | undefined {
+    return this.isPasted(live, desired) ? WITHHELD : live;
+  }
+
+  /** Removes a secret from a path that includes it as the item of a set-type list. */
+  maskPath(pointer: string): string {
+    const item = pointerSegments(pointer).find((segment) => segment.startsWith("[="));
+    return this.isPasted(item, undefined) ? withoutSetItem(pointer) : pointer;
+  }
+
+  /**
+   * Masks a pasted secret in a status or report entry. An entry without one is returned as the same
+   * object.
+   */
+  maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(entry: Entry): Entry {
+    if (!this.isPasted(entry.live, entry.desired)) return entry;
+    return { ...entry, path: withoutSetItem(entry.path), live: redactStored(WITHHELD) };
+  }
+
+  /** Masks the secrets of all stacks in a live text. */
+  maskValue(text: string): string {
+    const found = this.#findShared(text).toSorted((a, b) => b.length - a.length);
+    return this.mask(found.reduce((rest, secret) => rest.replaceAll(secret, WITHHELD), text));
+  }
+
+  #findShared(text: string): readonly string[] {
+    return this.#shared?.known.findIn(text, this.#shared.stack) ?? [];
+  }
+
+  mask(text: string): string {
+    if (this.#fragments.size === 0) return text;
+    let masked = "";
+    let hiddenUntil = 0;
+    for (let index = 0; index < text.length; index += 1) {
+      const length = this.#matchAt(text, index);
+      if (index >= hiddenUntil) masked += length > 0 ? WITHHELD : text.charAt(index);
+      hiddenUntil = Math.max(hiddenUntil, index + length);
+    }
+    return masked;
+  }
+
+  /** A copy of plain data with its free texts masked. Ids and codes stay. */
+  maskMessages<Data extends object>(data: Data): Data {
+    if (this.#fragments.size === 0 && this.#shared?.known.isEmpty !== false) return data;
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only strings are replaced, by strings
+    return this.#maskField(data, "") as Data;
+  }
+
+  /** Like `maskMessages`, but memoised for each item and list. */
+  maskEach<Item extends object>(items: readonly Item[]): readonly Item[] {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- masking keeps the type of each item
+    return this.#fragments.size === 0 ? items : (this.#maskList(items) as readonly Item[]);
+  }
+
+  readonly #maskList = memoize((items: readonly object[]): readonly object[] =>
+    items.map((each) => this.#maskItem(each)),
+  );
+
+  readonly #maskItem = memoize((item: object) => {
+    const masked = this.maskMessages(item);
+    return dequal(masked, item) ? item : masked;
+  });
+
+  #maskField(value: unknown, field: string): unknown {
+    if (typeof value === "string") {
+      if (!MESSAGE_FIELDS.has(field)) return value;
+      return this.mask(this.#shared?.known.maskMessage(value) ?? value);
+    }
+    if (isJsonList(value)) return value.map((item) => this.#maskField(item, field));
+    if (!isJsonObject(value)) return value;
+    return Object.fromEntries(
+      Object.entries(value).map(([key, member]) => [key, this.#maskField(member, key)]),
+    );
+  }
+
+  #isIn(text: string): boolean {
+    return (
+      this.mask(text) !== text || [text, ...text.split(/\W/)].some((word) => this.#words.has(word))
+    );
+  }
+
+  #add(encoding: string): void {
+    const length = Math.min(encoding.length, FRAGMENT_LENGTH);
+    this.#lengths.add(length);
+    for (let start = 0; start + length <= encoding.length; start += 1) {
+      this.#fragments.add(encoding.slice(start, start + length).toLowerCase());
+    }
+  }
+
+  #matchAt(text: string, index: number): number {
+    let longest = 0;
+    for (const length of this.#lengths) {
+      if (
+        length > longest &&
+        this.#fragments.has(text.slice(index, index + length).toLowerCase())
+      ) {
+        longest = length;
+      }
+    }
+    return longest;
+  }
+}
+
+/** The strings and numbers in a value. */
+export function textsOf(value: Json | undefined): readonly string[] {
+  if (value === undefined || value === null || typeof value === "boolean") return [];
+  return typeof value === "object" ? Object.values(value).flatMap(textsOf) : [String(value)];
+}
+
+function encodingsOf(secret: string): ReadonlySet<string> {
+  const encoded = base64Of(secret);
+  const bytes = decodeBytes(encoded) ?? "";
+  const inUrl = bytes.replace(
+    /[^\w.~-]/g,
+    (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`,
+  );
+  const encodings = [
+    secret,
+    encoded,
+    bytes,
+    inUrl,
+    inUrl.replaceAll("%20", "+"),
+    JSON.stringify(secret).slice(1, -1),
+    decodeBytes(secret) ?? "",
+  ];
+  return new Set(encodings.filter(({ length }) => length >= SUBSTRING_LENGTH_MIN));
+}

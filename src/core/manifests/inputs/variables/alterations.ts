@@ -1,0 +1,63 @@
+// Substitution follows Flux's rules even where the author probably meant the text as written. These cases get a warning.
+
+import { groupBy } from "../../../model/base/group-by.ts";
+import { pathText } from "../../../model/base/text.ts";
+import type { Json, Step } from "../../../model/object/json.ts";
+
+export const OPT_OUT = "kustomize.toolkit.fluxcd.io/substitute";
+
+const KEEP = `to keep the text, annotate the object with ${OPT_OUT}: disabled`;
+
+/** The messages name fields and never values: the field may hold a password. */
+const MESSAGES = {
+  dollar: (fields) => `variable substitution turns "$$" into "$" in ${fields}; ${KEEP}`,
+  script: (fields) =>
+    `variable substitution replaces what may be a shell variable with its default in ${fields}; to keep it, write $\${…}`,
+  "line-break": (fields) =>
+    `variable substitution removes the line breaks from a value in ${fields}; to keep them, encode the value in base64`,
+  retyped: (fields) =>
+    `variable substitution reads the value of ${fields} as a number or boolean with different text; to keep a string, put quotes into the variable's value`,
+} as const satisfies Record<string, (fields: string) => string>;
+
+export interface Alteration {
+  readonly cause: keyof typeof MESSAGES;
+  readonly path: readonly Step[];
+}
+
+const FIELDS_MAX = 10;
+
+/** One warning for each cause, at the first field that it concerns. */
+export function describeAlterations(
+  alterations: readonly Alteration[],
+): readonly { readonly path: readonly Step[]; readonly what: string }[] {
+  return Array.from(
+    groupBy(alterations, ({ cause }) => cause),
+    ([cause, group]) => {
+      const fields = [...new Set(group.map(({ path }) => pathText(path)))];
+      const rest = fields.length > FIELDS_MAX ? ` and ${fields.length - FIELDS_MAX} more` : "";
+      const what = MESSAGES[cause](fields.slice(0, FIELDS_MAX).join(", ") + rest);
+      return { path: group[0]?.path ?? [], what };
+    },
+  );
+}
+
+/** `$${NAME}` is a deliberate escape, except in a one-line value of a Secret, which is more likely a password. */
+export function losesDollar(template: string, isSecret: boolean): boolean {
+  if (isSecret && !template.includes("\n")) return template.includes("$$");
+  return template.replaceAll(/(?<!\$)\$\$(?=\{[^{}\n]+[{}])/g, "").includes("$$");
+}
+
+/** As from `1.10` to `1.1`, or from `no` to `false`. File modes are meant to be read as octal. */
+export function changesSpelling(text: string, typed: Json, path: readonly Step[]): boolean {
+  if (typeof typed !== "number" && typeof typed !== "boolean") return false;
+  return (
+    String(typed) !== text.toLowerCase() && !/^(?:mode|defaultMode)$/.test(String(path.at(-1)))
+  );
+}
+
+/** In a script, `${NAME:-default}` with an unknown name is probably meant for the shell. */
+export function isScript(template: string, path: readonly Step[]): boolean {
+  const [parent, last] = path.slice(-2);
+  if (parent === "command" || parent === "args") return /\s/.test(template);
+  return template.startsWith("#!") || String(last).endsWith(".sh");
+}

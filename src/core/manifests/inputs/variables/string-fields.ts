@@ -1,0 +1,60 @@
+// Which fields keep a substituted value as a string. Everywhere else it is read as YAML, as in Flux.
+
+import { isJsonObject, type Json, type Step, textAt, valueAt } from "../../../model/object/json.ts";
+
+/**
+ * Ends of paths at which Kubernetes' types, and custom resources that embed them, take only strings.
+ * `*` stands for any key of a map, and `[]` for any item of a list.
+ */
+const STRING_FIELDS: readonly (readonly string[])[] = [
+  "metadata.name",
+  "metadata.generateName",
+  "metadata.namespace",
+  "labels.*",
+  "annotations.*",
+  "matchLabels.*",
+  "nodeSelector.*",
+  "spec.selector.*",
+  "stringData.*",
+  "env.[].name",
+  "env.[].value",
+  "command.[]",
+  "args.[]",
+  // The Secret in an ExternalSecret or SealedSecret, and the settings of a KEDA scaler.
+  "template.data.*",
+  "triggers.[].metadata.*",
+].map((pattern) => pattern.split("."));
+
+/** Members of a label or node selector. They are not entries of a map of strings. */
+const SELECTOR_PARTS: ReadonlySet<Step> = new Set([
+  "matchLabels",
+  "matchExpressions",
+  "nodeSelectorTerms",
+]);
+
+/** Chart values and JSON Schemas have free-form keys, so a familiar name there implies no type. */
+const FREE_FORM = /^(?:values|valuesObject|helmValues|openAPIV3Schema)$/;
+
+/** Whether Kubernetes takes only a string at this path of an object. */
+export function isStringField(object: Json, path: readonly Step[]): boolean {
+  // A whole object inside another one, such as a chart's extra ConfigMap, has its own rules.
+  for (let depth = path.length - 1; depth > 0; depth -= 1) {
+    const inner = valueAt(object, ...path.slice(0, depth));
+    if (isJsonObject(inner) && "apiVersion" in inner && "kind" in inner) {
+      return isStringField(inner, path.slice(depth));
+    }
+  }
+  if (path.length === 2 && path[0] === "data") {
+    const kind = textAt(object, "kind");
+    return textAt(object, "apiVersion") === "v1" && (kind === "ConfigMap" || kind === "Secret");
+  }
+  if (path.slice(0, -1).some((step) => FREE_FORM.test(String(step)))) return false;
+  return STRING_FIELDS.some((pattern) =>
+    pattern.every((part, index) => matches(part, path.at(index - pattern.length))),
+  );
+}
+
+function matches(part: string, step: Step | undefined): boolean {
+  if (part === "[]") return typeof step === "number";
+  return part === "*" ? typeof step === "string" && !SELECTOR_PARTS.has(step) : part === step;
+}

@@ -1,0 +1,142 @@
+import { decodeBytes } from "../../../model/base/encoding.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  type Step,
+  valueAt,
+} from "../../../model/object/json.ts";
+import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
+import { parseYaml } from "../../yaml/parser.ts";
+import { parseScalar } from "../../yaml/scalars.ts";
+import {
+  type Alteration,
+  changesSpelling,
+  describeAlterations,
+  isScript,
+  losesDollar,
+  OPT_OUT,
+} from "./alterations.ts";
+import { type Expansion, expand } from "./expansion.ts";
+import { isStringField } from "./string-fields.ts";
+
+/** The variables of a stack. */
+export interface Variables {
+  readonly values: Readonly<Record<string, string>>;
+  /** Variables whose value comes from a Secret. */
+  readonly secretNames: readonly string[];
+  /** Variables whose value had several lines before they were joined. */
+  readonly multilineNames?: readonly string[];
+  /** `substitute.from` was not read because there is no cluster: an unknown variable gets a placeholder. */
+  readonly isIncomplete?: boolean;
+}
+
+interface Substitution {
+  readonly value: JsonObject;
+  readonly isChanged: boolean;
+  readonly usesSecret: boolean;
+  readonly faults: readonly (Expansion["faults"][number] & { readonly path: readonly Step[] })[];
+  readonly warnings: ReturnType<typeof describeAlterations>;
+}
+
+/** Fills variables into the keys and strings of one object. A value cannot change anything outside its own field. */
+export function substitute(object: JsonObject, variables: Variables): Substitution {
+  const errors: Substitution["faults"][number][] = [];
+  const alterations: Alteration[] = [];
+  const found = { isChanged: false, usesSecret: false };
+  function lookup(name: string, template: string, path: readonly Step[]): string | undefined {
+    found.usesSecret ||= variables.secretNames.includes(name);
+    if (variables.multilineNames?.includes(name)) alterations.push({ cause: "line-break", path });
+    if (Object.hasOwn(variables.values, name)) return variables.values[name];
+    if (variables.isIncomplete === true) return name.toLowerCase().replaceAll("_", "");
+    if (isScript(template, path)) alterations.push({ cause: "script", path });
+    return undefined;
+  }
+  function fill(template: string, path: readonly Step[]): string {
+    if (!template.includes("$")) return template;
+    const expansion = expand(template, (name) => lookup(name, template, path));
+    for (const error of expansion.faults) errors.push({ ...error, path });
+    if (losesDollar(template, object["kind"] === "Secret")) {
+      alterations.push({ cause: "dollar", path });
+    }
+    found.isChanged ||= expansion.text !== template;
+    return expansion.text;
+  }
+  function visitObject(value: JsonObject, path: readonly Step[]): JsonObject {
+    return Object.fromEntries(
+      Object.entries(value).map(([key, member]) => [
+        fill(key, [...path, key]),
+        visit(member, [...path, key]),
+      ]),
+    );
+  }
+  function visit(value: Json, path: readonly Step[]): Json {
+    if (isJsonList(value)) {
+      return value.map((item, index) => visit(item, [...path, index]));
+    }
+    if (isJsonObject(value)) return visitObject(value, path);
+    if (typeof value !== "string") return value;
+    const text = fill(value, path);
+    // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
+    if (text === value || /^[^\w$]|\n/.test(value)) return text;
+    const typed = retype(text, isStringField(object, path));
+    if (changesSpelling(text, typed, path)) alterations.push({ cause: "retyped", path });
+    return typed;
+  }
+  const isDisabled = [labelOf(object, OPT_OUT), annotationOf(object, OPT_OUT)].includes("disabled");
+  const value = isDisabled ? object : visitObject(object, []);
+  return { value, ...found, faults: errors, warnings: describeAlterations(alterations) };
+}
+
+/** The paths in a result of `substitute` that differ from what was written. */
+export function findSubstituted(
+  written: Json | undefined,
+  filled: Json,
+): readonly (readonly Step[])[] {
+  if (written === filled) return [];
+  if (typeof written !== "object" || typeof filled !== "object" || filled === null) return [[]];
+  const members = isJsonList(filled) ? [...filled.entries()] : Object.entries(filled);
+  return members.flatMap(([step, member]) =>
+    findSubstituted(valueAt(written, step), member).map((rest) => [step, ...rest]),
+  );
+}
+
+/** Flux substitutes in YAML text, so a result may be a number, a boolean, a list or a quoted string. */
+function retype(text: string, isString: boolean): Json {
+  if (/^(["']).*\1$/.test(text)) return readYaml(text);
+  if (isString) return text;
+  if (/^(?:\[.*\]|\{.*\})$/.test(text)) return readYaml(text);
+  const scalar = parseScalar(text);
+  if (scalar.kind === "null") return null;
+  return "value" in scalar ? scalar.value : text;
+}
+
+function readYaml(text: string): Json {
+  const [document] = parseYaml(text);
+  return document === undefined || document.problems.length > 0 ? text : document.value;
+}
+
+const FLUX_LABEL = "kustomize.toolkit.fluxcd.io/name";
+
+/** Variables that Flux filled in on a live object, and that applying the manifest would turn back into `${…}`. */
+export function findUnfilledVariables(manifest: JsonObject, live: JsonObject): readonly string[] {
+  if (labelOf(live, FLUX_LABEL) === undefined) return [];
+  const literal = expressionsIn(live);
+  const unfilled = expressionsIn(manifest).filter((expression) => !literal.includes(expression));
+  return [...new Set(unfilled.map((expression) => expression.replace(/^\$+\{/, "")))];
+}
+
+/** The beginnings of expressions, escaped ones included: `${DOMAIN`, `$${HOME`. */
+function expressionsIn(object: JsonObject): readonly string[] {
+  const encoded = object["kind"] === "Secret" ? stringsIn(objectAt(object, "data") ?? {}) : [];
+  const texts = [...stringsIn(object), ...encoded.map((text) => decodeBytes(text) ?? "")];
+  return texts.flatMap((text) => text.match(/\$?\$\{[A-Za-z_]\w*/g) ?? []);
+}
+
+function stringsIn(value: Json): readonly string[] {
+  if (isJsonList(value)) return value.flatMap(stringsIn);
+  if (isJsonObject(value)) return Object.entries(value).flatMap(stringsIn);
+  return typeof value === "string" ? [value] : [];
+}

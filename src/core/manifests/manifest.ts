@@ -1,0 +1,118 @@
+import type { Problem } from "../model/base/problem.ts";
+import type { JsonObject, Step } from "../model/object/json.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
+import type { Hook } from "./hook-annotations.ts";
+import type { GeneratedField } from "./inputs/generated/generated-fields.ts";
+
+/** One file of a revision, as it is in the repository. */
+export interface SourceFile {
+  /** Path from the repository's root, `/` between folders. */
+  readonly path: string;
+  readonly text: string;
+  /** A program produced the text, so its lines are not those of `path` and it cannot be edited in Git. */
+  readonly isBuilt?: boolean;
+  /** A key that is repeated with another value is a warning, not an error, and the last one wins. */
+  readonly allowsRepeatedKeys?: boolean;
+}
+
+/** Where a manifest begins. Lines and columns start at 1. */
+export interface ManifestLocation {
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+  /**
+   * The object's kind and name. Set for rendered output, whose line numbers the user cannot look
+   * up.
+   */
+  readonly object?: string;
+}
+
+export function formatLocation({ file, line, column, object }: ManifestLocation): string {
+  return object === undefined ? `${file}:${line}:${column}` : `${file} (${object})`;
+}
+
+/** For messages that name the object themselves. */
+export function fileAndLine({ file, line, object }: ManifestLocation): string {
+  return object === undefined ? `${file}:${line}` : file;
+}
+
+/** What is known about a manifest that depends on a chart, variables or a decryption key. */
+interface Rendering {
+  readonly generated: readonly GeneratedField[];
+  /** It holds decrypted values or variables from Secrets. */
+  readonly isSensitive: boolean;
+  /** The fields that variables were substituted into. */
+  readonly substituted?: readonly (readonly Step[])[];
+  /** A program produced it, so its file does not hold it as text. */
+  readonly isBuilt?: boolean;
+}
+
+/** One desired object and where it came from. */
+export interface Manifest {
+  readonly id: ObjectId;
+  readonly apiVersion: string;
+  /**
+   * As written, minus the stripped fields, with `metadata.namespace` filled in for namespaced
+   * kinds.
+   */
+  readonly body: JsonObject;
+  readonly location: ManifestLocation;
+  readonly hook?: Hook;
+  /** Absent when the commit alone determines the manifest. */
+  readonly rendering?: Rendering;
+  /** Set with `rendering`: identifies the content. It is the same for every render, and reveals no secret. */
+  readonly digest?: string;
+}
+
+/** A likely mistake that does not stop the sync. */
+export interface Warning {
+  readonly where: string;
+  readonly what: string;
+  /** Warnings with the same topic are counted as repeats. Defaults to `what`. */
+  readonly topic?: string;
+}
+
+/** Input from which no object was read. */
+export interface SkippedInput {
+  /** Its path, with the line and column of the first error if it does not parse. */
+  readonly where: string;
+  /** Why it was not understood, which holds pruning; `null` when it is known to define no object. */
+  readonly fault: string | null;
+}
+
+/** Whether a kind is namespaced, or `undefined` if the kind is unknown. */
+export type ScopeOf = (kind: {
+  readonly group: string;
+  readonly kind: string;
+}) => "namespaced" | "cluster" | undefined;
+
+/** One object of a file, before the rest of the revision is known. */
+export interface ParsedManifest {
+  /** The namespace is as written, and empty if the manifest has none. */
+  readonly id: ObjectId;
+  readonly apiVersion: string;
+  /** Without the fields that `stripManifest` removes. */
+  readonly body: JsonObject;
+  readonly location: ManifestLocation;
+  readonly rendering?: Rendering;
+}
+
+/** The parsed content of one file. It depends only on the file's path and text. */
+interface FileContent {
+  readonly manifests: readonly ParsedManifest[];
+  readonly lints: readonly Warning[];
+  readonly leftOut: readonly SkippedInput[];
+}
+
+/** A file's content, or its validation errors. */
+export type ParsedFile =
+  | { readonly ok: true; readonly value: FileContent }
+  | {
+      readonly ok: false;
+      readonly problems: readonly Problem[];
+      /**
+       * The manifests that could still be read. They are used to find more errors, and never
+       * applied.
+       */
+      readonly rest: readonly ParsedManifest[];
+    };

@@ -1,0 +1,343 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { compareUtf16, pathText, quoted } from "../../model/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { CLUSTER_SCOPED_KINDS } from "../../model/object/kind-family.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { expandHooks } from "../hooks/expansion.ts";
+import {
+  formatLocation,
+  type Manifest,
+  type ManifestLocation,
+  type ParsedManifest,
+  type ScopeOf,
+  type Warning,
+} from "../manifest.ts";
+
+/** Objects in one revision. */
+export const OBJECTS_MAX = 100_000;
+const APPLY_SET_PREFIX = "applyset.kubernetes.io/";
+
+export interface AssembleOptions {
+  /** For namespaced objects without a namespace. */
+  readonly defaultNamespace: string;
+  /**
+   * The scopes from the cluster's discovery, consulted last. An unknown kind counts as namespaced.
+   */
+  readonly scopeOf: ScopeOf;
+  /** Lockstep's state ConfigMap, Lease and key Secrets, which no manifest may define. */
+  readonly ownObjects: ReadonlySet<ObjectKey>;
+}
+
+type Scopes = ReadonlyMap<string, ReturnType<ScopeOf>>;
+
+/** The manifests of a revision, sorted by object key, keys unique. */
+export interface AssembledManifests {
+  /** By kind key: the scopes that the revision's CRDs define. */
+  readonly definedScopes: Scopes;
+  readonly skipped: ReadonlySet<ObjectKey>;
+  readonly manifests: readonly Manifest[];
+  readonly lints: readonly Warning[];
+}
+
+/**
+ * On errors, `rest` has the first manifest of each object. It is used to find more errors, and
+ * never applied.
+ */
+export type Assembly =
+  | { readonly ok: true; readonly value: AssembledManifests }
+  | {
+      readonly ok: false;
+      readonly problems: readonly Problem[];
+      readonly rest: readonly Manifest[];
+    };
+
+/**
+ * Combines the parsed files into a revision's desired state: fills in namespaces and finds
+ * conflicts between files. The order of `written` does not matter.
+ *
+ * @returns The manifests, or all validation errors.
+ */
+export function assembleManifests(
+  written: readonly ParsedManifest[],
+  options: AssembleOptions,
+): Assembly {
+  if (written.length > OBJECTS_MAX) {
+    return { ok: false, problems: [tooManyObjects(".")], rest: [] };
+  }
+  const definedScopes = findDefinedScopes(written);
+  const scopeOf = scopeWithin(definedScopes, options.scopeOf);
+  const namespaced = written
+    .toSorted((a, b) => compareLocations(a.location, b.location))
+    .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
+  const { manifests, skipped, ...hooks } = expandHooks(namespaced.map(({ manifest }) => manifest));
+  const problems = [
+    ...hooks.problems,
+    ...findDuplicates(manifests),
+    ...manifests.flatMap((manifest) => validateManifest(manifest, options.ownObjects)),
+  ];
+  if (problems.length > 0) return { ok: false, problems, rest: firstOfEach(manifests) };
+  return {
+    ok: true,
+    value: {
+      manifests: sortedByKey(manifests),
+      skipped,
+      definedScopes,
+      lints: [...namespaced, hooks].flatMap(({ lints }) => lints),
+    },
+  };
+}
+
+function findDefinedScopes(written: readonly ParsedManifest[]): Scopes {
+  return new Map(
+    written.flatMap(({ id, body }) => {
+      if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
+      const group = textAt(body, "spec", "group") ?? "";
+      const kind = textAt(body, "spec", "names", "kind") ?? "";
+      const scope = textAt(body, "spec", "scope") === "Cluster" ? "cluster" : "namespaced";
+      return [[kindKey({ group, kind }), scope] as const];
+    }),
+  );
+}
+
+/** Resolves a scope from the built-in kinds, then the revision's CRDs, then the cluster. */
+export function scopeWithin(defined: Scopes, clusterScopeOf: ScopeOf): ScopeOf {
+  return (kind) =>
+    CLUSTER_SCOPED_KINDS.has(kindKey(kind))
+      ? "cluster"
+      : (defined.get(kindKey(kind)) ?? clusterScopeOf(kind));
+}
+
+function withNamespace(
+  written: ParsedManifest,
+  scopeOf: ScopeOf,
+  defaultNamespace: string,
+): { readonly manifest: Manifest; readonly lints: readonly Warning[] } {
+  const { id, body } = written;
+  const { namespace: _, ...metadata } = objectAt(body, "metadata") ?? {};
+  if (scopeOf(id) === "cluster") {
+    const manifest = { ...written, id: { ...id, namespace: "" }, body: { ...body, metadata } };
+    if (id.namespace === "") return { manifest, lints: [] };
+    const topic = `is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
+    const what = `${objectKey(manifest.id)} ${topic}`;
+    return { manifest, lints: [{ where: formatLocation(written.location), what, topic }] };
+  }
+  const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
+  return {
+    manifest: {
+      ...written,
+      id: { ...id, namespace },
+      body: { ...body, metadata: { ...metadata, namespace } },
+    },
+    lints: [],
+  };
+}
+
+/** Reports each repeated definition of an object, with the location of the first. */
+function findDuplicates(manifests: readonly Manifest[]): readonly Problem[] {
+  const firstLocations = new Map<ObjectKey, ManifestLocation>();
+  return manifests.flatMap(({ id, location: place }) => {
+    const key = objectKey(id);
+    const first = firstLocations.get(key);
+    if (first === undefined) {
+      firstLocations.set(key, place);
+      return [];
+    }
+    return [
+      {
+        where: formatLocation(place),
+        what: `${key} is already defined at ${formatLocation(first)}`,
+        expected: "one manifest for each object",
+      },
+    ];
+  });
+}
+
+function validateManifest(
+  manifest: Manifest,
+  ownObjects: ReadonlySet<ObjectKey>,
+): readonly Problem[] {
+  const { id, body, location: place } = manifest;
+  const key = objectKey(id);
+  const errors = [
+    ...findDuplicateItems(id, body).map((what) => ({ what, expected: "each item once" })),
+    ...findReservedKeys(manifest).map((mark) => ({
+      what: `${mark} is reserved for Lockstep`,
+      expected: "a manifest without it",
+    })),
+    ...(ownObjects.has(key) ? [reservedObjectError(id)] : []),
+  ];
+  return errors.map(({ what, expected }) => ({
+    where: formatLocation(place),
+    what: `${key}: ${what}`,
+    expected,
+  }));
+}
+
+/** Finds ownership labels and annotations, which only the agent may write. */
+function findReservedKeys({ body }: Manifest): readonly string[] {
+  const keys = Object.keys(objectAt(body, "metadata", "labels") ?? {});
+  return [
+    ...keys
+      .filter((key) => key === CONTROL_KEYS.stack || key.startsWith(APPLY_SET_PREFIX))
+      .map((key) => `label ${key}`),
+    ...(annotationOf(body, CONTROL_KEYS.revision) === undefined
+      ? []
+      : [`annotation ${CONTROL_KEYS.revision}`]),
+  ];
+}
+
+function reservedObjectError(id: ObjectId): { readonly what: string; readonly expected: string } {
+  return {
+    what: `this ${id.kind} is reserved for Lockstep's own state`,
+    expected: "another name or namespace",
+  };
+}
+
+/** Reading stops at the limit, so the total is unknown. */
+export function tooManyObjects(where: string): Problem {
+  return {
+    where,
+    what: `the revision has more than ${String(OBJECTS_MAX)} objects`,
+    expected: `at most ${String(OBJECTS_MAX)} objects in a stack`,
+  };
+}
+
+function firstOfEach(manifests: readonly Manifest[]): readonly Manifest[] {
+  const latestFirst = manifests.toReversed().map((each) => [objectKey(each.id), each] as const);
+  return sortedByKey([...new Map(latestFirst).values()]);
+}
+
+/** By UTF-16 units, not by locale: the order must be the same on every machine. */
+function sortedByKey(manifests: readonly Manifest[]): readonly Manifest[] {
+  return manifests
+    .map((manifest) => ({ manifest, key: objectKey(manifest.id) }))
+    .toSorted((a, b) => compareUtf16(a.key, b.key))
+    .map(({ manifest }) => manifest);
+}
+
+function compareLocations(a: ManifestLocation, b: ManifestLocation): number {
+  return compareUtf16(a.file, b.file) || a.line - b.line || a.column - b.column;
+}
+
+/** A list whose items the server identifies by these keys. */
+interface KeyedList {
+  readonly path: readonly string[];
+  readonly keys: readonly string[];
+}
+
+const CONTAINERS: readonly KeyedList[] = [
+  { path: ["containers"], keys: ["name"] },
+  { path: ["initContainers"], keys: ["name"] },
+  { path: ["ephemeralContainers"], keys: ["name"] },
+];
+const POD_LISTS: readonly KeyedList[] = [
+  ...CONTAINERS,
+  { path: ["volumes"], keys: ["name"] },
+  { path: ["imagePullSecrets"], keys: ["name"] },
+  { path: ["hostAliases"], keys: ["ip"] },
+  { path: ["resourceClaims"], keys: ["name"] },
+  { path: ["schedulingGates"], keys: ["name"] },
+  { path: ["topologySpreadConstraints"], keys: ["topologyKey", "whenUnsatisfiable"] },
+];
+const CONTAINER_LISTS: readonly KeyedList[] = [
+  { path: ["env"], keys: ["name"] },
+  { path: ["ports"], keys: ["containerPort", "protocol"] },
+  { path: ["volumeMounts"], keys: ["mountPath"] },
+  { path: ["volumeDevices"], keys: ["devicePath"] },
+  { path: ["resources", "claims"], keys: ["name"] },
+];
+const SERVICE_LISTS: readonly KeyedList[] = [
+  { path: ["spec", "ports"], keys: ["port", "protocol"] },
+];
+
+/** The defaults of list keys that an item may omit. */
+const DEFAULTS: ReadonlyMap<string, Json> = new Map([["protocol", "TCP"]]);
+
+/** The path of the pod spec in each built-in kind. */
+const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["/Pod", ["spec"]],
+  ["/PodTemplate", ["template", "spec"]],
+  ["/ReplicationController", ["spec", "template", "spec"]],
+  ["apps/DaemonSet", ["spec", "template", "spec"]],
+  ["apps/Deployment", ["spec", "template", "spec"]],
+  ["apps/ReplicaSet", ["spec", "template", "spec"]],
+  ["apps/StatefulSet", ["spec", "template", "spec"]],
+  ["batch/CronJob", ["spec", "jobTemplate", "spec", "template", "spec"]],
+  ["batch/Job", ["spec", "template", "spec"]],
+]);
+
+/**
+ * Finds list items that the server would reject as duplicates:
+ * `spec.template.spec.containers[0].env: two items named "A"`. Only pods, pod templates and
+ * Services are checked.
+ *
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy (listType:
+ * map)
+ */
+function findDuplicateItems(id: ObjectId, body: JsonObject): readonly string[] {
+  const place = `${id.group}/${id.kind}`;
+  if (place === "/Service") return duplicatesIn(body, [], SERVICE_LISTS);
+  const podSpec = POD_SPECS.get(place);
+  if (podSpec === undefined) return [];
+  return [
+    ...duplicatesIn(body, podSpec, POD_LISTS),
+    ...CONTAINERS.flatMap(({ path }) => containerDuplicates(body, [...podSpec, ...path])),
+  ];
+}
+
+function containerDuplicates(body: JsonObject, path: readonly Step[]): readonly string[] {
+  const containers = listAt(body, ...path);
+  return containers.flatMap((_, index) => duplicatesIn(body, [...path, index], CONTAINER_LISTS));
+}
+
+function duplicatesIn(
+  body: JsonObject,
+  base: readonly Step[],
+  lists: readonly KeyedList[],
+): readonly string[] {
+  return lists.flatMap(({ path, keys }) => {
+    const steps = [...base, ...path];
+    const items = valueAt(body, ...steps);
+    if (!isJsonList(items)) return [];
+    return repeated(items.flatMap((item) => keyTextOf(item, keys))).map(
+      (text) => `${pathText(steps)}: two items ${text}`,
+    );
+  });
+}
+
+/** An item without its keys is skipped and left for the server to validate. */
+function keyTextOf(item: Json, keys: readonly string[]): readonly string[] {
+  if (!isJsonObject(item)) return [];
+  const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));
+  if (!values.every(isScalar)) return [];
+  const parts = values.map(formatValue);
+  if (keys.length === 1 && keys[0] === "name") return [`named ${parts.join("")}`];
+  return [`with ${keys.map((key, index) => `${key} ${parts[index] ?? ""}`).join(", ")}`];
+}
+
+function isScalar(value: Json | undefined): value is string | number {
+  return typeof value === "string" || typeof value === "number";
+}
+
+function formatValue(value: string | number): string {
+  return typeof value === "string" ? quoted(value) : String(value);
+}
+
+function repeated(texts: readonly string[]): readonly string[] {
+  const seen = new Set<string>();
+  const duplicates = new Set<string>();
+  for (const text of texts) (seen.has(text) ? duplicates : seen).add(text);
+  return [...duplicates];
+}

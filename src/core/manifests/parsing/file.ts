@@ -1,0 +1,222 @@
+import type { Problem } from "../../model/base/problem.ts";
+import { isJsonList, type Json } from "../../model/object/json.ts";
+import { explainUnreadDocument, findLfsPointer, isWholeObject } from "../files/unread-input.ts";
+import type { Variables } from "../inputs/variables/substitution.ts";
+import type { ParsedFile, SkippedInput, SourceFile, Warning } from "../manifest.ts";
+import { parseManifestYaml } from "../yaml/common-subset.ts";
+import type { TextPosition, YamlDocument, YamlProblem } from "../yaml/document.ts";
+import { OBJECTS_MAX, tooManyObjects } from "./assembly.ts";
+import { describeObject, isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
+
+/**
+ * A file without `apiVersion`, `kind` or `metadata` is still parsed up to this length, to report
+ * typos and syntax errors.
+ */
+const NON_MANIFEST_LENGTH_MAX = 256 * 1024;
+/** The most errors reported for one file. */
+const PROBLEMS_MAX = 100;
+/** Control characters that kubectl's YAML parser always rejects. */
+const FORBIDDEN = /[^\P{Cc}\t\n\r\u{85}]/u;
+
+/**
+ * Parses the Kubernetes objects in a YAML or JSON file, and skips other documents. It never throws
+ * and is pure, so results can be cached by blob.
+ *
+ * @returns The objects, or all errors with `path:line:column`. Nothing in a file with errors may be
+ * applied.
+ */
+export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
+  const steps = parseFileInSteps(file, variables);
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Like `parseFile`, but yields after each document. */
+export function* parseFileInSteps(
+  file: SourceFile,
+  variables?: Variables,
+): Generator<void, ParsedFile> {
+  const unreadable = findLfsPointer(file.path, file.text);
+  if (unreadable !== undefined) return { ok: false, problems: [unreadable], rest: [] };
+  const { path, text } = file;
+  const hasObjectKeys = containsObjectKey(text);
+  const forbidden = findForbidden(text);
+  if (forbidden !== undefined) return rejectOrSkip(forbidden, file, hasObjectKeys);
+  const shouldParse = hasObjectKeys || text.length <= NON_MANIFEST_LENGTH_MAX;
+  if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
+  return yield* readDocuments(file, hasObjectKeys, variables);
+}
+
+/**
+ * Stops at the limit on errors or objects, or at the first syntax error in a file without object
+ * keys.
+ */
+function* readDocuments(
+  file: SourceFile,
+  hasObjectKeys: boolean,
+  variables: Variables | undefined,
+): Generator<void, ParsedFile> {
+  const results: DocumentResult[] = [];
+  let count = 0;
+  let objects = 0;
+  for (const document of parseManifestYaml(file.text)) {
+    const result = readDocument(document, file, hasObjectKeys, variables);
+    results.push(result);
+    count += result.problems.length;
+    objects += result.manifests.length;
+    if (objects > OBJECTS_MAX) {
+      return { ok: false, problems: [tooManyObjects(file.path)], rest: [] };
+    }
+    if (count > PROBLEMS_MAX || (document.isBroken && !hasObjectKeys)) break;
+    yield;
+  }
+  return mergeResults(results, file.path);
+}
+
+function mergeResults(results: readonly DocumentResult[], path: string): ParsedFile {
+  const manifests = results.flatMap((result) => result.manifests);
+  const problems = results.flatMap((result) => result.problems);
+  if (problems.length > 0) {
+    return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), rest: manifests };
+  }
+  const unread = results.find((result) => result.fault !== undefined)?.fault;
+  // A file without objects is skipped silently. A non-object document among objects gets a warning.
+  if (results.every((result) => result.isNonObject)) {
+    return skipFile(unread ?? { where: path, fault: null });
+  }
+  const lints = results.flatMap((result) => result.lints);
+  return { ok: true, value: { manifests, lints, leftOut: unread === undefined ? [] : [unread] } };
+}
+
+function skipFile(file: SkippedInput): ParsedFile {
+  return { ok: true, value: { manifests: [], lints: [], leftOut: [file] } };
+}
+
+/**
+ * An unreadable file is an error only if it has object keys. Otherwise it is skipped and holds
+ * pruning.
+ */
+function rejectOrSkip(fault: YamlProblem, file: SourceFile, hasObjectKeys: boolean): ParsedFile {
+  const problem = problemOf(fault, file, null);
+  if (!hasObjectKeys) return skipFile({ where: problem.where, fault: problem.what });
+  return { ok: false, problems: [problem], rest: [] };
+}
+
+interface DocumentResult extends ParsedObjects {
+  readonly isNonObject: boolean;
+  /** Why the document was not understood, if that holds pruning instead of being an error. */
+  readonly fault?: SkippedInput;
+}
+
+const NON_OBJECT: DocumentResult = { manifests: [], lints: [], problems: [], isNonObject: true };
+
+function findForbidden(text: string): YamlProblem | undefined {
+  const found = FORBIDDEN.exec(text);
+  if (found === null) return undefined;
+  return {
+    ...positionAt(text, found.index),
+    what: "control characters are not allowed in YAML",
+    expected: 'an escape such as "\\u0007" in double quotes',
+  };
+}
+
+function readDocument(
+  document: YamlDocument,
+  file: SourceFile,
+  hasObjectKeys: boolean,
+  variables: Variables | undefined,
+): DocumentResult {
+  const problems = documentProblems(document, file);
+  if (document.isBroken) {
+    const [first] = problems;
+    if (hasObjectKeys || first === undefined) return { ...NON_OBJECT, problems };
+    return { ...NON_OBJECT, fault: { where: first.where, fault: first.what } };
+  }
+  const { value } = document;
+  if (!isObjectLike(value)) return readNonObject(document, file);
+  const objects = parseObject(value, {
+    file: file.path,
+    isBuilt: file.isBuilt,
+    positionOf: document.positionOf,
+    variables,
+  });
+  const pasted = document.problems.filter(({ isPasted }) => isPasted === true);
+  const causes =
+    objects.problems.length > 0 ? pasted.map((each) => problemOf(each, file, value)) : [];
+  return {
+    ...objects,
+    lints: [...documentWarnings(document, file), ...objects.lints],
+    // Invalid values were replaced with null, which could cause misleading errors later.
+    manifests: problems.length === 0 ? objects.manifests : [],
+    problems: [...problems, ...(causes.length > 0 ? causes : objects.problems)],
+    isNonObject: false,
+  };
+}
+
+function isWarning({ isHarmless, repeatedKey }: YamlProblem, file: SourceFile): boolean {
+  // A repeated kind or metadata suggests a missing `---`, which would drop an object.
+  const isOverride =
+    repeatedKey !== undefined && repeatedKey !== "kind" && repeatedKey !== "metadata";
+  return isHarmless === true || (isOverride && file.allowsRepeatedKeys === true);
+}
+
+function documentProblems(document: YamlDocument, file: SourceFile): readonly Problem[] {
+  return document.problems
+    .filter((each) => !isWarning(each, file))
+    .map((each) => problemOf(each, file, document.value));
+}
+
+function problemOf(
+  { what, expected, ...position }: YamlProblem,
+  file: SourceFile,
+  value: Json,
+): Problem {
+  return { where: whereOf(file, position, value), what, expected };
+}
+
+function documentWarnings(document: YamlDocument, file: SourceFile): readonly Warning[] {
+  return document.problems
+    .filter((each) => isWarning(each, file))
+    .map((each) => ({ where: whereOf(file, each, document.value), what: each.what }));
+}
+
+function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): DocumentResult {
+  if (value === null) return NON_OBJECT;
+  const where = whereOf(file, positionOf([]), null);
+  if (isJsonList(value) && value.some(isWholeObject)) {
+    const what = "the objects are in a bare list, which kubectl does not accept";
+    const expected =
+      "separate documents, or `apiVersion: v1`, `kind: List` and the objects in `items`";
+    return { ...NON_OBJECT, problems: [{ where, what, expected }] };
+  }
+  const fault = explainUnreadDocument(value);
+  if (fault !== undefined) return { ...NON_OBJECT, fault: { where, fault } };
+  return {
+    ...NON_OBJECT,
+    lints: [{ where, what: "skipped a document that is not a Kubernetes object" }],
+  };
+}
+
+/**
+ * Whether the text has `apiVersion`, `kind` or `metadata` as a key, in any case. If not, it is not
+ * meant as a manifest.
+ */
+function containsObjectKey(text: string): boolean {
+  return /(?<![\w-])(?:api[_-]?version|kind|metadata)["']?\s*:/i.test(text);
+}
+
+function positionAt(text: string, offset: number): TextPosition {
+  const before = text.slice(0, offset).split(/\r\n?|\n/);
+  return { line: before.length, column: (before.at(-1) ?? "").length + 1 };
+}
+
+/** Errors in YAML itself name no field, so in a program's output they keep their line. */
+function whereOf(
+  { path, isBuilt }: SourceFile,
+  { line, column }: TextPosition,
+  value: Json,
+): string {
+  if (isBuilt !== true) return `${path}:${line}:${column}`;
+  return `${path} (${isObjectLike(value) ? `${describeObject(value)}, ` : ""}rendered line ${line})`;
+}

@@ -1,0 +1,301 @@
+import { findMarkWarnings } from "../../catalogue/protections/warnings.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
+import { base64Of } from "../../model/base/encoding.ts";
+import { suggestKey } from "../../model/base/spelling.ts";
+import { pathText, quoted } from "../../model/base/text.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { groupOf } from "../../model/object/object-id.ts";
+
+/** A manifest without server-set fields, and the warnings and errors from stripping it. */
+interface StrippedManifest {
+  readonly body: JsonObject;
+  readonly lints: readonly PathWarning[];
+  readonly problems: readonly PathProblem[];
+}
+
+interface PathWarning {
+  readonly path: readonly Step[];
+  readonly what: string;
+}
+
+/** A validation error at a path of a manifest. */
+export interface PathProblem extends PathWarning {
+  readonly expected: string;
+}
+
+/** @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/object-meta/ (read-only fields) */
+const SERVER_FIELDS: readonly (readonly string[])[] = [
+  ["status"],
+  ["metadata", "creationTimestamp"],
+  ["metadata", "resourceVersion"],
+  ["metadata", "uid"],
+  ["metadata", "generation"],
+  ["metadata", "managedFields"],
+  ["metadata", "selfLink"],
+];
+
+/** Requests that users put on live objects. In Git they would be repeated by every apply. */
+const LIVE_ONLY: readonly (readonly ["labels" | "annotations", string])[] = [
+  ["labels", CONTROL_KEYS.skip],
+  ["annotations", CONTROL_KEYS.skipUntil],
+  ["annotations", CONTROL_KEYS.revert],
+];
+
+/** Prefixes of the labels and annotations to strip. */
+const PREFIXES: readonly {
+  readonly field: readonly string[];
+  readonly prefix: string;
+  readonly why: string;
+}[] = [
+  // Bookkeeping of kustomize and kpt.
+  {
+    field: ["metadata", "annotations"],
+    prefix: "internal.config.kubernetes.io/",
+    why: "belongs to a build tool",
+  },
+  // Exports carry these. Their controllers rewrite them, so applying them would start a fight.
+  ...[
+    "deployment.kubernetes.io/revision",
+    "deployment.kubernetes.io/desired-replicas",
+    "deployment.kubernetes.io/max-replicas",
+    "deprecated.daemonset.template.generation",
+    "autoscaling.alpha.kubernetes.io/conditions",
+    "autoscaling.alpha.kubernetes.io/current-metrics",
+    "endpoints.kubernetes.io/last-change-trigger-time",
+    "control-plane.alpha.kubernetes.io/leader",
+  ].map((prefix) => ({ field: ["metadata", "annotations"], prefix, why: "is set by Kubernetes" })),
+  ...[
+    { field: ["metadata", "annotations"], prefix: CONTROL_PREFIXES.seen },
+    { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.rendered },
+    { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.filledBy },
+    { field: ["metadata", "labels"], prefix: CONTROL_PREFIXES.source },
+  ].map((each) => ({ ...each, why: "is reserved for Lockstep" })),
+];
+
+/**
+ * Removes what is never sent: server-set fields, build tools' annotations and Lockstep's reserved
+ * keys. A Secret's `stringData` is merged into `data`, because the server would keep keys that are
+ * later removed from it. Messages never quote a value.
+ */
+export function stripManifest(body: JsonObject): StrippedManifest {
+  const fields = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
+  const strippedKeys = findStrippedKeys(body);
+  const bare = withoutKeys(fields.reduce(without, body), strippedKeys);
+  const lints = [
+    ...fields
+      .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
+      .map((path) => ({ path, what: `${pathText(path)} is set by the server and is ignored` })),
+    ...strippedKeys.map(({ field, key, why }) => ({
+      path: [...field, key],
+      what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is ignored`,
+    })),
+    ...findIneffectiveKeys(bare),
+    ...findMarkWarnings(bare),
+  ];
+  if (!isSecret(bare) || bare["stringData"] === undefined) {
+    return { body: bare, lints, problems: [] };
+  }
+  const secret = withMergedStringData(bare);
+  return { ...secret, lints: [...lints, ...secret.lints] };
+}
+
+/** What generators written in Go print for an unset field: `creationTimestamp: null`, `status: {loadBalancer: {}}`. */
+function isZeroValue(value: Json): boolean {
+  if (typeof value === "object") return value === null || Object.values(value).every(isZeroValue);
+  return value === "" || value === 0 || value === false || value === "null";
+}
+
+/** A copy without the member at `path`, which exists. */
+function without(body: JsonObject, path: readonly string[]): JsonObject {
+  const [key = "", ...rest] = path;
+  if (rest.length === 0) {
+    return Object.fromEntries(Object.entries(body).filter(([name]) => name !== key));
+  }
+  const child = body[key];
+  return isJsonObject(child) ? { ...body, [key]: without(child, rest) } : body;
+}
+
+/** A label or annotation to strip. */
+interface StrippedKey {
+  /** The path of the map that contains it. */
+  readonly field: readonly string[];
+  readonly key: string;
+  readonly why: string;
+}
+
+/**
+ * Finds the annotations of embedded templates at any depth, because `secrets.templates` can name
+ * any path.
+ */
+function findTemplateAnnotationPaths(
+  value: JsonObject,
+  path: readonly string[],
+): readonly (readonly string[])[] {
+  return Object.entries(value).flatMap(([name, member]) => {
+    if (!isJsonObject(member)) return [];
+    const location = [...path, name];
+    const isMetadataAnnotations = name === "annotations" && path.at(-1) === "metadata";
+    if (!isMetadataAnnotations) return findTemplateAnnotationPaths(member, location);
+    return path.length > 1 ? [location] : [];
+  });
+}
+
+function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
+  const inTemplates = findTemplateAnnotationPaths(body, []).map((field) => ({
+    field,
+    prefix: CONTROL_PREFIXES.content,
+    why: "is reserved for Lockstep",
+  }));
+  const byPrefix = [...PREFIXES, ...inTemplates].flatMap(({ field, prefix, why }) =>
+    Object.keys(objectAt(body, ...field) ?? {})
+      .filter((key) => key.startsWith(prefix))
+      .map((key): StrippedKey => ({ field, key, why })),
+  );
+  const liveOnly = LIVE_ONLY.filter(
+    ([field, key]) => valueAt(body, "metadata", field, key) !== undefined,
+  ).map(
+    ([field, key]): StrippedKey => ({
+      field: ["metadata", field],
+      key,
+      why: "only has an effect on the live object",
+    }),
+  );
+  return [...byPrefix, ...liveOnly];
+}
+
+/** A map that becomes empty is removed too, because Lockstep would own an empty map as a field. */
+function withoutKeys(body: JsonObject, strippedKeys: readonly StrippedKey[]): JsonObject {
+  const bare = strippedKeys.reduce((rest, { field, key }) => without(rest, [...field, key]), body);
+  return strippedKeys.reduce((rest, { field }) => withoutEmpty(rest, field), bare);
+}
+
+function withoutEmpty(body: JsonObject, path: readonly string[]): JsonObject {
+  const left = objectAt(body, ...path);
+  return left !== undefined && Object.keys(left).length === 0 ? without(body, path) : body;
+}
+
+function isSecret(body: JsonObject): boolean {
+  return body["kind"] === "Secret" && groupOf(textAt(body, "apiVersion") ?? "") === "";
+}
+
+/**
+ * `stringData` wins for a key that is in both.
+ *
+ * @see https://kubernetes.io/docs/concepts/configuration/secret/#restriction-names-data
+ */
+function withMergedStringData(secret: JsonObject): StrippedManifest {
+  const written = secret["stringData"] ?? {};
+  const data = secret["data"] ?? {};
+  const bare = without(secret, ["stringData"]);
+  const wrong = [
+    ...(isJsonObject(data) ? [] : [notMap("data")]),
+    ...(isJsonObject(written) ? [] : [notMap("stringData")]),
+  ];
+  if (!isJsonObject(data) || !isJsonObject(written)) {
+    return { body: bare, lints: [], problems: wrong };
+  }
+  const problems = Object.entries(written)
+    .filter(([, value]) => value !== null && typeof value !== "string")
+    .map(([key]) => ({
+      path: ["stringData", key],
+      what: `${pathText(["stringData", key])} is not a string`,
+      expected: "quotes around the value",
+    }));
+  const lints = Object.keys(written)
+    .filter((key) => Object.hasOwn(data, key))
+    .map((key) => ({
+      path: ["stringData", key],
+      what: `key ${quoted(key)} is in data and in stringData: stringData wins`,
+    }));
+  const encoded = Object.fromEntries(
+    Object.entries(written).map(([key, value]) => [key, base64Of(textOf(value))]),
+  );
+  return { body: { ...bare, data: { ...data, ...encoded } }, lints, problems };
+}
+
+function notMap(field: string): PathProblem {
+  return { path: [field], what: `${field} is not a map`, expected: "a map of strings" };
+}
+
+/** The server treats a null value as the empty string. */
+function textOf(value: Json): string {
+  return typeof value === "string" ? value : "";
+}
+
+const PREFIX = "lockstep.dev/";
+
+const { after, version, mode, recreate, takeOver, restart, prune } = CONTROL_KEYS;
+
+/** A label or annotation map, its name in messages, and the Lockstep keys that are valid in it. */
+interface KeyLocation {
+  readonly field: readonly string[];
+  readonly name: string;
+  readonly keys: readonly string[];
+}
+
+const OBJECT_LOCATIONS: readonly KeyLocation[] = [
+  {
+    field: ["metadata", "annotations"],
+    name: "annotation",
+    keys: [after, mode, recreate, takeOver, restart, prune],
+  },
+  { field: ["metadata", "labels"], name: "label", keys: [CONTROL_KEYS.watchedBy] },
+];
+
+/**
+ * `after` is listed only to avoid a second warning: the graph already warns about it on a template.
+ */
+const TEMPLATE_LOCATIONS: readonly KeyLocation[] = [
+  {
+    field: ["spec", "template", "metadata", "annotations"],
+    name: "annotation of the pod template",
+    keys: [version, after],
+  },
+  {
+    field: ["spec", "template", "metadata", "labels"],
+    name: "label of the pod template",
+    keys: [],
+  },
+];
+
+const LOCATIONS = [...OBJECT_LOCATIONS, ...TEMPLATE_LOCATIONS];
+
+/** These keys are reported as errors during assembly, so they need no warning. */
+const RESERVED_KEYS: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revision];
+
+/**
+ * Warns about `lockstep.dev/` labels and annotations that are misspelt or misplaced, and so have no
+ * effect.
+ */
+export function findIneffectiveKeys(body: JsonObject): readonly PathWarning[] {
+  const family = workloadFamilyOf(body);
+  // A Pod is its own template, so its keys are not checked. In other non-workload kinds,
+  // `spec.template` may not be a pod.
+  if (family === "Pod") return [];
+  return (family === undefined ? OBJECT_LOCATIONS : LOCATIONS).flatMap((location) =>
+    Object.keys(objectAt(body, ...location.field) ?? {})
+      .filter((key) => key.startsWith(PREFIX) && !location.keys.includes(key))
+      .filter((key) => !RESERVED_KEYS.includes(key))
+      .map((key) => ({
+        path: [...location.field, key],
+        what: `${location.name} ${quoted(key)} has no effect here${adviceFor(key, location)}`,
+      })),
+  );
+}
+
+function adviceFor(key: string, { keys }: KeyLocation): string {
+  const right = LOCATIONS.find((each) => each.keys.includes(key));
+  if (right !== undefined) return `; it is expected as ${right.name}`;
+  const names = keys.map((each) => each.slice(PREFIX.length));
+  const near = suggestKey(key.slice(PREFIX.length), names);
+  return near === undefined ? "" : `; did you mean ${PREFIX}${near}?`;
+}

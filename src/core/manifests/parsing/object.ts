@@ -1,0 +1,378 @@
+import type { Problem } from "../../model/base/problem.ts";
+import { suggestKey } from "../../model/base/spelling.ts";
+import { DID_YOU_MEAN } from "../../model/base/stored-phrases.ts";
+import { pathText, quoted, truncate, visibleText } from "../../model/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { groupOf } from "../../model/object/object-id.ts";
+import { findCiphertext } from "../files/ciphertext.ts";
+import { eventsOf, findExclusion } from "../hook-annotations.ts";
+import { findSubstituted, substitute, type Variables } from "../inputs/variables/substitution.ts";
+import {
+  formatLocation,
+  type ManifestLocation,
+  type ParsedManifest,
+  type Warning,
+} from "../manifest.ts";
+import type { TextPosition } from "../yaml/document.ts";
+import { describeCharacter } from "../yaml/pasted-text.ts";
+import { type PathProblem, stripManifest } from "./normalization.ts";
+
+/** The objects of one document, with its warnings and errors. */
+export interface ParsedObjects {
+  readonly manifests: readonly ParsedManifest[];
+  readonly lints: readonly Warning[];
+  readonly problems: readonly Problem[];
+}
+
+/** The file that a value comes from, and how to locate its fields. */
+interface ParseContext {
+  readonly file: string;
+  readonly isBuilt?: boolean | undefined;
+  /** The object's kind and name, for locations in rendered output. */
+  readonly object?: string;
+  readonly variables?: Variables | undefined;
+  readonly positionOf: (steps: readonly Step[]) => TextPosition;
+}
+
+const NOTHING: ParsedObjects = { manifests: [], lints: [], problems: [] };
+
+/** Whether a document is meant to be a Kubernetes object. Only those are validated. */
+export function isObjectLike(value: Json): value is JsonObject {
+  return (
+    isJsonObject(value) &&
+    hasIdentityKeys(value) &&
+    // A kustomization is build input, not a cluster object.
+    groupOf(textAt(value, "apiVersion") ?? "") !== "kustomize.config.k8s.io"
+  );
+}
+
+/**
+ * One exact identity key is enough. Near misses also occur in other formats, so it takes two, or a
+ * variant of `apiVersion`.
+ */
+function hasIdentityKeys(value: JsonObject): boolean {
+  if (IDENTITY_KEYS.some((key) => Object.hasOwn(value, key))) return true;
+  const { typos } = correctKeys(value);
+  return typos.size > 1 || isSameKey(typos.get("apiVersion") ?? "", "apiVersion");
+}
+
+/** Parses one object, or the items of a `List`. Invalid ones are left out of `manifests`. */
+export function parseObject(written: JsonObject, parent: ParseContext): ParsedObjects {
+  const { value, typos } = correctKeys(written);
+  const context = parent.isBuilt === true ? { ...parent, object: describeObject(value) } : parent;
+  if (typos.size === 0) return parseCorrected(value, context);
+  const parsed = parseCorrected(value, {
+    ...context,
+    positionOf: (steps) => context.positionOf(toWrittenPath(steps, typos)),
+  });
+  const problems = [...typos].map(([correct, typo]) => ({
+    where: whereOf(context, [typo]),
+    what: `unknown key ${quoted(typo)} in a Kubernetes object`,
+    expected: `${DID_YOU_MEAN} "${correct}"?`,
+  }));
+  return { ...parsed, problems: [...problems, ...parsed.problems] };
+}
+
+const LABEL_LENGTH_MAX = 400;
+
+/** `Kind/namespace/name` as written, without the parts that are missing. */
+export function describeObject(value: Json): string {
+  const parts = [
+    textAt(value, "kind") ?? "object",
+    textAt(value, "metadata", "namespace"),
+    textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName"),
+  ];
+  return visibleText(truncate(parts.filter(Boolean).join("/"), LABEL_LENGTH_MAX));
+}
+
+/** Maps a path back to the misspelt key that is in the file. */
+function toWrittenPath(
+  steps: readonly Step[],
+  typos: ReadonlyMap<string, string>,
+): readonly Step[] {
+  const [first, ...rest] = steps;
+  return first === undefined ? steps : [typos.get(String(first)) ?? first, ...rest];
+}
+
+function parseCorrected(value: JsonObject, context: ParseContext): ParsedObjects {
+  const items = itemsOf(value);
+  if (items === undefined) return parseSubstituted(value, context);
+  if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
+  const parsed = items.map((item, index) => parseItem(item, value, itemContext(context, index)));
+  return {
+    manifests: parsed.flatMap((each) => each.manifests),
+    lints: parsed.flatMap((each) => each.lints),
+    problems: parsed.flatMap((each) => each.problems),
+  };
+}
+
+/** The items of a list kind, which is how `kubectl get -o yaml` writes several objects. */
+function itemsOf(value: JsonObject): Json | undefined {
+  const kind = textAt(value, "kind") ?? "";
+  const items = valueAt(value, "items");
+  const isPlainList = kind === "List" && textAt(value, "apiVersion") === "v1";
+  if (isPlainList || (kind.endsWith("List") && isJsonList(items))) return items ?? [];
+  return undefined;
+}
+
+function parseItem(item: Json, list: JsonObject, context: ParseContext): ParsedObjects {
+  if (!isJsonObject(item)) return listError(context, [], "a list item is not an object");
+  return parseObject(withKindOfList(item, list), context);
+}
+
+/** Items of a typed list such as `ConfigMapList` may omit `apiVersion` and `kind`. */
+function withKindOfList(item: JsonObject, list: JsonObject): JsonObject {
+  const kind = (textAt(list, "kind") ?? "").replace(/List$/, "");
+  if (kind === "" || item["kind"] !== undefined || item["apiVersion"] !== undefined) return item;
+  return { ...item, apiVersion: list["apiVersion"] ?? null, kind };
+}
+
+function itemContext(context: ParseContext, index: number): ParseContext {
+  return { ...context, positionOf: (steps) => context.positionOf(["items", index, ...steps]) };
+}
+
+function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObjects {
+  if (context.variables === undefined || findExclusion(written) !== undefined) {
+    return parseSingle(written, context);
+  }
+  const {
+    value,
+    faults: errors,
+    warnings,
+    isChanged,
+    usesSecret,
+  } = substitute(written, context.variables);
+  const problems = errors.map(({ path, ...error }) => ({
+    where: whereOf(context, path),
+    ...error,
+  }));
+  if (problems.length > 0) return { ...NOTHING, problems };
+  const parsed = parseSingle(value, context);
+  if (!isChanged) return parsed;
+  const rendering = {
+    generated: [],
+    isSensitive: usesSecret,
+    substituted: findSubstituted(written, value),
+  };
+  const lints = warnings.map(({ path, what }) => ({ where: whereOf(context, path), what }));
+  return {
+    ...parsed,
+    manifests: parsed.manifests.map((each) => ({ ...each, rendering })),
+    lints: [...parsed.lints, ...lints],
+  };
+}
+
+function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
+  const exclusion = findExclusion(value);
+  if (exclusion !== undefined) {
+    // A test Pod's random name would change the stored status on every render.
+    const where = context.isBuilt === true ? context.file : whereOf(context, []);
+    return { ...NOTHING, lints: [{ where, what: exclusion }] };
+  }
+  if (isLocal(value)) {
+    const what = "skipped an object annotated with config.kubernetes.io/local-config";
+    return { ...NOTHING, lints: [{ where: whereOf(context, []), what }] };
+  }
+  const encrypted = findCiphertext(value);
+  if (encrypted !== undefined) {
+    const what = `${pathText(encrypted)} is encrypted with SOPS`;
+    const expected = "a complete SOPS file, and its key in the stack's decryption.ageKeyFile";
+    return { ...NOTHING, problems: [{ where: whereOf(context, encrypted), what, expected }] };
+  }
+  const stripped = stripManifest(value);
+  const problems = [...findIdentityProblems(value), ...stripped.problems].map(
+    ({ path, what, expected }) => ({ where: whereOf(context, path), what, expected }),
+  );
+  if (problems.length > 0) return { ...NOTHING, problems };
+  const apiVersion = textAt(value, "apiVersion") ?? "";
+  const name = textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "";
+  const id = { ...idOf(value), name };
+  return {
+    manifests: [{ id, apiVersion, body: stripped.body, location: locationOf(context, []) }],
+    lints: stripped.lints.map(({ path, what }) => ({ where: whereOf(context, path), what })),
+    problems: [],
+  };
+}
+
+/** @see https://github.com/kubernetes-sigs/kustomize/blob/master/cmd/config/docs/api-conventions/functions-spec.md */
+function isLocal(value: JsonObject): boolean {
+  const mark = valueAt(value, "metadata", "annotations", "config.kubernetes.io/local-config");
+  return mark === "true";
+}
+
+function listError(context: ParseContext, path: readonly Step[], what: string): ParsedObjects {
+  const expected = "a list of Kubernetes objects";
+  return { ...NOTHING, problems: [{ where: whereOf(context, path), what, expected }] };
+}
+
+function whereOf(context: ParseContext, path: readonly Step[]): string {
+  return formatLocation(locationOf(context, path));
+}
+
+function locationOf(context: ParseContext, path: readonly Step[]): ManifestLocation {
+  const { file, object } = context;
+  if (object === undefined) return { file, ...context.positionOf(path) };
+  return { file, ...context.positionOf([]), object };
+}
+
+const IDENTITY_KEYS: readonly string[] = ["apiVersion", "kind", "metadata"];
+
+/**
+ * The identity keys without case, dashes and underscores, so that `api_version` matches
+ * `apiVersion`.
+ */
+const NORMALIZED_KEYS: readonly string[] = IDENTITY_KEYS.map(normalizeKey);
+
+interface CorrectedObject {
+  readonly value: JsonObject;
+  /** Maps each correct key to the typo written in its place. */
+  readonly typos: ReadonlyMap<string, string>;
+}
+
+/**
+ * Corrects misspelt `apiVersion`, `kind` and `metadata` keys, so that the rest of the object can
+ * still be validated.
+ */
+function correctKeys(value: JsonObject): CorrectedObject {
+  const written = Object.keys(value);
+  const typos = new Map(
+    IDENTITY_KEYS.filter((correct) => !Object.hasOwn(value, correct)).flatMap((correct) => {
+      const typo = written.find((key) => isTypoOf(key, correct));
+      return typo === undefined ? [] : [[correct, typo] as const];
+    }),
+  );
+  if (typos.size === 0) return { value, typos };
+  const meant = new Map([...typos].map(([correct, typo]) => [typo, correct]));
+  const corrected = Object.entries(value).map(
+    ([key, own]) => [meant.get(key) ?? key, own] as const,
+  );
+  return { value: Object.fromEntries(corrected), typos };
+}
+
+/** Whether two keys differ only in case, dashes and underscores. */
+function isSameKey(written: string, correct: string): boolean {
+  return normalizeKey(written) === normalizeKey(correct);
+}
+
+/**
+ * The first letter must match, so that real words such as `find` and `version` are not taken for
+ * typos.
+ */
+function isTypoOf(written: string, correct: string): boolean {
+  const key = normalizeKey(written);
+  return (
+    key[0] === normalizeKey(correct)[0] &&
+    suggestKey(key, NORMALIZED_KEYS) === normalizeKey(correct)
+  );
+}
+
+function normalizeKey(key: string): string {
+  return key.toLowerCase().replace(/[_-]/g, "");
+}
+
+interface Field {
+  readonly path: readonly string[];
+  readonly isRequired: boolean;
+  readonly isWellFormed: (text: string) => boolean;
+  readonly form: string;
+}
+
+const FIELDS: readonly Field[] = [
+  {
+    path: ["apiVersion"],
+    isRequired: true,
+    isWellFormed: (text) =>
+      /^(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?\/)?[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(text),
+    form: "an API version such as `v1` or `apps/v1`",
+  },
+  {
+    path: ["kind"],
+    isRequired: true,
+    isWellFormed: (text) => /^[A-Za-z][A-Za-z0-9-]{0,62}$/.test(text),
+    form: "a kind such as `Deployment`",
+  },
+  {
+    path: ["metadata", "name"],
+    isRequired: true,
+    isWellFormed: isPathSegment,
+    form: "a name such as `web-settings`",
+  },
+  {
+    path: ["metadata", "namespace"],
+    isRequired: false,
+    isWellFormed: (text) => text === "" || isPathSegment(text),
+    form: "the name of a namespace",
+  },
+];
+
+/**
+ * Validates `apiVersion`, `kind`, name and namespace.
+ *
+ * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#path-segment-names
+ */
+function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
+  const metadata = body["metadata"] ?? {};
+  if (!isJsonObject(metadata)) {
+    return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
+  }
+  const isGenerated = (metadata["generateName"] ?? "") !== "";
+  const fields = FIELDS.flatMap((field) => fieldProblems(field, body));
+  if (!isGenerated) return fields;
+  if (eventsOf(body).length > 0) {
+    const name = metadata["name"] ?? metadata["generateName"] ?? null;
+    return FIELDS.flatMap((field) =>
+      fieldProblems(field, { ...body, metadata: { ...metadata, name } }),
+    );
+  }
+  return [
+    {
+      path: ["metadata", "generateName"],
+      what: "metadata.generateName would create a new object on every apply",
+      expected: "metadata.name",
+    },
+    // The error above already explains the missing name.
+    ...fields.filter(({ path }) => path[1] !== "name" || metadata["name"] !== undefined),
+  ];
+}
+
+function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
+  const { path, form } = field;
+  const value = valueAt(body, ...path) ?? null;
+  if (value === null) {
+    if (!field.isRequired) return [];
+    return [
+      {
+        path,
+        what: `${pathText(path)} is missing`,
+        expected: `${form}; if this file is not a manifest, list it in .lockstepignore`,
+      },
+    ];
+  }
+  if (typeof value === "string" && field.isWellFormed(value)) return [];
+  return [{ path, what: `${pathText(path)} ${describeInvalid(value, field)}`, expected: form }];
+}
+
+function describeInvalid(value: Json, field: Field): string {
+  if (typeof value !== "string") return "is not a string: put it in quotes";
+  if (value === "") return "is empty";
+  const [character] = FORBIDDEN_IN_NAME.exec(value) ?? [];
+  const isVersionSlash = field.path[0] === "apiVersion" && character === "/";
+  const cause =
+    character === undefined || isVersionSlash ? "" : ` contains ${describeCharacter(character)}`;
+  return `is invalid: ${quoted(value)}${cause}`;
+}
+
+const FORBIDDEN_IN_NAME = /[/%\s\p{Cc}\p{Cf}\p{Cs}]/u;
+
+function isPathSegment(text: string): boolean {
+  return text !== "" && text !== "." && text !== ".." && !FORBIDDEN_IN_NAME.test(text);
+}

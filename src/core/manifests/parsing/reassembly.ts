@@ -1,0 +1,93 @@
+import { isJsonEqual } from "../../model/object/json.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { Manifest, ParsedManifest } from "../manifest.ts";
+import {
+  type AssembledManifests,
+  type AssembleOptions,
+  assembleManifests,
+  scopeWithin,
+} from "./assembly.ts";
+
+/** The objects of the files that differ between two revisions. */
+interface Edit {
+  readonly before: readonly ParsedManifest[];
+  readonly after: readonly ParsedManifest[];
+}
+
+/**
+ * Assembles only the edited files. `base` must have been assembled with the same options.
+ *
+ * @returns `undefined` if the edit has errors or may affect other files, so that all must be assembled.
+ */
+export function reassemble(
+  base: AssembledManifests,
+  edit: Edit,
+  options: AssembleOptions,
+): AssembledManifests | undefined {
+  const scopeOf = scopeWithin(base.definedScopes, options.scopeOf);
+  const before = assembleAlone(edit.before, { ...options, scopeOf });
+  const after = before && assembleAlone(edit.after, { ...options, scopeOf });
+  if (before === undefined || after === undefined || outlineOf(before) !== outlineOf(after)) {
+    return undefined;
+  }
+  const manifests = base.manifests.slice();
+  for (const manifest of after.manifests) {
+    const index = indexOfKey(manifests, objectKey(manifest.id));
+    manifests[index] = reuseManifest(manifests[index], manifest);
+  }
+  return { ...base, manifests };
+}
+
+/** A CRD sets the scope of other objects, and a hook's generated name depends on the names that are taken. */
+function assembleAlone(
+  written: readonly ParsedManifest[],
+  options: AssembleOptions,
+): AssembledManifests | undefined {
+  if (written.some(({ id }) => id.kind === "CustomResourceDefinition")) return undefined;
+  const assembly = assembleManifests(written, options);
+  return assembly.ok && assembly.value.manifests.every(({ hook }) => hook?.writtenAs === undefined)
+    ? assembly.value
+    : undefined;
+}
+
+function outlineOf({ manifests, lints, skipped }: AssembledManifests): string {
+  return JSON.stringify([manifests.map(({ id, hook }) => [id, hook]), lints, [...skipped]]);
+}
+
+/**
+ * Returns `next`, reusing the manifests of `base` that are equal so that they keep their identity.
+ */
+export function reuseUnchanged(
+  base: AssembledManifests,
+  next: AssembledManifests,
+): AssembledManifests {
+  const known = new Map(base.manifests.map((each) => [objectKey(each.id), each]));
+  return {
+    ...next,
+    manifests: next.manifests.map((each) => reuseManifest(known.get(objectKey(each.id)), each)),
+    skipped: isJsonEqual([...base.skipped], [...next.skipped]) ? base.skipped : next.skipped,
+  };
+}
+
+function reuseManifest(old: Manifest | undefined, next: Manifest): Manifest {
+  if (old === undefined || !isJsonEqual(old.body, next.body)) return next;
+  const isSame = (["place", "hook", "rendering"] as const).every(
+    (field) =>
+      old[field] === next[field] || JSON.stringify(old[field]) === JSON.stringify(next[field]),
+  );
+  return isSame ? old : { ...next, id: old.id, body: old.body };
+}
+
+/** A binary search in manifests that are sorted by key; -1 if there is none. */
+export function indexOfKey(manifests: readonly Manifest[], key: string): number {
+  let [low, high] = [0, manifests.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const id = manifests[middle]?.id;
+    const found = id === undefined ? "" : objectKey(id);
+    if (found === key) return middle;
+    if (found < key) low = middle + 1;
+    else high = middle;
+  }
+  return -1;
+}

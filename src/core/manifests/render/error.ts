@@ -1,0 +1,15 @@
+import type { Problem } from "../../model/base/problem.ts";
+
+/** Ends one render. The checkout reports it as a validation error of the revision. */
+export class RenderError extends Error {
+  override readonly name = "RenderError";
+  readonly problem: Problem;
+  /** The same commit may render later, for example once a key or a program is in place. */
+  readonly isTransient: boolean;
+
+  constructor(problem: Problem, options: { readonly isTransient?: boolean } = {}) {
+    super(`${problem.where}: ${problem.what}`);
+    this.problem = problem;
+    this.isTransient = options.isTransient ?? false;
+  }
+}

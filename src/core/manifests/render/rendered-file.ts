@@ -1,0 +1,23 @@
+import type { SourceFile } from "../manifest.ts";
+
+/** Manifests as text, as a renderer produced them. `path` names the file that messages point to. */
+export interface RenderedFile extends SourceFile {
+  /** The text depends on more than the commit: configuration, the cluster's version, a registry or a key. */
+  readonly hasExternalInputs?: boolean;
+  /**
+   * The output of a second render with the same inputs, if it differs because the chart generates
+   * values.
+   */
+  readonly secondText?: string;
+  /** `path` itself is encrypted, so all of its objects are sensitive. */
+  readonly isEncrypted?: boolean;
+  /** The decrypted values that went into the render. Absent when nothing was decrypted. */
+  readonly secrets?: readonly string[];
+}
+
+/** The cluster's capabilities, as a chart sees them. */
+export interface Capabilities {
+  readonly kubeVersion: string;
+  /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */
+  readonly apiVersions: readonly string[];
+}

@@ -1,0 +1,38 @@
+import type { JsonObject } from "../../model/object/json.ts";
+
+/** `stacks[].helm`, with defaults filled in. */
+export interface HelmSettings {
+  readonly releaseName: string;
+  /** The stack was renamed, so its name may not be that of the installed release. */
+  readonly needsReleaseName?: boolean;
+  /** Relative to the chart's folder, or to the repository's root with a leading `/`. Later files win. */
+  readonly valuesFiles: readonly string[];
+  /** Applied after the files. */
+  readonly values: JsonObject;
+}
+
+/** `stacks[].decryption`. Without a key file, sops finds its keys through the environment. */
+export interface DecryptionSettings {
+  readonly ageKeyFile?: string | undefined;
+}
+
+export interface RemoteHost {
+  /** Lower case; an IPv6 address has no brackets. */
+  readonly host: string;
+  /** `undefined` matches any port. */
+  readonly port: number | undefined;
+}
+
+export interface HostCredentials {
+  readonly host: RemoteHost;
+  readonly username?: string | undefined;
+  readonly tokenFile?: string | undefined;
+  readonly tokenEnv?: string | undefined;
+  readonly caFile?: string | undefined;
+}
+
+/** Where charts and kustomize bases may come from. */
+export interface RemoteSettings {
+  readonly allowHosts: readonly RemoteHost[];
+  readonly credentials: readonly HostCredentials[];
+}

@@ -1,0 +1,240 @@
+// Most manifests use a small part of YAML, which can be read line by line at a fraction of the full parser's cost.
+// This reader reports no errors: anything unusual or wrong goes to the full parser.
+
+import type { Json, Step } from "../../model/object/json.ts";
+import type { TextPosition, YamlDocument } from "./document.ts";
+import { parseYaml } from "./parser.ts";
+import { keyText, parseScalar } from "./scalars.ts";
+
+/** Both are below the full parser's limits, so that it alone enforces those. */
+const DOCUMENT_LENGTH_MAX = 256 * 1024;
+const DEPTH_MAX = 64;
+
+/** White space other than space and line feed, control characters, directives and document markers. */
+const UNUSUAL = /[^\S \n]|[^\P{Cc}\n]|^(?:%|---|\.\.\.)/mu;
+const KEY = /^([\w./][\w./-]{0,511}|"[^"\\]{0,512}"|'[^']{0,512}'):(?: +|$)/;
+const DASH = /^-(?: +|$)/;
+const QUOTED = /^(?:"(?:[^"\\]|\\["\\nrt])*"|'(?:[^']|'')*')/;
+const PLAIN_START = /^(?:[^-?:,[\]{}#&*!|>'"%@`]|-[^ ])/;
+const PLAIN_IN_FLOW = /^-{0,2}[\w./](?:[\w./=-]|:\w)*/;
+const LINE_END = /^(?: *$| +#)/;
+
+const UNSUPPORTED = new Error("outside the common subset of YAML");
+
+/** The same as `parseYaml`, except that empty documents may be left out. */
+export function* parseManifestYaml(text: string): Generator<YamlDocument> {
+  const marker = /(?<=^|\n)--- *(?:\n|$)/g;
+  let markerStart = 0;
+  let start = 0;
+  let linesBefore = 0;
+  while (start < text.length) {
+    const end = marker.exec(text)?.index ?? text.length;
+    const read = readDocument(text.slice(start, end), linesBefore);
+    if (read === undefined) {
+      // The padding keeps the line numbers.
+      yield* parseYaml("\n".repeat(Math.max(linesBefore - 1, 0)) + text.slice(markerStart));
+      return;
+    }
+    if (read.document !== undefined) yield read.document;
+    if (end === text.length) return;
+    linesBefore += read.lineCount;
+    markerStart = end;
+    start = marker.lastIndex;
+  }
+}
+
+function readDocument(
+  text: string,
+  linesBefore: number,
+): { readonly document?: YamlDocument; readonly lineCount: number } | undefined {
+  if (text.length > DOCUMENT_LENGTH_MAX || UNUSUAL.test(text)) return undefined;
+  const lines = text.split("\n");
+  const lineCount = lines.length;
+  const first = lines.findIndex((line) => indentOf(line) >= 0);
+  if (first < 0) return { lineCount };
+  let value: Json;
+  try {
+    // JSON.parse builds compact objects, whose strings do not keep the file's text in memory.
+    // oxlint-disable-next-line typescript/no-unsafe-assignment -- parsed JSON is Json
+    value = JSON.parse(new BlockReader(lines).map(0, 0));
+  } catch (error) {
+    if (error === UNSUPPORTED) return undefined;
+    throw error;
+  }
+  const start = { line: first + 1, column: 1 };
+  let full: YamlDocument | undefined;
+  function positionOf(steps: readonly Step[]): TextPosition {
+    if (steps.length > 0 && full === undefined) [full] = parseYaml(text);
+    const { line, column } = full?.positionOf(steps) ?? start;
+    return { line: line + linesBefore, column };
+  }
+  return { document: { value, isBroken: false, problems: [], positionOf }, lineCount };
+}
+
+/** Translates indented maps and lists to JSON text. */
+class BlockReader {
+  readonly #lines: string[];
+  #index = 0;
+
+  constructor(lines: string[]) {
+    this.#lines = lines;
+  }
+
+  map(indent: number, depth: number): string {
+    const members = new Members();
+    while (this.#nextIndent() >= indent) {
+      const rest = members.readKey(this.#line.slice(indent));
+      this.#index += 1;
+      members.addValue(
+        rest === "" || rest.startsWith("#")
+          ? this.#nested(indent, depth + 1)
+          : this.#inline(rest, indent),
+      );
+    }
+    return members.json;
+  }
+
+  get #line(): string {
+    return this.#lines[this.#index] ?? "";
+  }
+
+  /** Skips empty lines and comments. -1 at the end. */
+  #nextIndent(): number {
+    for (; this.#index < this.#lines.length; this.#index += 1) {
+      const indent = indentOf(this.#line);
+      if (indent >= 0) return indent;
+    }
+    return -1;
+  }
+
+  #nested(parentIndent: number, depth: number): string {
+    if (depth > DEPTH_MAX) throw UNSUPPORTED;
+    const indent = this.#nextIndent();
+    if (indent >= parentIndent && DASH.test(this.#line.slice(indent))) {
+      return this.#list(indent, depth);
+    }
+    return indent > parentIndent ? this.map(indent, depth) : "null";
+  }
+
+  #list(indent: number, depth: number): string {
+    const items: string[] = [];
+    while (this.#nextIndent() === indent) {
+      const dash = DASH.exec(this.#line.slice(indent))?.[0];
+      if (dash === undefined) break;
+      const column = indent + dash.length;
+      const rest = this.#line.slice(column);
+      if (KEY.test(rest)) {
+        this.#lines[this.#index] = " ".repeat(column) + rest;
+        items.push(this.map(column, depth + 1));
+      } else {
+        this.#index += 1;
+        items.push(this.#inline(rest, indent));
+      }
+    }
+    return `[${items.join(",")}]`;
+  }
+
+  /** A value that starts on the line of its key or dash. */
+  #inline(text: string, parentIndent: number): string {
+    if (text === "|" || text === "|-") {
+      return JSON.stringify(this.#literal(parentIndent) + (text === "|" ? "\n" : ""));
+    }
+    if (PLAIN_START.test(text)) return this.#plain(text, parentIndent);
+    const [json, rest] = readFlow(text, 0);
+    if (!LINE_END.test(rest)) throw UNSUPPORTED;
+    return json;
+  }
+
+  #plain(text: string, parentIndent: number): string {
+    const comment = text.indexOf(" #");
+    let plain = (comment < 0 ? text : text.slice(0, comment)).trimEnd();
+    for (; indentOf(this.#line) > parentIndent; this.#index += 1) {
+      if (comment >= 0) throw UNSUPPORTED;
+      plain += ` ${this.#line.trim()}`;
+    }
+    if (/: |:$| #/.test(plain)) throw UNSUPPORTED;
+    return plainJson(plain);
+  }
+
+  /** The text of a `|` block, without the line feeds at its end. */
+  #literal(parentIndent: number): string {
+    const indent = this.#line.search(/[^ ]/);
+    if (indent <= parentIndent) throw UNSUPPORTED;
+    const lines: string[] = [];
+    for (; this.#index < this.#lines.length; this.#index += 1) {
+      const line = this.#line;
+      const own = line.search(/[^ ]/);
+      if (own >= 0 && own < indent) break;
+      if (own < 0 && line.length > indent) throw UNSUPPORTED;
+      lines.push(line.slice(indent));
+    }
+    while (lines.at(-1) === "") lines.pop();
+    return lines.join("\n");
+  }
+}
+
+/** The members of one map, as JSON text. */
+class Members {
+  readonly #keys = new Set<string>();
+  #json = "";
+
+  get json(): string {
+    return `{${this.#json}}`;
+  }
+
+  /** Returns the text after the key. */
+  readKey(text: string): string {
+    const [all, written] = KEY.exec(text) ?? [];
+    if (all === undefined || written === undefined) throw UNSUPPORTED;
+    const key = /^["']/.test(written) ? written.slice(1, -1) : keyText(parseScalar(written));
+    if (key === undefined || this.#keys.has(key)) throw UNSUPPORTED;
+    this.#json += `${this.#keys.size === 0 ? "" : ","}${JSON.stringify(key)}:`;
+    this.#keys.add(key);
+    return text.slice(all.length);
+  }
+
+  addValue(json: string): void {
+    this.#json += json;
+  }
+}
+
+/** A quoted scalar, a word, or brackets that close on the same line. */
+function readFlow(text: string, depth: number): [json: string, rest: string] {
+  if (text.startsWith("{") || text.startsWith("[")) return readBrackets(text, depth + 1);
+  const written = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];
+  if (written === undefined) throw UNSUPPORTED;
+  const rest = text.slice(written.length);
+  if (written.startsWith("'")) {
+    return [JSON.stringify(written.slice(1, -1).replaceAll("''", "'")), rest];
+  }
+  return [written.startsWith('"') ? written : plainJson(written), rest];
+}
+
+function readBrackets(text: string, depth: number): [json: string, rest: string] {
+  if (depth > DEPTH_MAX) throw UNSUPPORTED;
+  const members = text.startsWith("{") ? new Members() : undefined;
+  const close = members === undefined ? "]" : "}";
+  const items: string[] = [];
+  let rest = text.slice(1).trimStart();
+  while (!rest.startsWith(close)) {
+    const [json, after] = readFlow(members?.readKey(rest) ?? rest, depth);
+    if (members === undefined) items.push(json);
+    else members.addValue(json);
+    rest = after.trimStart();
+    if (rest.startsWith(",")) rest = rest.slice(1).trimStart();
+    else if (!rest.startsWith(close)) throw UNSUPPORTED;
+  }
+  return [members?.json ?? `[${items.join(",")}]`, rest.slice(1)];
+}
+
+function plainJson(text: string): string {
+  const scalar = parseScalar(text);
+  if (scalar.kind === "refused") throw UNSUPPORTED;
+  return scalar.kind === "null" ? "null" : JSON.stringify(scalar.value);
+}
+
+/** -1 for an empty line or a comment. */
+function indentOf(line: string): number {
+  const indent = line.search(/[^ ]/);
+  return line[indent] === "#" ? -1 : indent;
+}

@@ -1,0 +1,327 @@
+import {
+  type Alias,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  Scalar,
+  type YAMLMap,
+  type YAMLSeq,
+} from "yaml";
+import { pathText, quoted } from "../../model/base/text.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+} from "../../model/object/json.ts";
+import { offsetOf, type YamlIssue } from "./document.ts";
+import {
+  keyText,
+  type PlainScalar,
+  parseTaggedScalar,
+  STANDARD_TAG,
+  UNKNOWN_TAG,
+} from "./scalars.ts";
+
+/** An error or warning at an offset in the text. */
+export interface ContentProblem extends YamlIssue {
+  readonly offset: number;
+}
+
+/** The most aliases in one document. */
+const ALIASES_MAX = 1_000;
+/** The most values that the aliases of one document may expand to. */
+const ALIASED_VALUES_MAX = 100_000;
+/** The most errors reported for one document. */
+const PROBLEMS_MAX = 100;
+/**
+ * Maps of possibly secret strings. A nested map or list there is probably an unquoted secret, so
+ * errors do not show it.
+ */
+const DATA_FIELDS: ReadonlySet<Step> = new Set(["data", "stringData"]);
+
+interface Path {
+  readonly parent: Path | undefined;
+  readonly step: Step;
+}
+
+/** An anchor's value, which is `undefined` while its node is still being read. */
+interface Anchored {
+  readonly value: Json | undefined;
+  readonly size: number;
+  readonly length: number;
+}
+
+interface WalkState {
+  readonly problems: ContentProblem[];
+  readonly anchors: Map<string, Anchored>;
+  values: number;
+  aliases: number;
+  aliasedValues: number;
+  length: number;
+  aliasedLengthLeft: number;
+}
+
+/**
+ * Converts a YAML document to the JSON that kubectl would send: merge keys and aliases are
+ * resolved, and keys become strings. An invalid value becomes null and is reported.
+ *
+ * @param root - A node parsed with the `yaml` package's failsafe schema. Its depth must already be
+ * checked.
+ */
+export function convertYaml(
+  root: unknown,
+  aliasedLengthMax: number = Number.POSITIVE_INFINITY,
+): {
+  readonly value: Json;
+  readonly problems: readonly ContentProblem[];
+} {
+  const walk: WalkState = {
+    problems: [],
+    anchors: new Map(),
+    values: 0,
+    aliases: 0,
+    aliasedValues: 0,
+    length: 0,
+    aliasedLengthLeft: aliasedLengthMax,
+  };
+  return { value: valueOf(root, undefined, walk), problems: walk.problems };
+}
+
+function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
+  walk.values += 1;
+  if (isAlias(node)) return aliasValue(node, path, walk);
+  if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
+  const { values, length } = walk;
+  if (node.anchor !== undefined) {
+    walk.anchors.set(node.anchor, { value: undefined, size: 0, length: 0 });
+  }
+  const value = ownValue(node, path, walk);
+  if (typeof value === "string") walk.length += value.length;
+  if (node.anchor !== undefined) {
+    walk.anchors.set(node.anchor, {
+      value,
+      size: walk.values - values + 1,
+      length: walk.length - length,
+    });
+  }
+  return value;
+}
+
+function ownValue(node: YAMLMap | YAMLSeq | Scalar, path: Path | undefined, walk: WalkState): Json {
+  if (isScalar(node)) return jsonOf(parseTaggedScalar(node), { node, path, walk });
+  const kind = isMap(node) ? "map" : "seq";
+  if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
+    report(walk, node, withPathPrefix(path, UNKNOWN_TAG));
+  }
+  if (isMap(node)) return mapValue(node, path, walk);
+  return node.items.map((item, index) => valueOf(item, { parent: path, step: index }, walk));
+}
+
+function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json {
+  walk.aliases += 1;
+  const anchored = walk.anchors.get(alias.source);
+  const { size, length } = anchored ?? { size: 0, length: 0 };
+  walk.values += size;
+  walk.aliasedValues += size;
+  walk.length += length;
+  walk.aliasedLengthLeft -= length;
+  if (
+    walk.aliases > ALIASES_MAX ||
+    walk.aliasedValues > ALIASED_VALUES_MAX ||
+    walk.aliasedLengthLeft < 0
+  ) {
+    reportTooManyAliases(alias, walk);
+    return null;
+  }
+  if (anchored?.value !== undefined) return anchored.value;
+  // The alias name is not quoted: a password that begins with `*` is read as an alias.
+  report(walk, alias, {
+    what: `${pathPrefix(path)}an alias ${anchored === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
+    expected: "an anchor that ends before the alias, or quotes around a value that begins with `*`",
+  });
+  return null;
+}
+
+/** Reports the alias limit once for each document. */
+function reportTooManyAliases(alias: Alias, walk: WalkState): void {
+  const expected = `at most ${String(ALIASES_MAX)} aliases in a document, for at most ${String(ALIASED_VALUES_MAX)} values and 4 MiB of text`;
+  if (walk.problems.some((problem) => problem.expected === expected)) return;
+  report(walk, alias, { what: "too many aliases", expected });
+}
+
+function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonObject {
+  const members = new Map<string, Json>();
+  const merged = new Set<string>();
+  for (const { key, value } of map.items) {
+    if (isMergeKey(key)) {
+      const at = { node: key, path, walk };
+      const candidates = readMergedMaps(value, at);
+      if (candidates.some((source) => Object.keys(source).some((name) => merged.has(name)))) {
+        const what = "two merge keys set the same key";
+        report(
+          walk,
+          key,
+          withPathPrefix(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
+        );
+      }
+      for (const source of candidates) addMerged(source, { members, merged }, at);
+      continue;
+    }
+    const name = keyOf(key, path, walk);
+    const member = valueOf(value, { parent: path, step: name ?? "?" }, walk);
+    if (name === undefined) continue;
+    if (members.has(name) && !merged.delete(name)) {
+      const isHarmless = isJsonEqual(members.get(name), member);
+      report(walk, key, { ...duplicateKeyError(name, path), isHarmless });
+    }
+    members.set(name, member);
+  }
+  return Object.fromEntries(members);
+}
+
+interface NodeContext {
+  readonly node: unknown;
+  readonly path: Path | undefined;
+  readonly walk: WalkState;
+}
+
+function isMergeKey(key: unknown): key is Scalar {
+  return (
+    isScalar(key) &&
+    key.value === "<<" &&
+    key.type === Scalar.PLAIN &&
+    (key.tag === undefined || key.tag === `${STANDARD_TAG}merge`)
+  );
+}
+
+/** The maps that a merge key names, highest precedence first. */
+function readMergedMaps(value: unknown, at: NodeContext): readonly JsonObject[] {
+  const step = { parent: at.path, step: "<<" };
+  const known = at.walk.problems.length;
+  const named = valueOf(value, step, at.walk);
+  const candidates = isJsonList(named) && !isAlias(value) ? named : [named];
+  const maps = candidates.filter((map) => isJsonObject(map));
+  if (maps.length < candidates.length && at.walk.problems.length === known) {
+    report(at.walk, at.node, {
+      what: `${pathPrefix(at.path)}the value of the merge key is not a map`,
+      expected: "a map, or a list of maps",
+    });
+  }
+  return maps;
+}
+
+function addMerged(
+  map: JsonObject,
+  into: { readonly members: Map<string, Json>; readonly merged: Set<string> },
+  at: NodeContext,
+): void {
+  for (const [key, value] of Object.entries(map)) {
+    if (into.merged.has(key)) continue;
+    if (into.members.has(key)) {
+      report(at.walk, at.node, {
+        what: `${pathPrefix(at.path)}the merge key comes after ${shownKey(key, at.path)}, so kubectl would overwrite it`,
+        expected: "the merge key first, so that explicit keys take precedence",
+      });
+      continue;
+    }
+    into.members.set(key, value);
+    into.merged.add(key);
+  }
+}
+
+/** Converts a key to a string. If that is impossible, reports an error and returns `undefined`. */
+function keyOf(key: unknown, path: Path | undefined, walk: WalkState): string | undefined {
+  if (isScalar(key)) {
+    const scalar = parseTaggedScalar(key);
+    const text = keyText(scalar);
+    const length = text?.length ?? 0;
+    walk.length += length;
+    if (key.anchor !== undefined) {
+      walk.anchors.set(key.anchor, { value: anchoredKey(scalar), size: 1, length });
+    }
+    if (text === undefined) report(walk, key, unusableKey(scalar, path));
+    return text;
+  }
+  const value = isAlias(key) ? aliasValue(key, path, walk) : null;
+  if (typeof value === "string") return value;
+  report(walk, key, {
+    what: `${pathPrefix(path)}a key is not a string`,
+    expected: "a plain or quoted string as the key",
+  });
+  return undefined;
+}
+
+function anchoredKey(scalar: PlainScalar): Json {
+  return "value" in scalar ? scalar.value : null;
+}
+
+function unusableKey(scalar: PlainScalar, path: Path | undefined): YamlIssue {
+  const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
+  return withPathPrefix(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
+}
+
+function jsonOf(scalar: PlainScalar, at: NodeContext): Json {
+  if (scalar.kind === "null") return null;
+  if (scalar.kind !== "refused") return scalar.value;
+  if (scalar.rounded !== undefined && isSchemaBound(at.path)) return scalar.rounded;
+  report(at.walk, at.node, withPathPrefix(at.path, scalar));
+  return null;
+}
+
+/** The API server stores the bounds of an OpenAPI schema as doubles, so rounding them changes nothing. */
+function isSchemaBound(path: Path | undefined): boolean {
+  if (path?.step !== "maximum" && path?.step !== "minimum") return false;
+  for (let current = path.parent; current !== undefined; current = current.parent) {
+    if (current.step === "openAPIV3Schema") return true;
+  }
+  return false;
+}
+
+function withPathPrefix(path: Path | undefined, { what, expected }: YamlIssue): YamlIssue {
+  return { what: pathPrefix(path) + what, expected };
+}
+
+function duplicateKeyError(key: string, path: Path | undefined): YamlIssue {
+  return {
+    what: `${pathPrefix(path)}${shownKey(key, path)} is written twice`,
+    expected: "each key once",
+    repeatedKey: key,
+  };
+}
+
+/** Names a key for a message, unless it may be part of a secret. */
+function shownKey(key: string, path: Path | undefined): string {
+  return isInsideDataValue(path) ? "a key" : `key ${quoted(key)}`;
+}
+
+/**
+ * Formats a path as a message prefix: `spec.ports[0]: `. Steps that may be part of a secret are
+ * omitted.
+ */
+function pathPrefix(path: Path | undefined): string {
+  const steps: Step[] = [];
+  for (let current = path; current !== undefined; current = current.parent) {
+    if (!isInsideDataValue(current.parent)) steps.unshift(current.step);
+  }
+  return steps.length === 0 ? "" : `${pathText(steps)}: `;
+}
+
+/** Whether `path` is at or below a value of `data` or `stringData`. */
+function isInsideDataValue(path: Path | undefined): boolean {
+  for (let current = path?.parent; current !== undefined; current = current.parent) {
+    if (DATA_FIELDS.has(current.step)) return true;
+  }
+  return false;
+}
+
+function report(walk: WalkState, node: unknown, problem: YamlIssue): void {
+  // Warnings may use only half the limit: an unreported error would let the document through.
+  if (walk.problems.length >= (problem.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
+    return;
+  }
+  walk.problems.push({ offset: offsetOf(node) ?? 0, ...problem });
+}

@@ -1,0 +1,28 @@
+import type { Blocker } from "../../rollout/verdict.ts";
+import type { UnlistedKind } from "../model/snapshot.ts";
+
+/** The origin of a blocker that names a kind of which nobody knows the objects: its `to` has the name `*`. */
+const UNLISTED_KIND_ORIGIN = "structure:dependents";
+
+/** The shut gate of a write that lowers a version to `want`, while a kind that may depend on the object cannot be listed. */
+export function unlistedKindBlocker(
+  { group, kind, reason, isForbidden }: UnlistedKind,
+  want: string,
+): Blocker {
+  const help = isForbidden
+    ? "; grant the agent get, list and watch on this kind in all namespaces"
+    : "; will retry";
+  return {
+    to: { group, kind, namespace: "", name: "*" },
+    gate: "lockstep",
+    origin: UNLISTED_KIND_ORIGIN,
+    reason: "Unreadable",
+    want,
+    have: `its objects cannot be listed (${reason}), so a dependent may still run a version above ${want}${help}`,
+  };
+}
+
+/** Whether the write waits for such a kind. */
+export function isUnlistedKind({ origin }: Pick<Blocker, "origin">): boolean {
+  return origin === UNLISTED_KIND_ORIGIN;
+}

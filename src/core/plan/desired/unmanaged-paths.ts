@@ -1,0 +1,95 @@
+import { isEmptySet } from "../../drift/ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
+import { valueIn } from "../../drift/ownership/fields/resolution.ts";
+import { indexAutoscalers } from "../../drift/unmanaged/autoscalers.ts";
+import type { UnmanagedPathInputs, UnmanagedPaths } from "../../drift/unmanaged/detection.ts";
+import { withLiveValues, withoutCopiedValues } from "../../drift/unmanaged/live-values.ts";
+import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
+import { filterUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
+import { warnOfUnmanagedPaths } from "../../drift/unmanaged/warnings.ts";
+import type { Manifest, Warning } from "../../manifests/manifest.ts";
+import { canonicalText, type JsonObject } from "../../model/object/json.ts";
+import type { DesiredState, Snapshot, StackRules } from "../model/snapshot.ts";
+import {
+  buildDesiredObject,
+  type DesiredInputs,
+  type DesiredObject,
+  labelBody,
+  stampBody,
+} from "./desired-object.ts";
+
+/** An intent without its released paths, and what the author of the manifest should know of them. */
+export interface ManagedObject {
+  readonly desired: DesiredObject;
+  readonly lints: readonly Warning[];
+  /** Our entry still owns released paths. */
+  readonly hasOwnedReleases: boolean;
+}
+
+/** The intent of a manifest at a commit, minus the paths that are released on the live object. */
+export function withoutUnmanagedPaths(
+  manifest: Manifest,
+  stamp: DesiredInputs,
+  { live, released }: { readonly live: JsonObject | undefined; readonly released: UnmanagedPaths },
+): ManagedObject {
+  const whole = buildDesiredObject(manifest, stamp);
+  if (
+    released.paths.length === 0 &&
+    released.atomic.length === 0 &&
+    released.overruled === undefined
+  ) {
+    return { desired: whole, lints: [], hasOwnedReleases: false };
+  }
+
+  const entries = live === undefined ? [] : readManagerEntries(live).entries;
+  const how = {
+    released: released.paths.filter(({ kind }) => kind !== "copied"),
+    shape: shapeOf(entries.map(({ fields }) => fields)),
+    choose: () => undefined,
+  };
+  const { body } = replaceUnmanaged(manifest.body, how);
+  const { places } = replaceUnmanaged(manifest.body, { ...how, released: released.paths });
+  const labelled = labelBody(body, stamp.rules);
+  const applied = live === undefined ? labelled : withLiveValues(labelled, live, released.paths);
+  function expectedOn(object: JsonObject): JsonObject {
+    const kept = replaceUnmanaged(whole.created, {
+      ...how,
+      choose: (path) => valueIn(object, path),
+    });
+    return withLiveValues(kept.body, object, released.paths);
+  }
+  const desired: DesiredObject = {
+    ...whole,
+    body: stampBody(applied, whole.revision, manifest.digest),
+    expected: live === undefined ? whole.created : expectedOn(live),
+    hash: stamp.digest(canonicalText(withoutCopiedValues(labelled, released.paths))),
+  };
+  const own = entries.find((each) => isOwnEntry(each, stamp.rules.manager));
+  return {
+    desired,
+    lints: warnOfUnmanagedPaths(manifest, released, places),
+    hasOwnedReleases: own !== undefined && !isEmptySet(filterUnmanaged(own.fields, released.paths)),
+  };
+}
+
+/** What decides which paths are released: autoscalers in Git and in the cluster; one that Git drops counts as long as it lives. */
+export function findUnmanagedPathInputs({
+  autoscalers,
+  desired,
+  nowMs,
+  rules,
+}: Pick<Snapshot, "autoscalers" | "nowMs"> & {
+  readonly desired: Pick<DesiredState, "manifests">;
+  readonly rules: StackRules;
+}): UnmanagedPathInputs {
+  const inGit = desired.manifests.map(({ body }) => body);
+  return {
+    autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),
+    unlisted: autoscalers.unlisted,
+    replicasPaths: autoscalers.replicasPaths,
+    ignore: rules.ignore,
+    ownership: rules,
+    nowMs,
+  };
+}

@@ -1,0 +1,262 @@
+import { recordTransferredAdditions } from "../drift/attribution.ts";
+import { recordReverts } from "../drift/fights/history.ts";
+import { appliedDigestOf } from "../manifests/inputs/render-digest.ts";
+import { groupBy } from "../model/base/group-by.ts";
+import { haveSameItems } from "../model/base/memoize.ts";
+import type { JsonObject } from "../model/object/json.ts";
+import { uidOf } from "../model/object/live-object.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../model/object/object-id.ts";
+import type { StepResult } from "../report/status/summary.ts";
+import type { Edge } from "../rollout/graph/model/edge.ts";
+import { expectReaction } from "../rollout/owned/reaction.ts";
+import { rateLimitRules, recordRestart } from "../rollout/restart/rate-limit.ts";
+import { ownedDigest } from "./drift/detection.ts";
+import { DELETE_HASH, type ObjectPlan, type OrphanPlan, type Plan } from "./model/plan.ts";
+import {
+  isOrphanGone,
+  isSameHistory,
+  NO_HISTORY,
+  type ObjectHistory,
+  type Snapshot,
+  type WriteError,
+} from "./model/snapshot.ts";
+import { isWebhookConfiguration } from "./webhooks/rejections.ts";
+
+/** First and longest wait before a refused write is tried again, in milliseconds; doubled at each refusal. */
+const BACK_OFF = {
+  "after-wait": { firstMs: 1_000, longestMs: 60_000 },
+  "after-change": { firstMs: 30_000, longestMs: 600_000 },
+  never: { firstMs: 600_000, longestMs: 600_000 },
+} as const;
+
+/** How long a quota or an admission cache may lag behind a write. */
+const LAG_MS = 2_000;
+
+/** With the object that the server returned for a write. */
+type Outcome = StepResult & { readonly object?: JsonObject };
+
+/** The entries of `look.memory` that a pass changes; `undefined` removes one. */
+export function findHistoryUpdates(
+  plan: Plan,
+  outcomes: ReadonlyMap<ObjectKey, Outcome>,
+  snapshot: Snapshot,
+): ReadonlyMap<ObjectKey, ObjectHistory | undefined> {
+  const orphans = plan.orphans
+    .filter(({ action }) => action !== "keep")
+    .map(({ ref }) => objectKey(ref.id));
+  const hasWebhookChanged = [...plan.active, ...plan.orphans].some(
+    ({ ref }) =>
+      isWebhookConfiguration(ref.id) &&
+      ["written", "deleted"].includes(outcomes.get(objectKey(ref.id))?.kind ?? ""),
+  );
+  const objects = plan.active.map((each) => {
+    const key = objectKey(each.ref.id);
+    const history = recordOrphans(recordOutcome(each, outcomes.get(key), snapshot), orphans);
+    if (history.refused === undefined) return [key, history] as const;
+    if (hasWebhookChanged && history.refused.refusal.code === "webhook-failed") {
+      // The API server takes a moment to load the new configuration.
+      const retry = { attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS, isOutdated: true } as const;
+      return [key, { ...history, refused: { ...history.refused, ...retry } }] as const;
+    }
+    const targets = snapshot.memos.call(indexEdges, snapshot.desired.graph.edges).get(key) ?? [];
+    const isUnblocked = targets.some(
+      ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
+    );
+    return [key, isUnblocked ? withoutBackOff(history) : history] as const;
+  });
+  const updated = new Map([
+    ...objects,
+    ...plan.orphans.flatMap((each) => recordDelete(each, outcomes, snapshot)),
+  ]);
+  return new Map([
+    ...[...updated].filter(([key, history]) => !isSameHistory(snapshot.memory.get(key), history)),
+    ...plan.forgotten.map((key) => [key, undefined] as const),
+  ]);
+}
+
+function recordOrphans(history: ObjectHistory, orphans: readonly ObjectKey[]): ObjectHistory {
+  const { refused } = history;
+  if (refused === undefined || haveSameItems(refused.orphans ?? [], orphans)) return history;
+  return { ...history, refused: { ...refused, orphans } };
+}
+
+/** Of an orphan a refused delete is remembered, until its time to be tried again has come, and the mode that Git gave it. */
+function recordDelete(
+  { ref, step }: OrphanPlan,
+  outcomes: ReadonlyMap<ObjectKey, StepResult>,
+  snapshot: Snapshot,
+): readonly (readonly [ObjectKey, ObjectHistory])[] {
+  const key = objectKey(ref.id);
+  const before = snapshot.memory.get(key);
+  const outcome = outcomes.get(key);
+  if (outcome?.kind === "refused") {
+    const refused = { desiredHash: DELETE_HASH, refusal: outcome.refusal };
+    return [[key, { ...keepAcrossDelete(before), ...backOff(ref, refused, snapshot) }]];
+  }
+  const isWaiting = step === undefined || outcome?.kind === "skipped";
+  if (before === undefined) return [];
+  return [[key, isWaiting ? before : keepAcrossDelete(before)]];
+}
+
+/** What outlives a delete until the object is gone: its mode, and who fought for it. */
+function keepAcrossDelete(before: ObjectHistory | undefined): ObjectHistory {
+  const { ownMode, fights } = before ?? NO_HISTORY;
+  return { ...NO_HISTORY, ownMode, fights };
+}
+
+function recordOutcome(
+  plan: ObjectPlan,
+  outcome: Outcome | undefined,
+  snapshot: Snapshot,
+): ObjectHistory {
+  const lostRaces = countConflicts(plan, outcome);
+  const fights = countReverts(plan, outcome, snapshot);
+  const transferred = recordTransferred(plan, outcome);
+  const restarts = countRestarts(plan, outcome, snapshot);
+  return {
+    ...recordResult(plan, outcome, snapshot),
+    conflictCount: lostRaces,
+    fights,
+    restarts,
+    transferred,
+  };
+}
+
+/** What Git changes takes contents along: that is no restart for a source's sake. */
+function countRestarts(
+  { nextHistory: updated, step }: ObjectPlan,
+  outcome: StepResult | undefined,
+  { rules, nowMs }: Snapshot,
+): ObjectHistory["restarts"] {
+  if (outcome?.kind !== "written" || step?.why !== "restart") return updated.restarts;
+  const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  return recordRestart(updated.restarts, step.restartsFor, at);
+}
+
+function recordTransferred(
+  { nextHistory: updated, drifts }: ObjectPlan,
+  outcome: StepResult | undefined,
+): ObjectHistory["transferred"] {
+  if (outcome?.kind === "written" || outcome?.kind === "deleted") return NO_HISTORY.transferred;
+  if (!isHalfDone(outcome)) return updated.transferred;
+  const reverted = drifts.filter(({ action }) => action === "reverted");
+  return recordTransferredAdditions(reverted.map(({ drift }) => drift));
+}
+
+/** Ownership was transferred, and the apply did not come to pass. */
+function isHalfDone(outcome: StepResult | undefined): boolean {
+  const mayBe = outcome?.kind === "conflict" || outcome?.kind === "refused";
+  return mayBe && outcome.isHalfDone === true;
+}
+
+/** A transfer without its apply took something from somebody, too: who answers each of them fights. */
+function countReverts(
+  { nextHistory: updated, revertedChanges: takesBack }: ObjectPlan,
+  outcome: StepResult | undefined,
+  { rules, nowMs }: Snapshot,
+): ObjectHistory["fights"] {
+  const hasWritten = outcome?.kind === "written" || isHalfDone(outcome);
+  if (!hasWritten) return updated.fights;
+  return recordReverts(updated.fights, takesBack, { rules: rules.fights, nowMs });
+}
+
+function countConflicts(plan: ObjectPlan, outcome: StepResult | undefined): number {
+  const { conflictCount: lostRaces } = plan.nextHistory;
+  if (outcome?.kind === "skipped") return lostRaces;
+  return plan.isDriftUnknown || outcome?.kind === "conflict" ? lostRaces + 1 : 0;
+}
+
+function recordResult(
+  plan: ObjectPlan,
+  outcome: Outcome | undefined,
+  snapshot: Snapshot,
+): ObjectHistory {
+  // What is made anew is no revert of what was, and what refused the change is gone.
+  if (outcome?.kind === "deleted") return keepAcrossDelete(plan.nextHistory);
+  const { nextHistory: updated } = plan;
+  const after = recordStep(plan, outcome, snapshot);
+  // A refused change leaves room for a revert in the same pass: what that one taught is kept, too.
+  const preflighted = findNewDryRunError(plan, snapshot);
+  if (preflighted !== undefined) return { ...after, ...backOff(plan.ref, preflighted, snapshot) };
+  const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
+  if (!isRefused) return after;
+  const { desiredHash } = plan.step;
+  return { ...updated, ...backOff(plan.ref, { desiredHash, refusal: outcome.refusal }, snapshot) };
+}
+
+function recordStep(
+  { nextHistory: updated, step }: ObjectPlan,
+  outcome: Outcome | undefined,
+  snapshot: Snapshot,
+): ObjectHistory {
+  if (step === undefined || outcome === undefined) return updated;
+  if (outcome.kind !== "written" || outcome.object === undefined) return updated;
+  // Values are as they were, and what is owned is not: it is verified at the next look.
+  if (step.why === "release") return { ...updated, verified: undefined };
+  const reaction = expectReaction(snapshot.readings.get(objectKey(step.ref.id)), outcome.object);
+  return {
+    ...updated,
+    verified:
+      step.isPartial === true
+        ? undefined
+        : { desiredHash: step.desiredHash, ownedDigest: ownedDigest(outcome.object, snapshot) },
+    uid: uidOf(outcome.object),
+    appliedRevision: step.revision,
+    appliedDigest: appliedDigestOf(step.desired),
+    refused: undefined,
+    progress: reaction && { fingerprint: "", sinceMs: snapshot.nowMs, reaction },
+    sourcesChangedAtMs: step.restartsFor.length > 0 ? undefined : updated.sourcesChangedAtMs,
+  };
+}
+
+interface FailedWrite {
+  readonly desiredHash: string;
+  readonly refusal: WriteError;
+}
+
+/** A dry run that this very pass asked and the server refused: it waits like a refused write. */
+function findNewDryRunError(
+  { nextHistory: updated, ref, refusal, step }: ObjectPlan,
+  snapshot: Snapshot,
+): FailedWrite | undefined {
+  // There it is the delete for a new one that may have to wait.
+  if (step?.why === "recreate") return undefined;
+  const { preflight } = updated;
+  const isFresh = preflight !== snapshot.memory.get(objectKey(ref.id))?.preflight;
+  if (preflight === undefined || !isFresh) return undefined;
+  if (typeof preflight.outcome === "string") return undefined;
+  const isKept = refusal?.isReplacementRejected === true;
+  return { desiredHash: preflight.desiredHash, refusal: isKept ? refusal : preflight.outcome };
+}
+
+function backOff(
+  { id }: ObjectRef,
+  { desiredHash, refusal }: FailedWrite,
+  snapshot: Snapshot,
+): Pick<ObjectHistory, "refused"> {
+  const before = snapshot.memory.get(objectKey(id))?.refused;
+  // A sync waits for attempt 0. After a webhook's first failure, that gives it a pass to repair the webhook or report a deadlock.
+  const isNewOutage =
+    refusal.code === "webhook-failed" &&
+    (before?.refusal.code !== refusal.code || before.isOutdated === true);
+  if (isNewOutage || (before !== undefined && isOrphanGone(before, snapshot))) {
+    return {
+      refused: { desiredHash, refusal, attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS },
+    };
+  }
+  const attempts = before?.desiredHash === desiredHash ? before.attempts + 1 : 1;
+  const { firstMs, longestMs } = BACK_OFF[refusal.retry];
+  const waitMs = Math.min(firstMs * 2 ** (attempts - 1), longestMs);
+  const retryAtMs = snapshot.nowMs + waitMs;
+  return { refused: { desiredHash, refusal, attempts, retryAtMs } };
+}
+
+/** A refusal may have had its cause in what was written now: it is tried again at once. */
+function withoutBackOff(history: ObjectHistory): ObjectHistory {
+  const { refused } = history;
+  return refused === undefined ? history : { ...history, refused: { ...refused, retryAtMs: 0 } };
+}
+
+function indexEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return groupBy(edges, (edge) => objectKey(edge.dependent));
+}

@@ -1,0 +1,157 @@
+import { dequal } from "dequal";
+import { isAutoscaler } from "../../drift/unmanaged/autoscalers.ts";
+import type { UnmanagedPathInputs } from "../../drift/unmanaged/detection.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { invariant } from "../../model/base/invariant.ts";
+import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import { describeRollout, findGatedEdges } from "../desired/hook-rollout.ts";
+import { hasChange } from "../desired/hook-runs.ts";
+import { buildObjectState, type ObjectState } from "../desired/object-state.ts";
+import { findUnmanagedPathInputs } from "../desired/unmanaged-paths.ts";
+import type { DesiredState, Snapshot } from "../model/snapshot.ts";
+import { type Entries, type Entry, findDifferentKeys } from "./entries.ts";
+import { type Input, Readers } from "./reads.ts";
+import { ALL_EDGES, BEFORE_ALL, type TrackedContext } from "./tracked-context.ts";
+
+/** The first stage of a plan: the state of each object in Git, then the hooks and the edges that they add. */
+export class StateTable {
+  readonly #context: TrackedContext;
+  readonly #entries: Entries;
+  readonly #readers = new Readers<Entry>();
+  readonly #dirty = new Set<Entry>();
+  readonly #findHooks = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ hook }) => hook !== undefined),
+  );
+  /** Live autoscalers change far more often than Git. */
+  readonly #findAutoscalers = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ id }) => isAutoscaler(id, this.#context.snapshot.rules.autoscalers)),
+  );
+  #autoscalers: Snapshot["autoscalers"] = { live: [], unlisted: new Map() };
+  #unmanagedInputs: UnmanagedPathInputs | undefined;
+  #desired: DesiredState | undefined;
+  #hooks: readonly Entry[] = [];
+  #hookState: string | undefined;
+  #edgeInputs: readonly unknown[] = [];
+
+  constructor(context: TrackedContext, entries: Entries) {
+    this.#context = context;
+    this.#entries = entries;
+  }
+
+  get hookState(): string | undefined {
+    return this.#hookState;
+  }
+
+  invalidate(entry: Entry): void {
+    this.#dirty.add(entry);
+  }
+
+  invalidateReaders(input: Input): void {
+    for (const entry of this.#readers.of(input)) this.#dirty.add(entry);
+  }
+
+  remove(entry: Entry): void {
+    this.#readers.set(entry, []);
+  }
+
+  /** @returns The inputs that changed. */
+  *update(snapshot: Snapshot): Generator<void, readonly Input[]> {
+    this.#updateUnmanagedInputs(snapshot);
+    if (snapshot.desired !== this.#desired) {
+      this.#hooks = this.#findHooks(snapshot.desired.manifests).flatMap(
+        ({ id }) => this.#entries.get(objectKey(id)) ?? [],
+      );
+    }
+    this.#desired = snapshot.desired;
+    const changed: Input[] = [];
+    for (const entry of this.#dirty) {
+      if (this.#describe(entry)) changed.push(entry.key);
+      yield;
+    }
+    this.#dirty.clear();
+    return [...changed, ...this.#updateHooks(snapshot)];
+  }
+
+  /** A commit skips objects at rest, whose intents then name an earlier revision. This stamps one before it is planned again. */
+  restamp(entry: Entry): void {
+    if (entry.described?.wanted.revision !== this.#desired?.revision) this.#describe(entry);
+  }
+
+  #describe(entry: Entry): boolean {
+    const grounds = this.#unmanagedInputs;
+    invariant(grounds !== undefined, "released paths are indexed before objects are described");
+    const { value, inputs } = this.#context.run(BEFORE_ALL, entry.key, () =>
+      buildObjectState(entry.manifest, this.#context.snapshot, grounds),
+    );
+    this.#readers.set(entry, inputs);
+    this.#entries.describe(entry, value);
+    // A hook keeps its progress until `#updateHooks` replaces it, so that its readers are not replanned for nothing.
+    const staysHook = entry.manifest.hook !== undefined && entry.base?.manifest.hook !== undefined;
+    return !staysHook && this.#setBase(entry, value);
+  }
+
+  #setBase(entry: Entry, item: ObjectState): boolean {
+    const hasChanged = !isSameState(entry.base, item);
+    entry.base = item;
+    if (hasChanged) this.#context.noteObjectChange(entry.key);
+    return hasChanged;
+  }
+
+  #updateUnmanagedInputs(snapshot: Snapshot): void {
+    const { live, ...rest } = snapshot.autoscalers;
+    const { live: knownLive, ...knownRest } = this.#autoscalers;
+    const isSameRest = dequal(rest, knownRest);
+    if (isSameRest && snapshot.desired === this.#desired && haveSameItems(live, knownLive)) return;
+    const before = this.#unmanagedInputs?.autoscalers ?? new Map<ObjectKey, unknown>();
+    this.#autoscalers = { ...rest, live: [...live], unlisted: new Map(rest.unlisted) };
+    const desired = { manifests: this.#findAutoscalers(snapshot.desired.manifests) };
+    this.#unmanagedInputs = findUnmanagedPathInputs({
+      ...snapshot,
+      desired,
+      autoscalers: this.#autoscalers,
+    });
+    const affected = isSameRest
+      ? findDifferentKeys(before, this.#unmanagedInputs.autoscalers).flatMap(
+          (key) => this.#entries.get(key) ?? [],
+        )
+      : this.#entries.listed;
+    for (const entry of affected) this.#dirty.add(entry);
+  }
+
+  #updateHooks({ desired: { graph } }: Snapshot): readonly Input[] {
+    for (const entry of this.#hooks) this.restamp(entry);
+    const hooks = this.#hooks.flatMap(({ described }) => described ?? []);
+    const rollout = describeRollout(this.#context.snapshot, {
+      hooks,
+      get: (key) => this.#entries.get(key)?.described,
+      some: (test) =>
+        this.#entries.listed.some(({ described }) => described !== undefined && test(described)),
+      hasMainChange: hooks.length > 0 && this.#context.select(selectMainChange).size > 0,
+    });
+    this.#hookState = rollout.state;
+    const changed = rollout.states.flatMap((item) => {
+      const entry = this.#entries.get(item.key);
+      return entry !== undefined && this.#setBase(entry, item) ? [item.key] : [];
+    });
+    const edgeInputs = [graph.edges, graph.hooks, ...rollout.unfinished];
+    if (haveSameItems(edgeInputs, this.#edgeInputs)) return changed;
+    this.#edgeInputs = edgeInputs;
+    const dependents = this.#context.setEdges(findGatedEdges(graph, rollout.unfinished));
+    for (const key of dependents) this.#context.noteObjectChange(key);
+    return [...changed, ...dependents, ALL_EDGES];
+  }
+}
+
+/** The identity checks are a shortcut: comparing two versions of a live object would cost more than it can save. */
+export function isSameState(a: ObjectState | undefined, b: ObjectState): boolean {
+  return a?.observation === b.observation && a?.memory === b.memory && dequal(a, b);
+}
+
+function selectMainChange(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
+  const item = states.get(key);
+  return item !== undefined && item.manifest.hook === undefined && hasChange(item, snapshot.memos)
+    ? true
+    : undefined;
+}

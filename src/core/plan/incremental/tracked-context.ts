@@ -1,0 +1,284 @@
+import { dequal } from "dequal";
+import { put } from "../../model/base/collections.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { haveSameItems } from "../../model/base/memoize.ts";
+import { compareText } from "../../model/base/text.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { Edge } from "../../rollout/graph/model/edge.ts";
+import type { PlanClassifier, PlanContext, Selector } from "../context/plan-context.ts";
+import type { ObjectPlan } from "../model/plan.ts";
+import type { DesiredState, Snapshot } from "../model/snapshot.ts";
+import { byRank, type Entries, type Entry, findDifferentKeys } from "./entries.ts";
+import { type Input, type ReadLog, TrackedMap, UNTRACKED } from "./reads.ts";
+import type { TrackedSnapshot } from "./tracked-snapshot.ts";
+
+/** What a computation asked for, and the external targets that it looked at. */
+export type Requests = Pick<PlanContext, "queries" | "outside">;
+
+interface Result<Value> {
+  readonly value: Value;
+  readonly inputs: readonly Input[];
+  readonly requests: Requests | undefined;
+}
+
+/** The position from which no object is planned yet. */
+export const BEFORE_ALL = -1;
+
+/** A selection that falls this far behind, beyond the size of the stack, is no longer in use and is dropped. */
+const STALE_KEYS_MAX = 1_000;
+
+/**
+ * The plan context over the planner's retained state. It hides the plans at and after the current position, so an object sees
+ * exactly what it would see in a full plan.
+ */
+export class TrackedContext implements PlanContext {
+  readonly snapshot: Snapshot;
+  readonly states: PlanContext["states"];
+  readonly decided: PlanContext["decided"];
+  readonly edgesFrom: PlanContext["edgesFrom"];
+  readonly #log: ReadLog;
+  readonly #entries: Entries;
+  readonly #snapshot: TrackedSnapshot;
+  #position = BEFORE_ALL;
+  #requests: Requests | undefined;
+  #gated: readonly Edge[] = [];
+  #edgesFrom: PlanContext["edgesFrom"] = new Map();
+  readonly #selections = new Map<Selector<unknown>, Selection<unknown>>();
+  readonly #groups = new Map<PlanClassifier, PlanGroups>();
+  readonly #reused = new Map<
+    object,
+    { readonly inputs: readonly unknown[]; readonly value: unknown }
+  >();
+  #shared = new Map<(context: PlanContext) => unknown, Result<unknown>>();
+
+  constructor(snapshot: TrackedSnapshot, entries: Entries, log: ReadLog) {
+    this.snapshot = snapshot.view;
+    this.#snapshot = snapshot;
+    this.#entries = entries;
+    this.#log = log;
+    this.states = new TrackedMap(
+      log,
+      (key) => {
+        const entry = entries.get(key);
+        return entry !== undefined && entry.rank <= this.#position ? entry.marked : entry?.base;
+      },
+      () => entries.listed.map(({ key }) => key),
+    );
+    this.decided = new TrackedMap(
+      log,
+      (key) => {
+        const entry = entries.get(key);
+        return entry !== undefined && entry.rank < this.#position ? entry.plan : undefined;
+      },
+      () => entries.ordered.map(({ key }) => key),
+    );
+    this.edgesFrom = new TrackedMap(
+      log,
+      (key) => this.#edgesFrom.get(key),
+      () => this.#edgesFrom.keys(),
+    );
+  }
+
+  get queries(): PlanContext["queries"] {
+    return this.#openRequests().queries;
+  }
+
+  get outside(): PlanContext["outside"] {
+    return this.#openRequests().outside;
+  }
+
+  get gatedEdges(): readonly Edge[] {
+    this.#log.note(ALL_EDGES);
+    return this.#gated;
+  }
+
+  select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value> {
+    this.#log.note(UNTRACKED);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made its values
+    const selection = (this.#selections.get(selector) ??
+      new Selection(this.#allKeys())) as Selection<Value>;
+    this.#selections.set(selector, selection);
+    return this.run(BEFORE_ALL, undefined, () =>
+      selection.read(this.#log, (key) => selector(key, this)),
+    ).value;
+  }
+
+  findPlans(classify: PlanClassifier, below = Infinity): readonly ObjectPlan[] {
+    this.#log.note(UNTRACKED);
+    const groups =
+      this.#groups.get(classify) ??
+      new PlanGroups(classify, { graph: this.snapshot.desired.graph }, this.#entries.ordered);
+    this.#groups.set(classify, groups);
+    const visible = groups.find(below).filter(({ rank }) => rank < this.#position);
+    return visible.toSorted(byRank).flatMap(({ plan }) => plan ?? []);
+  }
+
+  shared<Value>(compute: (context: PlanContext) => Value): Value {
+    this.#log.note(compute);
+    const { value, requests } = this.#share(compute);
+    if (requests !== undefined) this.request(requests);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
+    return value as Value;
+  }
+
+  reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value {
+    const known = this.#reused.get(owner);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
+    if (known !== undefined && haveSameItems(known.inputs, inputs)) return known.value as Value;
+    const value = compute();
+    this.#reused.set(owner, { inputs, value });
+    return value;
+  }
+
+  /** Runs a computation about `key` at a position in the planning order. One without a key runs for every plan. */
+  run<Value>(position: number, key: string | undefined, compute: () => Value): Result<Value> {
+    const outerPosition = this.#position;
+    const outerRequests = this.#requests;
+    this.#position = position;
+    this.#requests = undefined;
+    const { value, inputs } = this.#log.record(key, compute);
+    const result = { value, inputs, requests: this.#requests };
+    this.#position = outerPosition;
+    this.#requests = outerRequests;
+    return result;
+  }
+
+  /** Adds earlier requests to those of the running computation. */
+  request({ queries, outside }: Requests): void {
+    for (const [key, query] of queries) this.queries.set(key, query);
+    for (const [key, target] of outside) this.outside.set(key, target);
+  }
+
+  /** @returns The dependents whose edges changed. */
+  setEdges(gated: readonly Edge[]): readonly ObjectKey[] {
+    const isSame = dequal(gated, this.#gated);
+    this.#gated = gated;
+    if (isSame) return [];
+    const before = this.#edgesFrom;
+    this.#edgesFrom = groupBy(gated, (edge) => objectKey(edge.dependent));
+    return findDifferentKeys(before, this.#edgesFrom);
+  }
+
+  /** Computes the shared values that are in use again, and returns those that changed. */
+  refreshShared(isUsed: (input: Input) => boolean): readonly Input[] {
+    const before = this.#shared;
+    this.#shared = new Map();
+    return [...before].flatMap(([compute, known]) => {
+      if (!isUsed(compute)) return [];
+      const { value, requests } = this.#share(compute);
+      return dequal(known.value, value) && dequal(known.requests, requests) ? [] : [compute];
+    });
+  }
+
+  noteObjectChange(key: ObjectKey): void {
+    const staleMax = this.#entries.listed.length + this.#snapshot.raw.members.size + STALE_KEYS_MAX;
+    for (const [selector, selection] of this.#selections) {
+      selection.invalidate(key);
+      if (selection.staleCount > staleMax) this.#selections.delete(selector);
+    }
+  }
+
+  notePlanChange(entry: Entry, before: ObjectPlan | undefined): void {
+    for (const groups of this.#groups.values()) groups.move(entry, before);
+  }
+
+  noteNewRevision(hasSameGraph: boolean): void {
+    if (!hasSameGraph) this.#groups.clear();
+    this.#reused.clear();
+  }
+
+  #share(compute: (context: PlanContext) => unknown): Result<unknown> {
+    const result =
+      this.#shared.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
+    this.#shared.set(compute, result);
+    return result;
+  }
+
+  #openRequests(): Requests {
+    this.#requests ??= { queries: new Map(), outside: new Map() };
+    return this.#requests;
+  }
+
+  #allKeys(): Set<ObjectKey> {
+    const { observations, members, memory: history } = this.#snapshot.raw;
+    return new Set([
+      ...this.#entries.listed.map(({ key }) => key),
+      ...observations.keys(),
+      ...members,
+      ...history.keys(),
+    ]);
+  }
+}
+
+/** The input behind `World.gated`. */
+export const ALL_EDGES: Input = "edges";
+
+/** The values that a selector finds among all objects. Only objects that changed are looked at again. */
+class Selection<Value> {
+  readonly #values = new Map<ObjectKey, Value>();
+  #stale: Set<ObjectKey>;
+  #sorted: ReadonlyMap<ObjectKey, Value> | undefined;
+
+  constructor(keys: Set<ObjectKey>) {
+    this.#stale = keys;
+  }
+
+  get staleCount(): number {
+    return this.#stale.size;
+  }
+
+  invalidate(key: ObjectKey): void {
+    this.#stale.add(key);
+  }
+
+  read(log: ReadLog, select: (key: ObjectKey) => Value | undefined): ReadonlyMap<ObjectKey, Value> {
+    const stale = this.#stale;
+    if (stale.size > 0) this.#stale = new Set();
+    for (const key of stale) {
+      const { value, inputs } = log.record(key, () => select(key));
+      // A selector that reads more than its own object is never up to date.
+      if (inputs.length > 0) this.#stale.add(key);
+      if (dequal(value, this.#values.get(key))) continue;
+      put(this.#values, key, value);
+      this.#sorted = undefined;
+    }
+    this.#sorted ??= new Map([...this.#values].toSorted(([a], [b]) => compareText(a, b)));
+    return this.#sorted;
+  }
+}
+
+/** The planned objects, grouped by a classifier. */
+class PlanGroups {
+  readonly #groups = new Map<number | true, Set<Entry>>();
+  readonly #classify: PlanClassifier;
+  readonly #desired: Pick<DesiredState, "graph">;
+
+  constructor(
+    classify: PlanClassifier,
+    desired: Pick<DesiredState, "graph">,
+    entries: readonly Entry[],
+  ) {
+    this.#classify = classify;
+    this.#desired = desired;
+    for (const entry of entries) this.move(entry, undefined);
+  }
+
+  move(entry: Entry, before: ObjectPlan | undefined): void {
+    this.#groupOf(before)?.delete(entry);
+    this.#groupOf(entry.plan)?.add(entry);
+  }
+
+  find(below: number): readonly Entry[] {
+    return [...this.#groups].flatMap(([group, entries]) =>
+      Number(group) < below ? Array.from(entries) : [],
+    );
+  }
+
+  #groupOf(plan: ObjectPlan | undefined): Set<Entry> | undefined {
+    const name = plan !== undefined && this.#classify(plan, this.#desired);
+    if (name === false) return undefined;
+    const group = this.#groups.get(name) ?? new Set();
+    this.#groups.set(name, group);
+    return group;
+  }
+}

@@ -1,0 +1,195 @@
+import { dequal } from "dequal";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { memoize } from "../../model/base/memoize.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
+import type { OtherStack, Snapshot } from "../model/snapshot.ts";
+import { findStatusWithHealthRule } from "../model/snapshot.ts";
+import type { Input, ReadLog } from "./reads.ts";
+import { TrackedMap, UNTRACKED } from "./reads.ts";
+
+/**
+ * The snapshot as planning rules see it: every read is logged. A field that is not listed in `#keyedFields` or
+ * `commonFields` is compared by value between plans, so a new field is handled correctly without a change here.
+ */
+export class TrackedSnapshot {
+  readonly view: Snapshot;
+  #snapshot: Snapshot;
+  readonly #log: ReadLog;
+  /** The values of the unkeyed fields when they were read. */
+  readonly #copies = new Map<keyof Snapshot, unknown>();
+
+  /** @param recall Answers for `earlier` that take precedence over the snapshot's. */
+  constructor(snapshot: Snapshot, log: ReadLog, recall: (key: string) => Manifest | undefined) {
+    this.#snapshot = snapshot;
+    this.#log = log;
+    const direct = { ...commonFields(snapshot), ...this.#keyedFields(recall) };
+    this.view = { ...snapshot, ...direct };
+    for (const field of fieldsOf(snapshot)) {
+      if (!(field in direct)) {
+        Object.defineProperty(this.view, field, { get: () => this.#read(field) });
+      }
+    }
+  }
+
+  /** The snapshot itself, whose reads are not logged. */
+  get raw(): Snapshot {
+    return this.#snapshot;
+  }
+
+  /** Whether something changed that every object depends on. */
+  isOutdatedBy(next: Snapshot): boolean {
+    const { nowMs, rules } = this.#snapshot;
+    return (
+      next.nowMs < nowMs ||
+      rules.ignore.some(({ untilMs = Infinity }) => nowMs < untilMs && untilMs <= next.nowMs) ||
+      !dequal(settingsOf(this.#snapshot), settingsOf(next))
+    );
+  }
+
+  /** @returns The unkeyed fields that changed since they were read. */
+  update(snapshot: Snapshot): readonly Input[] {
+    this.#snapshot = snapshot;
+    Object.assign(this.view, commonFields(snapshot));
+    const changed = [...this.#copies.keys()].filter(
+      (field) => !isSameValue(this.#copies.get(field), unkeyedPart(snapshot, field)),
+    );
+    for (const field of changed) this.#copies.delete(field);
+    return changed;
+  }
+
+  #keyedFields(recall: (key: string) => Manifest | undefined): Partial<Snapshot> {
+    return {
+      observations: this.#map((snapshot) => snapshot.observations),
+      gone: this.#map((snapshot) => snapshot.gone),
+      edits: this.#map((snapshot) => snapshot.edits),
+      heard: this.#map((snapshot) => snapshot.heard),
+      dependents: this.#map((snapshot) => snapshot.dependents),
+      dryRuns: this.#map((snapshot) => snapshot.dryRuns),
+      probes: this.#map((snapshot) => snapshot.probes),
+      versions: this.#map((snapshot) => snapshot.versions),
+      memory: this.#map((snapshot) => snapshot.memory),
+      members: this.#set((snapshot) => snapshot.members),
+      freshlyRead: this.#set((snapshot) => snapshot.freshlyRead),
+      readings: new TrackedMap(
+        this.#log,
+        (key) => findStatusWithHealthRule(key, this.#snapshot),
+        () => this.#snapshot.readings.keys(),
+      ),
+      earlier: new TrackedMap(
+        this.#log,
+        (key) => recall(key) ?? this.#snapshot.earlier.get(key),
+        () => this.#snapshot.earlier.keys(),
+      ),
+    };
+  }
+
+  #map<Key extends string, Value>(
+    pick: (snapshot: Snapshot) => ReadonlyMap<Key, Value> | undefined,
+  ): ReadonlyMap<Key, Value> {
+    return new TrackedMap(
+      this.#log,
+      (key) => pick(this.#snapshot)?.get(key),
+      () => pick(this.#snapshot)?.keys() ?? [],
+    );
+  }
+
+  #set(pick: (snapshot: Snapshot) => ReadonlySet<ObjectKey>): ReadonlySet<ObjectKey> {
+    const log = this.#log;
+    const whole = (): ReadonlySet<ObjectKey> => {
+      log.note(UNTRACKED);
+      return pick(this.#snapshot);
+    };
+    return {
+      has: (key) => {
+        log.note(key);
+        return pick(this.#snapshot).has(key);
+      },
+      get size(): number {
+        return whole().size;
+      },
+      keys: () => whole().keys(),
+      values: () => whole().values(),
+      entries: () => whole().entries(),
+      forEach: (visit) => whole().forEach(visit),
+      [Symbol.iterator]: () => whole().values(),
+    };
+  }
+
+  #read(field: keyof Snapshot): unknown {
+    const snapshot = this.#snapshot;
+    if (!this.#log.isRecording) return snapshot[field];
+    this.#log.note(field);
+    if (!this.#copies.has(field))
+      this.#copies.set(field, copyContainers(unkeyedPart(snapshot, field)));
+    if (field === "siblings") return this.#otherStacks(snapshot);
+    return field === "sources" ? this.#sources(snapshot) : snapshot[field];
+  }
+
+  readonly #sources = memoize(
+    ({ sources }: Snapshot): Snapshot["sources"] =>
+      sources && {
+        ...sources,
+        followed: this.#map((snapshot) => snapshot.sources?.followed),
+        read: this.#map((snapshot) => snapshot.sources?.read),
+      },
+  );
+
+  readonly #otherStacks = memoize(({ siblings: otherStacks }: Snapshot): readonly OtherStack[] => {
+    const log = this.#log;
+    return otherStacks.map(({ readings, waiting, ...rest }) => ({
+      ...rest,
+      get readings(): OtherStack["readings"] {
+        log.note(UNTRACKED);
+        return readings;
+      },
+      get waiting(): OtherStack["waiting"] {
+        log.note(UNTRACKED);
+        return waiting;
+      },
+    }));
+  });
+}
+
+/** Every object reads these, so logging them would say nothing. Time has timers, and a new revision is compared by object. */
+function commonFields(snapshot: Snapshot): Partial<Snapshot> {
+  const { nowMs, desired, rules, digest, memos, isSuspended = false } = snapshot;
+  return { nowMs, desired, rules, digest, memos, isSuspended };
+}
+
+function settingsOf(snapshot: Snapshot): readonly unknown[] {
+  return [snapshot.rules, snapshot.digest, snapshot.isSuspended, new Set(fieldsOf(snapshot))];
+}
+
+function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {
+  return Object.keys(snapshot).filter((field): field is keyof Snapshot => field in snapshot);
+}
+
+function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
+  if (field === "sources") return { ...snapshot.sources, followed: undefined, read: undefined };
+  if (field !== "siblings") return snapshot[field];
+  // `referring` is only read together with `readings`.
+  const untracked = { readings: undefined, referring: undefined, waiting: undefined };
+  return snapshot.siblings.map((each) => ({ ...each, ...untracked }));
+}
+
+/** The caller may change containers in place, but not their items. */
+function copyContainers(value: unknown): unknown {
+  if (value instanceof Map) return new Map(value);
+  if (value instanceof Set) return new Set(value);
+  if (Array.isArray(value)) return value.slice();
+  if (!isPlainObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [name, copyContainers(each)]),
+  );
+}
+
+/** Class instances are compared by identity, because their private fields are invisible. */
+function isSameValue(a: unknown, b: unknown): boolean {
+  if (a instanceof Map || a instanceof Set || Array.isArray(a)) return dequal(a, b);
+  if (!isPlainObject(a) || !isPlainObject(b)) return a === b;
+  return [...Object.keys(a), ...Object.keys(b)].every((name) => isSameValue(a[name], b[name]));
+}
+
+function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value?.constructor === Object;
+}

@@ -1,0 +1,71 @@
+import { maskCredentials } from "../../model/base/masking.ts";
+import { parseTime } from "../../model/base/time.ts";
+import { type JsonObject, numberAt, objectAt, textAt } from "../../model/object/json.ts";
+import type { Observation } from "../../model/object/observation.ts";
+import type { WatchStatus } from "../../report/documents/status-document.ts";
+import { ownEntryOf } from "./membership.ts";
+
+/** The inputs for deciding whether a stored status is current. */
+export interface LivenessInputs {
+  /** The stack's Lease (coordination.k8s.io/v1). */
+  readonly lease: Observation;
+  /** The stack's state ConfigMap, which holds the status. */
+  readonly parent: JsonObject | undefined;
+  /** Lockstep's field manager. */
+  readonly manager: string;
+  readonly nowMs: number;
+}
+
+/** Added to the Lease duration to allow for clock skew and request latency. */
+const SLACK_MS = 30_000;
+
+/**
+ * Whether an agent is watching a stack, and as of when. An idle agent does not write the state
+ * ConfigMap, so only its Lease renewals show that it is alive.
+ */
+export function assessWatch({ lease, parent, manager, nowMs }: LivenessInputs): WatchStatus {
+  const writtenAt = lastWriteOf(parent, manager);
+  switch (lease.kind) {
+    case "unreadable":
+      return { state: "unknown", asOf: writtenAt, holder: "" };
+    case "absent":
+    case "not-served":
+      return { state: "unwatched", asOf: writtenAt, holder: "" };
+    case "present": {
+      const spec = objectAt(lease.object, "spec");
+      const renewedAt = textAt(spec, "renewTime") ?? "";
+      const holder = currentHolder(spec, renewedAt, nowMs);
+      if (holder !== "") return { state: "watched", asOf: renewedAt, holder };
+      return { state: "unwatched", asOf: laterOf(renewedAt, writtenAt), holder: "" };
+    }
+  }
+}
+
+/** The time that a new leader gets for its first pass, which writes nothing if the stored status is still true. */
+const FIRST_PASS_MS = 120_000;
+
+/** Whether the stored status is that of an earlier leader, and the present one may not have checked it yet. */
+export function isStatusInherited({ lease, parent, manager, nowMs }: LivenessInputs): boolean {
+  if (lease.kind !== "present") return false;
+  const acquiredMs = parseTime(textAt(lease.object, "spec", "acquireTime") ?? "") ?? -Infinity;
+  return (
+    nowMs - acquiredMs < FIRST_PASS_MS &&
+    (parseTime(lastWriteOf(parent, manager)) ?? 0) <= acquiredMs
+  );
+}
+
+/** The holder of a Lease. It is empty if the Lease has no holder or has expired. */
+function currentHolder(spec: JsonObject | undefined, renewedAt: string, nowMs: number): string {
+  const durationMs = (numberAt(spec, "leaseDurationSeconds") ?? 0) * 1_000;
+  const endsMs = (parseTime(renewedAt) ?? 0) + durationMs + SLACK_MS;
+  return endsMs < nowMs ? "" : maskCredentials(textAt(spec, "holderIdentity") ?? "");
+}
+
+function laterOf(a: string, b: string): string {
+  return (parseTime(a) ?? 0) < (parseTime(b) ?? 0) ? b : a;
+}
+
+/** When Lockstep last wrote the state ConfigMap (RFC 3339); empty if that is not recorded. */
+export function lastWriteOf(parent: JsonObject | undefined, manager: string): string {
+  return (parent && ownEntryOf(parent, manager)?.time) ?? "";
+}

@@ -1,0 +1,96 @@
+import { z } from "zod";
+import type { Fight, ObjectFights } from "../../drift/fights/fight.ts";
+import { takeFitting } from "../../model/base/encoding.ts";
+import { compareText } from "../../model/base/text.ts";
+import { parseJsonText } from "../../model/object/json.ts";
+
+/** The size limit for stored fights. The most recent objects and paths are kept. */
+const TEXT_BYTES_MAX = 60_000;
+const OBJECTS_MAX = 200;
+const PATHS_MAX = 20;
+/**
+ * The size limit for the paths of one object. Other clients control the length of manager names and
+ * paths.
+ */
+const PATHS_BYTES_MAX = 12_000;
+
+const time = z.number().min(0).max(8.64e15);
+const count = z.int().min(0);
+
+const fight = z.object({
+  managers: z.array(z.string().max(1_024)).max(10),
+  count,
+  firstMs: time,
+  lastMs: time,
+  recentMs: z.array(time).max(1_000),
+  slowed: count.exactOptional(),
+  hasSpent: z.boolean(),
+  isNeverStopped: z.boolean(),
+  isTaken: z.boolean(),
+});
+
+const storedFightsSchema = z.array(
+  z.object({
+    id: z.string(),
+    whole: fight,
+    paths: z.array(z.tuple([z.string(), fight])).max(PATHS_MAX),
+  }),
+);
+
+type StoredObjectFights = z.output<typeof storedFightsSchema>[number];
+type StoredFight = z.output<typeof fight>;
+
+/**
+ * Serializes fights by object key for the state ConfigMap. The text is deterministic, and empty if
+ * there are none.
+ */
+export function renderFights(fights: ReadonlyMap<string, ObjectFights>): string {
+  const newest = [...fights]
+    .flatMap(([id, each]) => writeObject(id, each))
+    .toSorted((a, b) => b.whole.lastMs - a.whole.lastMs || compareText(a.id, b.id))
+    .slice(0, OBJECTS_MAX);
+  const kept = takeFitting(newest, TEXT_BYTES_MAX);
+  if (kept.length === 0) return "";
+  return JSON.stringify(kept.toSorted((a, b) => compareText(a.id, b.id)));
+}
+
+/** Parses stored fights. Users can edit the ConfigMap, so invalid text counts as no fights. */
+export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
+  const parsed = storedFightsSchema.safeParse(parseJsonText(text)?.value);
+  if (!parsed.success) return new Map();
+  return new Map(
+    parsed.data.slice(0, OBJECTS_MAX).map(({ id, whole, paths }) => [
+      id,
+      {
+        whole: readFight(whole),
+        paths: new Map(paths.map(([path, each]) => [path, readFight(each)])),
+      },
+    ]),
+  );
+}
+
+function writeObject(id: string, { whole, paths }: ObjectFights): readonly StoredObjectFights[] {
+  if (whole === undefined) return [];
+  const newest = [...paths]
+    // The path of an item of a set list holds its value, which may be a credential. The object's own count remains.
+    .filter(([path]) => !path.includes("/[="))
+    .toSorted(([a, left], [b, right]) => right.lastMs - left.lastMs || compareText(a, b))
+    .slice(0, PATHS_MAX)
+    .map(([path, each]): [string, StoredFight] => [path, writeFight(each)]);
+  return [{ id, whole: writeFight(whole), paths: takeFitting(newest, PATHS_BYTES_MAX) }];
+}
+
+/** `seenMs` changes in every pass, so it is not stored. `lastMs` replaces it after a restart. */
+function writeFight(known: Fight): StoredFight {
+  const { seenMs: _, slowed, managers, recentMs, ...rest } = known;
+  return {
+    ...rest,
+    managers: [...managers],
+    recentMs: [...recentMs],
+    ...(slowed === undefined ? {} : { slowed }),
+  };
+}
+
+function readFight(each: StoredFight): Fight {
+  return { ...each, slowed: each.slowed, seenMs: each.lastMs };
+}

@@ -1,0 +1,50 @@
+import { hasPath } from "../../drift/ownership/fields/field-set.ts";
+import {
+  isOwnEntry,
+  type ManagerEntry,
+  readEntriesOf,
+  readManagerEntries,
+} from "../../drift/ownership/fields/manager-entry.ts";
+import { type FieldPath, fieldPath } from "../../drift/ownership/fields/path.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { labelOf } from "../../model/object/live-object.ts";
+
+export const MEMBER_PATH = metadataPath("labels", CONTROL_KEYS.partOf);
+
+/**
+ * Whether a live object belongs to the stack: it has the `part-of` label, and Lockstep's Apply
+ * entry owns that label. Earlier names of the stack and the manager count too.
+ *
+ * The label alone is not enough. Endpoints mirror their Service's labels and users copy objects,
+ * and neither may be pruned.
+ */
+export function isMember(
+  live: JsonObject,
+  of: {
+    readonly applySetId: string;
+    readonly earlierSets: ReadonlySet<string>;
+    readonly manager: string;
+    readonly renamedFrom: readonly string[];
+  },
+): boolean {
+  const set = labelOf(live, CONTROL_KEYS.partOf) ?? "";
+  if (set !== of.applySetId && !of.earlierSets.has(set)) return false;
+  const names = [of.manager, ...of.renamedFrom];
+  return readEntriesOf(live, names).some(
+    (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, MEMBER_PATH),
+  );
+}
+
+export function metadataPath(field: "labels" | "annotations", key: string): FieldPath {
+  return fieldPath(["metadata", field, key]);
+}
+
+/** The entries of `managedFields` that own a path. */
+export function findOwners(live: JsonObject, path: FieldPath): readonly ManagerEntry[] {
+  return readManagerEntries(live).entries.filter(({ fields }) => hasPath(fields, path));
+}
+
+export function ownEntryOf(live: JsonObject, manager: string): ManagerEntry | undefined {
+  return readManagerEntries(live).entries.find((each) => isOwnEntry(each, manager));
+}

@@ -1,0 +1,122 @@
+import { put } from "../../model/base/collections.ts";
+import type { Digest } from "../../model/base/digest.ts";
+import { encodeBytes } from "../../model/base/encoding.ts";
+import { compareText } from "../../model/base/text.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
+
+/** In base64 characters, which gives 60 bits. */
+const RECEIPT_LENGTH = 10;
+/** This is 500 kB. Objects beyond the limit get a dry run after a restart. */
+const RECEIPTS_MAX = 50_000;
+
+/**
+ * Records that a dry run found a live object with these owned values to match this desired state.
+ */
+export interface Verification {
+  readonly uid: string;
+  /**
+   * `keyed`: the object holds secret values. `none`: the owned values do not cover the desired
+   * state, so it gets no receipt.
+   */
+  readonly receipt?: "keyed" | "none" | undefined;
+  readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
+}
+
+export type ReceiptCheck = (verification: Verification) => boolean;
+
+/**
+ * Short digests of verifications, stored so that a restart needs no dry run of an unchanged object. A receipt is derived from
+ * the live values, so it stops matching when they change and never has to be revoked.
+ */
+export class Receipts {
+  readonly #digest: Digest;
+  readonly #context: string;
+  /** The verifications whose receipts must be recomputed when the secret changes. */
+  readonly #keyed = new Map<ObjectKey, Verification>();
+  #receipts = new Map<ObjectKey, string>();
+  #isSorted = true;
+  #stored: ReadonlySet<string> = new Set();
+  #secret: string | undefined;
+  #check: ReceiptCheck | undefined;
+  #text: string | undefined = "";
+
+  /** @param context Everything else that decides what counts as drift: the rules and the program version. */
+  constructor(digest: Digest, context: unknown) {
+    this.#digest = digest;
+    this.#context = digest(JSON.stringify(context, withoutCollections));
+  }
+
+  /** The text to store. */
+  get text(): string {
+    // Sort by object, so that every process stores the same text and a changed receipt keeps its
+    // position.
+    if (!this.#isSorted) {
+      this.#receipts = new Map([...this.#receipts].toSorted(([a], [b]) => compareText(a, b)));
+    }
+    this.#isSorted = true;
+    this.#text ??= [...this.#receipts.values()].slice(0, RECEIPTS_MAX).join("");
+    return this.#text;
+  }
+
+  /** Loads stored receipts. Corrupt text is harmless, because it matches nothing. */
+  restore(text: string): void {
+    this.#stored = new Set(text.match(new RegExp(`.{${RECEIPT_LENGTH}}`, "g")));
+    this.#text = text;
+    this.#check = undefined;
+  }
+
+  /**
+   * Returns a pure check against the restored receipts. The same function is returned until its
+   * results can change.
+   * @param secret Keys the receipts of secret data, so that they cannot be used to test guesses.
+   * Without it, such objects get no receipt.
+   */
+  open(secret: string | undefined): ReceiptCheck {
+    if (secret !== this.#secret) {
+      this.#secret = secret;
+      this.#check = undefined;
+      for (const [key, verification] of this.#keyed) this.note(key, verification);
+    }
+    const stored = this.#stored;
+    this.#check ??= (verification) => stored.has(this.#receiptOf(verification, secret) ?? "");
+    return this.#check;
+  }
+
+  /** A drifted object keeps its receipt, which matches again after the revert. `undefined` forgets the object. */
+  note(key: ObjectKey, verification: Verification | undefined): void {
+    if (verification !== undefined && verification.verified === undefined) return;
+    if (verification?.receipt === "keyed") this.#keyed.set(key, verification);
+    else this.#keyed.delete(key);
+    const receipt = verification && this.#receiptOf(verification, this.#secret);
+    if (receipt === this.#receipts.get(key)) return;
+    this.#isSorted &&= this.#receipts.has(key);
+    put(this.#receipts, key, receipt);
+    this.#text = undefined;
+  }
+
+  #receiptOf(verification: Verification, secret: string | undefined): string | undefined {
+    const { uid, verified } = verification;
+    const salt = { plain: "", keyed: secret, none: undefined }[verification.receipt ?? "plain"];
+    // If Lockstep owns no field, the digest would stay the same through any edit.
+    if (salt === undefined || verified === undefined || verified.ownedDigest === "") {
+      return undefined;
+    }
+    const hex = this.#digest(
+      [salt, this.#context, uid, verified.desiredHash, verified.ownedDigest].join("\n"),
+    );
+    const bytes = hex
+      .slice(0, 16)
+      .replaceAll(/../g, (pair) => String.fromCodePoint(Number.parseInt(pair, 16)));
+    return encodeBytes(bytes).slice(0, RECEIPT_LENGTH);
+  }
+}
+
+/** As many whole receipts as fit. */
+export function fitReceipts(text: string, bytesMax: number): string {
+  return text.slice(0, Math.max(0, bytesMax - (bytesMax % RECEIPT_LENGTH)));
+}
+
+function withoutCollections(_: string, value: unknown): unknown {
+  if (value instanceof Map || value instanceof Set) return [...value];
+  return value instanceof RegExp ? String(value) : value;
+}

@@ -1,0 +1,299 @@
+import { dequal } from "dequal";
+import { utf8Size } from "../../model/base/encoding.ts";
+import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import type { JobEnd } from "../../model/object/job-end.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
+import { annotationOf, labelOf } from "../../model/object/live-object.ts";
+import type { ObjectId, ObjectRef } from "../../model/object/object-id.ts";
+import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.ts";
+import { fitReceipts } from "./receipts.ts";
+import { isSameStatusText } from "./status-text.ts";
+
+/** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
+export interface StoredState {
+  readonly scope: ApplySetScope;
+  /** The last good revision; empty before the first. */
+  readonly revision: string;
+  /** The stack's status document as JSON text; empty before the first. */
+  readonly status: string;
+  /**
+   * The revision for which a user confirmed a prune above the limit. It is empty if there is none.
+   */
+  readonly confirmedPrune: string;
+  /** Set while the stack is suspended. */
+  readonly suspension: Suspension | undefined;
+  /** The outcomes of finished Jobs, by object key. */
+  readonly endedJobs: ReadonlyMap<string, JobEnd>;
+  /** The revert history, from `renderFights`. It is empty if there is none. */
+  readonly fights: string;
+  /** The changes proposed in the pull request, serialized. It is empty if there are none. */
+  readonly offers: string;
+  /** The entries not yet pushed to the report branch, serialized. It is empty if there are none. */
+  readonly queue: string;
+  /** The history of restarts for changed Secrets and ConfigMaps, in the same format as `fights`. */
+  readonly restarts: string;
+  /** The latest run of each hook (`renderHookState`); empty if the stack has no hooks. */
+  readonly hooks: string;
+  /** Which objects need no dry run after a restart (`Receipts`). */
+  readonly receipts: string;
+}
+
+/** The state ConfigMap as read from the server, with its parsed content. */
+export interface StateConfigMap {
+  readonly live: JsonObject | undefined;
+  readonly content: StoredState;
+}
+
+export const EMPTY_STORED_STATE: StoredState = {
+  scope: { kinds: [], namespaces: [] },
+  revision: "",
+  status: "",
+  confirmedPrune: "",
+  suspension: undefined,
+  endedJobs: new Map(),
+  fights: "",
+  offers: "",
+  queue: "",
+  restarts: "",
+  hooks: "",
+  receipts: "",
+};
+
+/** The label on the state ConfigMap that names its stack, for `kubectl get configmap -l`. */
+const STACK_LABEL = "lockstep.dev/parent-of";
+
+/** The state ConfigMap is in the agent's namespace. */
+export function stateConfigMapId(stack: string, agentNamespace: string): ObjectId {
+  const name = stackObjectName(stack);
+  return { group: "", kind: "ConfigMap", namespace: agentNamespace, name };
+}
+
+/** A stack's Lease has the same name and namespace as its state ConfigMap. */
+export function leaseRef(state: ObjectId): ObjectRef {
+  const group = "coordination.k8s.io";
+  return { id: { ...state, group, kind: "Lease" }, apiVersion: `${group}/v1` };
+}
+
+/** Renders the state ConfigMap for a server-side apply. */
+export function renderStateConfigMap(
+  state: StoredState,
+  of: {
+    readonly id: ObjectId;
+    readonly stack: string;
+    readonly applySetId: string;
+    readonly version: string;
+  },
+): JsonObject {
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: {
+      name: of.id.name,
+      namespace: of.id.namespace,
+      labels: { [APPLY_SET_KEYS.id]: of.applySetId, [STACK_LABEL]: of.stack },
+      annotations: {
+        [APPLY_SET_KEYS.tooling]: `lockstep/${of.version}`,
+        [APPLY_SET_KEYS.kinds]: state.scope.kinds.join(","),
+        [APPLY_SET_KEYS.namespaces]: state.scope.namespaces.join(","),
+      },
+    },
+    data: withReceipts(state.receipts, {
+      revision: state.revision,
+      "status.json": state.status,
+      ...(state.confirmedPrune === "" ? {} : { confirmedPrune: state.confirmedPrune }),
+      ...renderSuspension(state.suspension),
+      ...(state.endedJobs.size === 0 ? {} : { endedJobs: renderJobEnds(state.endedJobs) }),
+      ...(state.fights === "" ? {} : { fights: state.fights }),
+      ...(state.offers === "" ? {} : { offers: state.offers }),
+      ...(state.hooks === "" ? {} : { hooks: state.hooks }),
+      ...(state.queue === "" ? {} : { queue: state.queue }),
+      ...(state.restarts === "" ? {} : { restarts: state.restarts }),
+    }),
+  };
+}
+
+/** A ConfigMap holds 1 MiB; the rest is left for its keys. */
+const DATA_BYTES_MAX = 1_000_000;
+
+/** Receipts only save requests, so they get the room that everything else leaves. */
+function withReceipts(text: string, data: JsonObject): JsonObject {
+  const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
+  const receipts = fitReceipts(
+    text,
+    sizes.reduce((room, size) => room - size, DATA_BYTES_MAX),
+  );
+  return receipts === "" ? data : { ...data, receipts };
+}
+
+/** Parses the state ConfigMap. Missing or malformed keys are read as empty. */
+export function readStoredState(live: JsonObject): StoredState {
+  function text(key: string): string {
+    return textAt(live, "data", key) ?? "";
+  }
+  return {
+    scope: {
+      kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
+      namespaces: splitList(annotationOf(live, APPLY_SET_KEYS.namespaces)),
+    },
+    revision: text("revision"),
+    status: text("status.json"),
+    confirmedPrune: text("confirmedPrune"),
+    suspension: readSuspension(text),
+    endedJobs: readJobEnds(text("endedJobs")),
+    fights: text("fights"),
+    offers: text("offers"),
+    receipts: text("receipts"),
+    hooks: text("hooks"),
+    queue: text("queue"),
+    restarts: text("restarts"),
+  };
+}
+
+/**
+ * Whether the ConfigMap is the parent of another ApplySet or belongs to another tool. Lockstep must
+ * not write it then.
+ */
+export function isForeignApplySet(live: JsonObject, applySetId: string): boolean {
+  const id = labelOf(live, APPLY_SET_KEYS.id) ?? applySetId;
+  return (toolOf(live) ?? "lockstep") !== "lockstep" || id !== applySetId;
+}
+
+/** Whether Lockstep wrote this ConfigMap as the parent of one of these ApplySets. */
+export function isStateConfigMapOf(live: JsonObject, applySetIds: ReadonlySet<string>): boolean {
+  const id = labelOf(live, APPLY_SET_KEYS.id);
+  return toolOf(live) === "lockstep" && id !== undefined && applySetIds.has(id);
+}
+
+/** The tool that manages an ApplySet, without its version. */
+export function toolOf(state: JsonObject): string | undefined {
+  return annotationOf(state, APPLY_SET_KEYS.tooling)?.split("/")[0];
+}
+
+function splitList(text: string | undefined): readonly string[] {
+  return (text ?? "").split(",").filter((each) => each !== "");
+}
+
+/** The most Job outcomes stored. A Job beyond the limit may run again after its TTL deletes it. */
+const JOB_ENDS_MAX = 1_000;
+
+/** One line for each Job: `Job.batch/shop/migrate complete 0123456789abcdef`. */
+function renderJobEnds(ends: ReadonlyMap<string, JobEnd>): string {
+  return [...ends]
+    .slice(0, JOB_ENDS_MAX)
+    .map(([key, { outcome, desiredHash }]) => `${key} ${outcome} ${desiredHash}`)
+    .toSorted()
+    .join("\n");
+}
+
+/** Users can edit the ConfigMap, so invalid lines are skipped. */
+function readJobEnds(text: string): ReadonlyMap<string, JobEnd> {
+  const ends = text.split("\n").flatMap((line): [string, JobEnd][] => {
+    const [, key = "", outcome, desiredHash = ""] = JOB_END_LINE.exec(line) ?? [];
+    if (outcome !== "complete" && outcome !== "failed") return [];
+    return [[key, { outcome, desiredHash }]];
+  });
+  return new Map(ends.slice(0, JOB_ENDS_MAX));
+}
+
+const JOB_END_LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
+
+/** The commit trailer that confirms a prune above the limit: `Lockstep-Confirm-Prune: shop`. */
+export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
+
+/** Lines that a forge appends to a merged message: trailers, GitLab's references, and the rule above the co-authors of a squash. */
+const FOOTER_LINE = /^(?:[\w-]+[ \t]*:|[ \t]+\S|See merge request \S|Closes \S*#\d|-{3,}$)/;
+
+/**
+ * Whether a commit message confirms a prune above the limit. The trailer must be in the last paragraph that the author wrote:
+ * a forge may append a footer, and a squash joins several messages, each of which starts with `* `.
+ *
+ * @see https://git-scm.com/docs/git-interpret-trailers
+ * @see https://docs.gitlab.com/user/project/merge_requests/commit_templates/
+ * @see https://github.com/go-gitea/gitea/blob/main/services/pull/pull.go (GetSquashMergeCommitMessages)
+ */
+export function confirmsPrune(message: string, stack: string): boolean {
+  const [, ...body] = message
+    .replaceAll("\r\n", "\n")
+    .trimEnd()
+    .split(/\n\s*\n/);
+  let isAtEnd = true;
+  for (const paragraph of body.toReversed()) {
+    const lines = paragraph.split("\n");
+    if (isAtEnd && lines.some((line) => isPruneTrailer(line, stack))) return true;
+    isAtEnd =
+      paragraph.startsWith("* ") || (isAtEnd && lines.every((line) => FOOTER_LINE.test(line)));
+  }
+  return false;
+}
+
+function isPruneTrailer(line: string, stack: string): boolean {
+  const colon = line.indexOf(":");
+  const [key, value] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+  return colon > 0 && key.toLowerCase() === PRUNE_TRAILER.toLowerCase() && value === stack;
+}
+
+/** While a stack is suspended, Lockstep observes its objects but does not write them. */
+export interface Suspension {
+  readonly reason: string;
+  /** RFC 3339. It is empty if the suspension lasts until the stack is resumed. */
+  readonly until: string;
+  /** RFC 3339: when it was suspended. */
+  readonly since: string;
+}
+
+/** The suspension unless it has expired. One without a valid end time does not expire. */
+export function activeSuspension(
+  content: StoredState | undefined,
+  nowMs: number,
+): Suspension | undefined {
+  const suspension = content?.suspension;
+  return Date.parse(suspension?.until ?? "") <= nowMs ? undefined : suspension;
+}
+
+const REASON_MAX = 1_000;
+
+/** The ConfigMap keys that store a suspension. */
+function renderSuspension(suspension: Suspension | undefined): JsonObject {
+  if (suspension === undefined) return {};
+  const { since, until, reason } = suspension;
+  return { suspendedSince: since, suspendedUntil: until, suspendedReason: reason };
+}
+
+/** The keys may have been written by another process, or by hand. */
+function readSuspension(text: (key: string) => string): Suspension | undefined {
+  const since = text("suspendedSince");
+  if (since === "") return undefined;
+  return {
+    reason: text("suspendedReason").slice(0, REASON_MAX),
+    until: text("suspendedUntil"),
+    since,
+  };
+}
+
+function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined): boolean {
+  return a?.since === b?.since && a?.until === b?.until && a?.reason === b?.reason;
+}
+
+/** Records a revision. A prune confirmation ends with its own revision; one for another commit may be for a tip not yet fetched. */
+export function withRevision(
+  newest: StoredState,
+  revision: string,
+): Pick<StoredState, "revision" | "confirmedPrune"> {
+  const hasEnded = newest.confirmedPrune === newest.revision && revision !== newest.revision;
+  return { revision, confirmedPrune: hasEnded ? "" : newest.confirmedPrune };
+}
+
+const TEXT_FIELDS = ["fights", "restarts", "offers", "queue", "hooks", "receipts"] as const;
+
+export function isSameStoredState(a: StoredState, b: StoredState): boolean {
+  return (
+    a.revision === b.revision &&
+    a.confirmedPrune === b.confirmedPrune &&
+    isSameSuspension(a.suspension, b.suspension) &&
+    dequal(a.endedJobs, b.endedJobs) &&
+    TEXT_FIELDS.every((text) => a[text] === b[text]) &&
+    isSameStatusText(a.status, b.status) &&
+    isWithinScope(a.scope, b.scope) &&
+    isWithinScope(b.scope, a.scope)
+  );
+}

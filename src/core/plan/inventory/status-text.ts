@@ -1,0 +1,64 @@
+import { utf8Size } from "../../model/base/encoding.ts";
+import { parseJson } from "../../model/object/json.ts";
+import { redactEntry } from "../../report/documents/redaction.ts";
+import { type StackStatus, statusDocumentSchema } from "../../report/documents/status-document.ts";
+import { withoutReady } from "../../report/documents/status-predicates.ts";
+
+/**
+ * A ConfigMap holds 1 MiB, so this leaves room for the other keys.
+ * @see https://kubernetes.io/docs/concepts/configuration/configmap/#motivation
+ */
+const STATUS_BYTES_MAX = 600_000;
+
+/**
+ * The smallest size of one object's status. It is used to skip serializing a status that cannot
+ * fit.
+ */
+const OBJECT_BYTES_MIN = 140;
+
+/**
+ * Serializes the status for the state ConfigMap. If it is too large, ready objects are dropped
+ * first, then whole lists. The next pass recomputes them, and only their start times are lost.
+ */
+export function renderStatusText(status: StackStatus): string {
+  if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
+    const whole = textOf(status);
+    if (fitsLimit(whole)) return whole;
+  }
+  const { leftOut: _, declined: __, ...listed } = status;
+  const unsettled = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
+  const shorter: readonly StackStatus[] = [
+    { ...listed, objects: unsettled, lints: [] },
+    { ...listed, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
+  ];
+  return shorter.map(textOf).find(fitsLimit) ?? "";
+}
+
+function fitsLimit(text: string): boolean {
+  return text.length <= STATUS_BYTES_MAX && utf8Size(text) <= STATUS_BYTES_MAX;
+}
+
+function textOf(status: StackStatus): string {
+  // Diffs can be as large as their manifests, and the next pass computes them again.
+  const objects = status.objects.map((each) =>
+    each.diff === undefined ? each : { ...each, diff: undefined },
+  );
+  return JSON.stringify({ stacks: [{ ...status, objects }] });
+}
+
+/** Compares two stored statuses, ignoring the write count, which starts at 0 in every process. */
+export function isSameStatusText(a: string, b: string): boolean {
+  return a === b || withoutWriteCount(a) === withoutWriteCount(b);
+}
+
+/** The count precedes all free text, so the first match is the right one. */
+function withoutWriteCount(text: string): string {
+  return text.replace(/"writes":\d+/, "");
+}
+
+/** People can edit the ConfigMap, so invalid text counts as no status. */
+export function readStatus(text: string): StackStatus | undefined {
+  const parsed = statusDocumentSchema.safeParse(parseJson(text));
+  const status = parsed.data?.stacks[0];
+  return status && { ...status, drift: status.drift.map(redactEntry) };
+}

@@ -1,0 +1,71 @@
+import { isJsonEqual } from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { probeRecreation } from "../apply/recreate.ts";
+import type { PlanContext, Queried } from "../context/plan-context.ts";
+import { withoutAllocatedAddresses } from "../desired/request-body.ts";
+import type { ObjectPlan, Query } from "../model/plan.ts";
+import type { Dependents, Orphan } from "./dependents.ts";
+import { findHeldBehind } from "./unfinished-rollouts.ts";
+
+/**
+ * For each dropped Service, the Service in Git that is rejected only because it needs the same node port or cluster IP.
+ * Whatever moves from the old one to the new one is held until the old one is gone, so it must not hold that delete.
+ */
+export function findAddressSuccessors(
+  prunable: readonly Orphan[],
+  context: PlanContext,
+): Queried<ReadonlyMap<ObjectKey, ObjectKey>> {
+  const queries: Query[] = [];
+  const services = prunable.filter(({ object }) => kindKey(idOf(object)) === "Service");
+  const successors = new Map<ObjectKey, ObjectKey>();
+  for (const { ref } of services.length === 0 ? [] : context.findPlans(isRejectedService)) {
+    const item = context.states.get(objectKey(ref.id));
+    if (item === undefined) continue;
+    const { created } = item.wanted;
+    const holders = services.filter(
+      ({ object }) => !isJsonEqual(withoutAllocatedAddresses(created, object), created),
+    );
+    if (holders.length === 0) continue;
+    const free = holders.reduce(
+      (body, { object }) => withoutAllocatedAddresses(body, object),
+      created,
+    );
+    // A Service in use is not given up for one that the server would reject anyway.
+    const probe = probeRecreation(item, { ...item.wanted, created: free }, context);
+    queries.push(...probe.queries);
+    if (probe.value?.kind !== "clean") continue;
+    for (const { key } of holders) successors.set(key, item.key);
+  }
+  return { value: successors, queries };
+}
+
+function isRejectedService({ ref, refusal, blockers, mode }: ObjectPlan): boolean {
+  return (
+    kindKey(ref.id) === "Service" &&
+    refusal?.code === "invalid" &&
+    blockers.length === 0 &&
+    mode.mode === "enforce"
+  );
+}
+
+/** Leaves out the live references whose removal waits for the orphan's successor. */
+export function withoutMovingDependents(
+  dependents: Dependents,
+  successors: ReadonlyMap<ObjectKey, ObjectKey>,
+  context: PlanContext,
+): Dependents {
+  const result = new Map(dependents);
+  for (const [orphan, successor] of successors) {
+    const moving = new Set(
+      [...findHeldBehind(context, [successor])].map(({ ref }) => objectKey(ref.id)),
+    );
+    result.set(
+      orphan,
+      (dependents.get(orphan) ?? []).filter(
+        ({ id, isInGit }) => isInGit || !moving.has(objectKey(id)),
+      ),
+    );
+  }
+  return result;
+}

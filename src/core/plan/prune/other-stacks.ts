@@ -1,0 +1,103 @@
+import type { Memos } from "../../model/base/memoize.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { indexAssociations } from "../../rollout/graph/associations/association-index.ts";
+import { findEdges } from "../../rollout/graph/edges.ts";
+import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
+import { assessHealth } from "../../rollout/health/health.ts";
+import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import { isOrderOnly } from "../context/live-edges.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import { belongsToStack, type OtherStack } from "../model/snapshot.ts";
+import type { Orphan } from "./dependents.ts";
+import { USED_BY_PODS } from "./pod-use.ts";
+
+/** A live object of another stack that uses an orphan, or may do so. */
+export interface OtherStackUse {
+  readonly target: ObjectKey;
+  readonly by: ObjectKey;
+  readonly stack: string;
+  /** What the orphan waits for. */
+  readonly reason: string;
+}
+
+/**
+ * Who of the other stacks uses the orphans, by what their last looks saw. One commit may drop an object here and its use there; until
+ * that is rolled out there, it is in use.
+ */
+export function findOtherStackUses(
+  { snapshot, states }: PlanContext,
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
+): readonly OtherStackUse[] {
+  return snapshot.siblings.flatMap((otherStack) => {
+    const live = [...(otherStack.readings ?? [])].filter(
+      ([key, { object }]) =>
+        belongsToStack(object, otherStack) && !orphans.has(key) && !states.has(key),
+    );
+    if (live.length === 0) return [];
+    const readings = live.map(([, rollout]) => rollout);
+    const named = findReferences(otherStack, readings, orphans);
+    const known = new Set(named.map(pairOf));
+    const running = findRolloutUses(otherStack, readings, orphans, snapshot.memos);
+    return [...named, ...running.filter((each) => !known.has(pairOf(each)))];
+  });
+}
+
+function pairOf({ target, by }: OtherStackUse): string {
+  return `${target}\n${by}`;
+}
+
+function findReferences(
+  { name, associations }: OtherStack,
+  readings: readonly RolloutStatus[],
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
+): readonly OtherStackUse[] {
+  const live = readings.map(({ object }) => graphObject(object));
+  const orphanObjects = [...orphans.values()].map(({ object }) => graphObject(object));
+  const { edges } = findEdges(
+    indexObjects([...live, ...orphanObjects]),
+    indexAssociations(associations),
+  );
+  return edges.flatMap((edge): OtherStackUse[] => {
+    const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
+    const isUse = orphans.has(target) && !orphans.has(dependent);
+    if (!isUse || edge.informational || isOrderOnly(edge)) return [];
+    const reason = `waits for ${dependent} in stack ${name}, which still depends on it (${edge.origin})`;
+    return [{ target, by: dependent, stack: name, reason }];
+  });
+}
+
+function findRolloutUses(
+  { name }: OtherStack,
+  readings: readonly RolloutStatus[],
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
+  memos: Memos,
+): readonly OtherStackUse[] {
+  const used = [...orphans].filter(
+    ([, { ref }]) => ref.id.group === "" && USED_BY_PODS.has(ref.id.kind),
+  );
+  if (used.length === 0) return [];
+  const rolling = readings.filter((each) => memos.call(isRolling, each));
+  return rolling.flatMap(({ object }) => {
+    const id = idOf(object);
+    const by = objectKey(id);
+    const reason = `waits for ${by} in stack ${name}, which may use it until its rollout completes`;
+    return used
+      .filter(([, { ref }]) => ref.id.namespace === id.namespace)
+      .map(([target]) => ({ target, by, stack: name, reason }));
+  });
+}
+
+function isRolling(rollout: RolloutStatus): boolean {
+  const { object } = rollout;
+  const runsPods = workloadFamilyOf(object) !== undefined || !isBuiltInKind(object);
+  return runsPods && assessHealth(rollout).kind !== "ok" && mayRunOlderSpec(rollout);
+}
+
+function graphObject(object: JsonObject): GraphObject {
+  const id = idOf(object);
+  return { id, body: object, where: objectKey(id) };
+}

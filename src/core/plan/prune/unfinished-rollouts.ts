@@ -1,0 +1,329 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { once } from "../../model/base/memoize.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../model/object/json.ts";
+import {
+  isBuiltInKind,
+  podTemplateOrPodOf,
+  workloadFamilyOf,
+} from "../../model/object/kind-family.ts";
+import { annotationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
+import {
+  groupOf,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+} from "../../model/object/object-id.ts";
+import { isObserved } from "../../rollout/observed-generation.ts";
+import { isFinished, ownPods, ownReplicaSets } from "../../rollout/pods/owned.ts";
+import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import { statusCount } from "../../rollout/status-fields.ts";
+import { isSameVersion } from "../../rollout/versions/version.ts";
+import {
+  answered,
+  findEarlierManifest,
+  findFreshQueries,
+  isAdmissionKind,
+  isLiveRolledOut,
+  type PlanContext,
+  type Queried,
+} from "../context/plan-context.ts";
+import { isBlocked, type ObjectPlan, type Query } from "../model/plan.ts";
+import { needsResourceOf } from "./contention.ts";
+import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
+
+/**
+ * A workload or custom resource whose change is not rolled out may use an orphan in a way that no pod spec shows: its older
+ * pods may connect to it, or read it through the API. The cache may say so; of what this commit changed, only a fresh read
+ * denies it. Those are asked for in one round, once the cache shows no such use.
+ *
+ * @param waiting Objects whose change waits for a delete, and so cannot hold it.
+ * @returns the object that an orphan waits for.
+ */
+export function findUnfinishedRollout(
+  context: PlanContext,
+  waiting: ReadonlySet<ObjectPlan>,
+): (orphan: JsonObject) => Queried<ObjectPlan | undefined> {
+  const running = context
+    .findPlans(mayRunPods)
+    .filter((plan) => hasOwnPods(plan, context) && !waiting.has(plan));
+  const rollingOut = running.filter((plan) => !isAtRest(plan, context));
+  const changed = running.filter(
+    (plan) => isOnlyUnready(plan, context) && mayBeBehind(plan, context),
+  );
+  const unread = once(() => findUnread(running, context));
+  return (orphan) => {
+    const id = idOf(orphan);
+    if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return answered(undefined);
+    const isUseKnown =
+      UNUSED_BY_PODS.has(kindKey(id)) ||
+      (USED_BY_PODS.has(kindKey(id)) && context.snapshot.pods?.get(id.namespace) !== "forbidden");
+    const first = isUseKnown
+      ? undefined
+      : rollingOut.find((plan) => !needsResourceOf(plan, orphan, context));
+    if (first !== undefined) return answered(first);
+    // All candidates are checked, so that their queries are sent in one round.
+    const users = [...(isUseKnown ? rollingOut : []), ...changed].flatMap((plan) => {
+      const use = findPossibleUse(plan, orphan, context);
+      return use === undefined ? [] : [{ plan, ...use }];
+    });
+    if (users.length === 0) return unread();
+    return { value: users[0]?.plan, queries: users.flatMap(({ queries }) => queries) };
+  };
+}
+
+/** Kinds that only restrict pods. A rollout may be waiting for their removal. */
+const RESTRICTIONS: ReadonlySet<string> = new Set([
+  "LimitRange",
+  "PodDisruptionBudget.policy",
+  "ResourceQuota",
+]);
+
+/** What is not there, or belongs to somebody else, has no pods of ours; what is made again as an earlier commit had it will have. */
+function hasOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext): boolean {
+  const item = states.get(objectKey(ref.id));
+  if (item === undefined || item.isOwnedByOther) return false;
+  return (
+    item.live !== undefined || (step !== undefined && step.revision !== snapshot.desired.revision)
+  );
+}
+
+/** The objects that are held behind one of the targets, directly or not. */
+export function findHeldBehind(
+  context: PlanContext,
+  targets: Iterable<ObjectKey>,
+): ReadonlySet<ObjectPlan> {
+  const keys = new Set<ObjectKey>(targets);
+  const held = new Set<ObjectPlan>();
+  const blocked = context.findPlans(isBlocked);
+  for (let size = -1; size < held.size; ) {
+    size = held.size;
+    for (const plan of blocked) {
+      if (!plan.blockers.some(({ to }) => keys.has(objectKey(to)))) continue;
+      keys.add(objectKey(plan.ref.id));
+      held.add(plan);
+    }
+  }
+  return held;
+}
+
+function mayRunPods({ ref }: ObjectPlan): boolean {
+  const { group, kind } = ref.id;
+  const body = { apiVersion: `${group}/v1`, kind };
+  return workloadFamilyOf(body) !== undefined || !isBuiltInKind(body);
+}
+
+function isAtRest(plan: ObjectPlan, context: PlanContext): boolean {
+  if (isOnlyObserved(plan)) return isLiveRolledOut(plan.ref.id, context);
+  if (plan.step !== undefined) return false;
+  return ["Ready", "Done", "Skipped"].includes(plan.phase) || isOnlyUnready(plan, context);
+}
+
+function mayBeBehind({ ref }: ObjectPlan, { snapshot }: PlanContext): boolean {
+  const rollout = snapshot.readings.get(objectKey(ref.id));
+  return rollout !== undefined && mayRunOlderSpec(rollout);
+}
+
+/** Applied and unhealthy, with nothing older known to run. For a custom resource, `findPossibleUse` looks closer. */
+function isOnlyUnready(
+  { ref, phase, refusal, version }: ObjectPlan,
+  { snapshot }: PlanContext,
+): boolean {
+  if ((phase !== "ApplyingChanges" && phase !== "Stalled") || refusal !== undefined) return false;
+  const rollout = snapshot.readings.get(objectKey(ref.id));
+  return (
+    rollout !== undefined &&
+    (!isBuiltInKind(rollout.object) || !mayRunOlderSpec(rollout)) &&
+    version.running.every((each) => isSameVersion(each, version.declared ?? each))
+  );
+}
+
+/** The first object that this commit changed and that still needs a fresh read. */
+function findUnread(
+  resting: readonly ObjectPlan[],
+  context: PlanContext,
+): Queried<ObjectPlan | undefined> {
+  const { revision } = context.snapshot.desired;
+  const changed = resting.filter(
+    (plan) =>
+      (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, context),
+  );
+  return findFirstUnread(
+    changed.filter((plan) => !isOnlyObserved(plan)),
+    context,
+  );
+}
+
+/** The first of these objects that was not read in this pass, with the queries for all of them. */
+export function findFirstUnread(
+  plans: readonly ObjectPlan[],
+  context: PlanContext,
+): Queried<ObjectPlan | undefined> {
+  const reads = plans.map(({ ref }) => findFreshQueries(context, [ref]));
+  return { value: plans.find((_, index) => reads[index]?.length !== 0), queries: reads.flat() };
+}
+
+/** Its change never comes: what it uses is what its live object says. */
+function isOnlyObserved({ mode, step }: ObjectPlan): boolean {
+  return mode.mode === "observe" && step === undefined;
+}
+
+/** Kinds that pods neither mount nor connect to. */
+const UNUSED_BY_PODS: ReadonlySet<string> = new Set([
+  "CronJob.batch",
+  "HorizontalPodAutoscaler.autoscaling",
+  "Ingress.networking.k8s.io",
+  "Job.batch",
+]);
+
+/** A rollout may use the orphan. The results of the queries may rule that out. */
+interface PossibleUse {
+  readonly queries: readonly Query[];
+}
+
+function useIf(isPossible: boolean): PossibleUse | undefined {
+  return isPossible ? { queries: [] } : undefined;
+}
+
+/** Whether an unfinished rollout may use an orphan that no listed pod refers to. */
+function findPossibleUse(
+  plan: ObjectPlan,
+  orphan: JsonObject,
+  context: PlanContext,
+): PossibleUse | undefined {
+  const id = idOf(orphan);
+  const { readings, memos } = context.snapshot;
+  const rollout = readings.get(objectKey(plan.ref.id));
+  if (rollout === undefined) return useIf(true);
+  if (isBuiltInKind(rollout.object)) return findWorkloadUse(plan, rollout, orphan, context);
+  // It is unknown which spec an operator runs, so this checks the known specs and the pods.
+  if (memos.call(namesIn, rollout.object).has(id.name)) return useIf(true);
+  if (UNUSED_BY_PODS.has(kindKey(id))) return findEarlierUse(plan, orphan, context);
+  if (!isObserved(rollout)) return useIf(true);
+  return findEarlierUse(plan, orphan, context) ?? findOperatorPodUse(plan, id, context);
+}
+
+function findWorkloadUse(
+  plan: ObjectPlan,
+  rollout: RolloutStatus,
+  orphan: JsonObject,
+  context: PlanContext,
+): PossibleUse | undefined {
+  const id = idOf(orphan);
+  if (UNUSED_BY_PODS.has(kindKey(id))) return undefined;
+  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout)) return useIf(true);
+  const templates = [
+    rollout.object,
+    ...ownReplicaSets(rollout).filter((each) => statusCount(each, "replicas") !== 0),
+  ];
+  if (templates.some((each) => context.snapshot.memos.call(namesIn, each).has(id.name))) {
+    return useIf(true);
+  }
+  return mayRunOlderSpec(rollout) ? findEarlierUse(plan, orphan, context) : undefined;
+}
+
+/** A StatefulSet recreates a missing pod from its previous revision, whose template no listed object shows. */
+function mayCreateOlderPod(rollout: RolloutStatus): boolean {
+  const { object } = rollout;
+  if (!isObserved(rollout)) return true;
+  return (
+    textAt(object, "status", "currentRevision") !== textAt(object, "status", "updateRevision") &&
+    ownPods(rollout).filter((pod) => !isTerminating(pod)).length <
+      (numberAt(object, "spec", "replicas") ?? 1)
+  );
+}
+
+/** Whether the resource named the orphan at the commit that last wrote the orphan. */
+function findEarlierUse(
+  { ref }: ObjectPlan,
+  orphan: JsonObject,
+  context: PlanContext,
+): PossibleUse | undefined {
+  const commit = annotationOf(orphan, CONTROL_KEYS.revision);
+  if (commit === undefined) return undefined;
+  const { value: earlier, queries } = findEarlierManifest(ref, commit, context);
+  if (earlier === undefined || earlier === "unreachable") return { queries };
+  return useIf(
+    earlier !== "lost" && context.snapshot.memos.call(namesIn, earlier.body).has(idOf(orphan).name),
+  );
+}
+
+/**
+ * Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. What a pod template refers to is left
+ * out, because the pods themselves show whether it is in use.
+ */
+function namesIn(body: JsonObject): ReadonlySet<string> {
+  const spec = isBuiltInKind(body) ? commandsOf(body) : body["spec"];
+  const texts = [...textsIn(spec), annotationOf(body, CONTROL_KEYS.after) ?? ""];
+  return new Set(
+    texts.flatMap((each) => [each, each.split(/[^\w.-]/), each.split(/[^\w-]/)].flat()),
+  );
+}
+
+function commandsOf(workload: JsonObject): Json {
+  return ["containers", "initContainers"]
+    .flatMap((list) => listAt(podTemplateOrPodOf(workload), "spec", list))
+    .flatMap((container) => [
+      ...listAt(container, "command"),
+      ...listAt(container, "args"),
+      ...listAt(container, "env").map((each) => textAt(each, "value") ?? ""),
+    ]);
+}
+
+function textsIn(value: Json | undefined): readonly string[] {
+  if (typeof value === "string") return [value];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
+}
+
+function findOperatorPodUse(
+  { ref, version }: ObjectPlan,
+  orphan: ObjectId,
+  context: PlanContext,
+): PossibleUse | undefined {
+  const namespaces = [...new Set([ref.id.namespace, orphan.namespace])].filter(Boolean);
+  const results = namespaces.map((namespace) => listPods(namespace, ref, context));
+  const lists = results.map(({ value }) => value);
+  if (lists.length === 0 || !lists.every((each) => typeof each !== "string")) {
+    return { queries: results.flatMap(({ queries }) => queries) };
+  }
+  const key = objectKey(orphan);
+  if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key)))
+    return useIf(true);
+  const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isFinished(each));
+  // A pod's spec shows what it mounts, but not what it connects to.
+  if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
+    return useIf(!USED_BY_PODS.has(kindKey(orphan)));
+  }
+  // A running version without pods means that it runs where we cannot see it.
+  return useIf(version.running.length > 0);
+}
+
+/** Not every operator sets owner references, but pods are named or labelled after their resource. */
+function mayBelongTo(pod: JsonObject, resource: ObjectId, { states }: PlanContext): boolean {
+  const { name, namespace } = idOf(pod);
+  const owners = listAt(pod, "metadata", "ownerReferences").map((each) =>
+    objectKey(workloadOf(each, namespace)),
+  );
+  if (owners.includes(objectKey(resource))) return true;
+  const texts = [name, ...textsIn(objectAt(pod, "metadata", "labels"))];
+  return (
+    texts.some((each) => each.includes(resource.name)) && !owners.some((key) => states.has(key))
+  );
+}
+
+function workloadOf(owner: Json, namespace: string): ObjectId {
+  const [apiVersion = "", kind = "", name = ""] = ["apiVersion", "kind", "name"].map((field) =>
+    textAt(owner, field),
+  );
+  return kind === "ReplicaSet"
+    ? { group: "apps", kind: "Deployment", namespace, name: name.slice(0, name.lastIndexOf("-")) }
+    : { group: groupOf(apiVersion), kind, namespace, name };
+}

@@ -1,0 +1,117 @@
+import { escapePathComponent } from "fast-json-patch";
+import { matchesSegment } from "../../drift/ownership/fields/pattern.ts";
+import { nameAllowRule } from "../../drift/ownership/rules/allow-rules.ts";
+import { nameIgnoreRule } from "../../drift/unmanaged/unmanaged-path.ts";
+import type { Warning } from "../../manifests/manifest.ts";
+import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
+import { kindKey, type ObjectId, type ObjectKey } from "../../model/object/object-id.ts";
+import { escapedSegments } from "../../model/object/pointer.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import type { StackRules } from "../model/snapshot.ts";
+
+/** Maps of free keys: that nobody has written one yet is no fault of a rule. */
+const FREE_MAPS: readonly string[] = [
+  "annotations",
+  "binaryData",
+  "data",
+  "labels",
+  "matchLabels",
+  "nodeSelector",
+  "stringData",
+];
+
+/** What a rule of the configuration says about objects of the stack. */
+interface PathRule {
+  readonly where: string;
+  readonly kinds: readonly string[];
+  readonly names: readonly string[];
+  /** Patterns of `matchesPattern`. */
+  readonly path: string;
+  readonly untilMs?: number | undefined;
+}
+
+/** For each rule, whether the object has its path in Git or in the cluster; `undefined` if the rule is for other objects. */
+type Matches = readonly (boolean | undefined)[];
+
+/**
+ * Rules of `ignore` and `ownership.allow` with a path that nothing of the stack has, in Git or in the cluster: most likely it is
+ * written otherwise. Nothing is said while an object or a kind of the stack could not be seen.
+ */
+export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
+  const { rules, desired, nowMs, listForbidden: unlistable, unparsed, memos } = context.snapshot;
+  const configured = memos.call(listRules, rules);
+  if (configured.length === 0 || unlistable.size > 0 || unparsed.length > 0) return [];
+  if (desired.manifests.length === 0 || context.select(selectUncertain).size > 0) return [];
+  return memos
+    .call(warnAboutRules, context.select(selectMatches), configured)
+    .filter((_, index) => nowMs < (configured[index]?.untilMs ?? Infinity))
+    .flat();
+}
+
+function listRules(rules: StackRules): readonly PathRule[] {
+  return [
+    ...rules.ignore.map((rule) => ({ ...rule, where: nameIgnoreRule(rule) })),
+    ...rules.allow.flatMap((rule) =>
+      rule.paths.map((path) => ({
+        kinds: rule.kinds,
+        names: [],
+        path,
+        where: nameAllowRule(rule),
+      })),
+    ),
+  ].filter(({ path }) => !path.split("/").some((segment) => FREE_MAPS.includes(segment)));
+}
+
+function selectUncertain(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
+  const kind = snapshot.observations.get(key)?.kind;
+  return states.has(key) && kind !== "present" && kind !== "absent" ? true : undefined;
+}
+
+function selectMatches(key: ObjectKey, { states, snapshot }: PlanContext): Matches | undefined {
+  const item = states.get(key);
+  if (item === undefined) return undefined;
+  const matches = snapshot.memos.call(listRules, snapshot.rules).map((rule) => {
+    if (!appliesTo(rule, item.manifest.id)) return undefined;
+    const wanted = escapedSegments(rule.path);
+    return (
+      hasMatchingPath(item.manifest.body, wanted) || hasMatchingPath(item.live ?? null, wanted)
+    );
+  });
+  return matches.some((each) => each !== undefined) ? matches : undefined;
+}
+
+function warnAboutRules(
+  objects: ReadonlyMap<ObjectKey, Matches>,
+  rules: readonly PathRule[],
+): readonly (readonly Warning[])[] {
+  return rules.map(({ where, path }, index): readonly Warning[] => {
+    const concerned = [...objects].filter(([, matches]) => matches[index] !== undefined);
+    const first = concerned[0]?.[0];
+    if (first === undefined) {
+      return [{ where, what: "has no effect: no object in the stack matches its kinds and names" }];
+    }
+    if (concerned.some(([, matches]) => matches[index] === true)) return [];
+    const of = concerned.length === 1 ? first : `${first} and ${concerned.length - 1} more`;
+    return [{ where, what: `has no effect now: neither Git nor the cluster has ${path} on ${of}` }];
+  });
+}
+
+function appliesTo({ kinds, names }: PathRule, id: ObjectId): boolean {
+  return (
+    (kinds.length === 0 || kinds.includes(kindKey(id))) &&
+    (names.length === 0 || names.some((name) => matchesSegment(name, id.name)))
+  );
+}
+
+/** Whether a body has a place that the pattern names. Which item of a list it names is not judged. */
+function hasMatchingPath(here: Json, [segment, ...rest]: readonly string[]): boolean {
+  if (segment === undefined) return true;
+  if (isJsonList(here)) {
+    return rest.length === 0 ? here.length > 0 : here.some((item) => hasMatchingPath(item, rest));
+  }
+  if (!isJsonObject(here)) return false;
+  return Object.keys(here).some(
+    (key) =>
+      matchesSegment(segment, escapePathComponent(key)) && hasMatchingPath(here[key] ?? null, rest),
+  );
+}

@@ -1,0 +1,136 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { shortCommit } from "../../model/base/text.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { StackStatus } from "../../report/documents/status-document.ts";
+import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
+import { nameObjects } from "../../report/messages/objects.ts";
+import { isAtRest } from "../../report/status/rest.ts";
+import type { Graph } from "../../rollout/graph/model/edge.ts";
+import { reasonInfo } from "../../rollout/reasons.ts";
+import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
+import type { StackWait } from "../model/snapshot.ts";
+
+/** Unlike `inSync`, this is only about the active revision: drift, a newer tip and errors of Git or the forge do not count. */
+export function assessRollout(status: StackStatus): NonNullable<StackStatus["rollout"]> {
+  if (status.inSync) return "complete";
+  const hasErrors =
+    status.refusals.some(({ id }) => id !== "") ||
+    (status.problems.length > 0 && status.tip === status.revision);
+  if (hasErrors || !withoutReady(status.objects).every(isSettled)) return "incomplete";
+  return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
+}
+
+/** An agent of an earlier release stores only `inSync`. */
+export function rolloutOf({ rollout, inSync }: StackStatus): StackStatus["rollout"] {
+  return rollout ?? (inSync ? "complete" : undefined);
+}
+
+export interface Dependency {
+  readonly status: StackStatus;
+  /** Fetched after the dependent's own commit. */
+  readonly tip: string;
+  /** False if nothing will apply its pending changes. */
+  readonly hasAgent: boolean;
+  /** Whether the dependent may see the names of its objects. */
+  readonly isVisible: boolean;
+}
+
+export function waitForStack(name: string, reason: ReasonCode, have: string): StackWait {
+  const to = { group: "", kind: "Stack", namespace: "", name };
+  return {
+    blocker: { to, gate: "rolled-out", origin: STACK_ORIGIN, reason, want: "rolled out", have },
+  };
+}
+
+/**
+ * Returns why a stack must wait for a dependency, if it must. The dependency's prunes do not count,
+ * because they may wait for this stack.
+ */
+export function checkDependency(dependency: Dependency, graph: Graph): StackWait | undefined {
+  const { status, tip } = dependency;
+  const rollout = status.revision === tip ? rolloutOf(status) : undefined;
+  if (rollout === "complete" || rollout === "pruning") return undefined;
+  if (rollout === undefined) return waitForStack(status.name, ...explainUnstarted(dependency));
+
+  const own: ReadonlyMap<string, number> = graph.tiers;
+  const reverseWaits = status.objects.flatMap(({ blockers }) =>
+    blockers.filter(({ to }) => own.has(to)),
+  );
+  const cycle = reverseWaits.find(({ reason }) => reasonInfo(reason).needsTargetChange === true);
+  if (cycle !== undefined) {
+    return waitForStack(
+      status.name,
+      "Cycle",
+      `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
+    );
+  }
+  const ahead = reverseWaits.filter(({ reason }) => reason === "VersionAhead").map(({ to }) => to);
+  if (ahead.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
+  return {
+    ...waitForStack(status.name, "RollingOut", `its downgrade follows that of ${ahead[0]}`),
+    exempt: findDowngraded(ahead, graph),
+  };
+}
+
+type Explanation = readonly [ReasonCode, string];
+
+function explainUnstarted({ status, tip, hasAgent: isAttended }: Dependency): Explanation {
+  const commit = shortCommit(tip);
+  if (status.tip === tip && status.problems.length > 0) {
+    return ["Refused", `its commit ${commit} is invalid`];
+  }
+  // Once the stack has been planned, its errors may come from the forge and do not affect the
+  // rollout.
+  const error =
+    status.rollout === undefined ? status.refusals.find(({ id }) => id === "") : undefined;
+  if (error !== undefined && error.code !== "throttled") {
+    return ["Unreadable", `its last pass failed (${error.code})`];
+  }
+  if (!isAttended) return ["Stalled", `it is not at ${commit}, and no agent is syncing it`];
+  return ["NotObserved", `it has not reported on ${commit} yet`];
+}
+
+function explainUnfinished({
+  status,
+  tip,
+  hasAgent: isAttended,
+  isVisible,
+}: Dependency): Explanation {
+  const commit = shortCommit(tip);
+  if (status.suspended !== undefined) {
+    return ["Stalled", `it is suspended, and has not rolled out ${commit}`];
+  }
+  const open = status.objects.filter((each) => !isSettled(each));
+  const first = open.find(({ phase }) => phase === "Stalled") ?? open[0];
+  const detail = first === undefined || !isVisible ? "" : `; see ${nameObjects(status)(first.id)}`;
+  // A stored status that is too large lists no objects.
+  if (status.objects.length > 0 && isAtRest(status)) {
+    return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
+  }
+  if (!isAttended) {
+    return ["Stalled", `it has not rolled out ${commit}, and no agent is syncing it`];
+  }
+  return ["RollingOut", `it has not rolled out ${commit} yet${detail}`];
+}
+
+/**
+ * A downgrade runs in reverse order. Returns the objects that must go first: those in `ahead`,
+ * their targets and their lockstep dependents.
+ */
+function findDowngraded(ahead: readonly string[], { edges }: Graph): ReadonlySet<string> {
+  const links = edges
+    .filter(({ informational }) => !informational)
+    .flatMap((edge): [string, ObjectKey][] => {
+      const [dependent, target] = [objectKey(edge.dependent), objectKey(edge.target)];
+      return edge.gate.kind === "lockstep"
+        ? [
+            [dependent, target],
+            [target, dependent],
+          ]
+        : [[dependent, target]];
+    });
+  const next = groupBy(links, ([from]) => from);
+  const found = new Set(ahead);
+  for (const key of found) for (const [, to] of next.get(key) ?? []) found.add(to);
+  return found;
+}

@@ -1,0 +1,107 @@
+import { findRemovedPaths } from "../../drift/ownership/dropped-paths.ts";
+import {
+  differenceSets,
+  nodeAt,
+  pathsOf,
+  unionAll,
+} from "../../drift/ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { SecretValues } from "../../manifests/inputs/secret-values.ts";
+import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts";
+import { podTemplateOf } from "../../model/object/live-object.ts";
+import { type ObjectId } from "../../model/object/object-id.ts";
+import { withoutPaths } from "../../plan/desired/request-body.ts";
+import { type PendingChange, type WriteStep } from "../../plan/model/plan.ts";
+import { replacesPods } from "../../plan/result/pod-replacement.ts";
+import { type ObjectDiff, type ObjectStatus } from "../documents/status-document.ts";
+import { type DiffOptions, diffFields } from "./fields.ts";
+
+/** Compares the last applied manifest with the one in Git. `undefined` if the former is unknown. */
+export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff | undefined {
+  const { applied, wanted, live } = change;
+  return (
+    applied && {
+      source: "git",
+      fields: diffFields(applied, wanted, diffOptions(id, change, [live])),
+    }
+  );
+}
+
+/**
+ * Describes what a change does to an object.
+ *
+ * @param dryRun The result of the dry run, unless the server rejected it.
+ * @param options `secrets` are values that users may have pasted into the live object.
+ */
+export function diffChange(
+  change: PendingChange & { readonly step: WriteStep },
+  dryRun: JsonObject | undefined,
+  { manager, secrets }: { readonly manager: string; readonly secrets: SecretValues },
+): Pick<ObjectStatus, "diff" | "restartsPods"> {
+  const { live, step } = change;
+  const { id } = step.ref;
+  const options = diffOptions(id, change, [live, dryRun]);
+  // Leave out the server's defaults, which would bury what the author wrote.
+  if (live === undefined) {
+    return {
+      diff: { source: "git", isNew: true, fields: diffFields(undefined, step.desired, options) },
+    };
+  }
+  if (dryRun === undefined) {
+    return {
+      diff: diffManifests(id, change) ?? {
+        source: "git",
+        fields: diffFields(undefined, step.desired, options),
+      },
+    };
+  }
+  const after = afterTransfer(dryRun, step, manager);
+  const replaces = replacesPods(id, { live: after, desired: undefined, takenBack: [] });
+  // Only old values that are not in Git are masked. Masking new ones would let an author test
+  // guesses of a secret.
+  const inGit = JSON.stringify(change.applied ?? null);
+  function maskOld(text: string): string {
+    return inGit.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);
+  }
+  return {
+    diff: { source: "server", fields: diffFields(live, after, { ...options, maskOld }) },
+    ...(replaces === undefined
+      ? {}
+      : { restartsPods: replaces && !isJsonEqual(podTemplateOf(live), podTemplateOf(after)) }),
+  };
+}
+
+function diffOptions(
+  id: ObjectId,
+  change: PendingChange,
+  served: DiffOptions["served"],
+): DiffOptions {
+  const { generated, isSensitive, live, wanted } = change;
+  if (generated.length === 0) return { id, served, isSensitive };
+  // What a chart generates is usually a password or a key.
+  const secrets = new SecretValues(
+    generated.flatMap(({ path }) => [live, wanted].flatMap((each) => textAt(each, ...path) ?? [])),
+  );
+  return { id, served, isSensitive, mask: (text) => secrets.mask(text) };
+}
+
+/** A dry run keeps the fields of other managers that the real write first takes over and then removes. */
+function afterTransfer(
+  dryRun: JsonObject,
+  { transfer, expected }: WriteStep,
+  manager: string,
+): JsonObject {
+  const managedFields = transfer.find(({ path }) => path === "/metadata/managedFields")?.value;
+  if (managedFields === undefined) return dryRun;
+  const [before, after] = [dryRun, { metadata: { managedFields } }].map((object) =>
+    readManagerEntries(object).entries.flatMap((each) =>
+      isOwnEntry(each, manager) ? [] : [each.fields],
+    ),
+  );
+  const kept = unionAll(after ?? []);
+  const removed = findRemovedPaths(differenceSets(unionAll(before ?? []), kept), expected);
+  return withoutPaths(
+    dryRun,
+    pathsOf(removed).filter((path) => nodeAt(kept, path) === undefined),
+  );
+}

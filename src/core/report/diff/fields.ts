@@ -1,0 +1,148 @@
+import { diffJson } from "../../drift/ownership/fields/diff.ts";
+import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
+import { formatPath } from "../../drift/ownership/fields/path.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../../model/base/control-keys.ts";
+import { maskCredentials } from "../../model/base/masking.ts";
+import { maskValue } from "../../model/object/credentials.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+} from "../../model/object/json.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
+import { showPath } from "../documents/redaction.ts";
+import { type FieldDiff } from "../documents/status-document.ts";
+
+const SECRET = "(secret)";
+
+/** Lockstep writes these keys itself, so diffs leave them out. */
+const BOOKKEEPING: ReadonlySet<string> = new Set([
+  CONTROL_KEYS.stack,
+  CONTROL_KEYS.partOf,
+  CONTROL_KEYS.revision,
+  CONTROL_KEYS.rendered,
+]);
+const PREFIXES = Object.values(CONTROL_PREFIXES);
+
+/** The fields of a Secret that hold none of its data. */
+const NON_SECRET_FIELDS = /^\/(?:type|immutable|metadata\/labels)(?:\/|$)/;
+
+export interface DiffOptions {
+  readonly id: ObjectId;
+  /** Versions of the object from the server, whose `managedFields` tell how list items are identified. */
+  readonly served: readonly (JsonObject | undefined)[];
+  /** True if any value may be secret. */
+  readonly isSensitive: boolean;
+  /** Hides known secrets in a text. */
+  readonly mask?: (text: string) => string;
+  /** Like `mask`, but for old values only. */
+  readonly maskOld?: (text: string) => string;
+}
+
+/** The fields in which two versions of an object differ, with secrets masked. A new object has no `before`. */
+export function diffFields(
+  before: JsonObject | undefined,
+  after: JsonObject,
+  options: DiffOptions,
+): readonly FieldDiff[] {
+  const entries = options.served.flatMap((each) =>
+    each === undefined ? [] : readManagerEntries(each).entries,
+  );
+  const shape = shapeOf(entries.map(({ fields }) => fields));
+  const differences =
+    before === undefined
+      ? diffJson({ metadata: {} }, contentOf(after), shape).filter(
+          (each) => !isJsonEqual(each.after, {}),
+        )
+      : diffJson(contentOf(before), contentOf(after), shape);
+  return differences.map((difference) => {
+    const old = difference.before && mapTexts(difference.before, options.maskOld ?? String);
+    const path = formatPath(difference.path);
+    // A list item's path contains one of its values, which may be secret. Container names are
+    // visible in every pod anyway.
+    const shown = options.isSensitive
+      ? path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET}]`)
+      : path;
+    return {
+      path: showPath(options.mask?.(shown) ?? shown),
+      ...(old === undefined ? {} : { before: maskField(old, path, options) }),
+      ...(difference.after === undefined
+        ? {}
+        : { after: maskField(difference.after, path, options) }),
+    };
+  });
+}
+
+function contentOf(object: JsonObject): JsonObject {
+  const {
+    apiVersion: _,
+    kind: __,
+    status: ___,
+    metadata: ____,
+    ...content
+  } = withoutBookkeeping(object);
+  const {
+    labels = {},
+    annotations = {},
+    finalizers,
+    ownerReferences,
+  } = withoutBookkeeping(objectAt(object, "metadata") ?? {});
+  return {
+    ...content,
+    metadata: {
+      labels,
+      annotations,
+      ...(finalizers === undefined ? {} : { finalizers }),
+      ...(ownerReferences === undefined ? {} : { ownerReferences }),
+    },
+  };
+}
+
+/** Recurses, because pod templates carry the digests of their Secrets. */
+function withoutBookkeeping(object: JsonObject): JsonObject {
+  return Object.fromEntries(
+    Object.entries(object).flatMap(([key, value]): [string, Json][] => {
+      if (
+        BOOKKEEPING.has(key) ||
+        key === LAST_APPLIED ||
+        PREFIXES.some((each) => key.startsWith(each))
+      ) {
+        return [];
+      }
+      if (!isJsonObject(value)) return [[key, value]];
+      const rest = withoutBookkeeping(value);
+      return key === "annotations" && Object.keys(rest).length === 0 ? [] : [[key, rest]];
+    }),
+  );
+}
+
+function maskField(value: Json, path: string, { id, isSensitive, mask }: DiffOptions): Json {
+  function maskText(text: string): string {
+    return maskCredentials(mask?.(text) ?? text);
+  }
+  const isSecret = kindKey(id) === "Secret";
+  const isHidden = isSensitive
+    ? path !== "/spec/replicas"
+    : isSecret && !NON_SECRET_FIELDS.test(path);
+  if (!isHidden) return maskValue(path, mask === undefined ? value : mapTexts(value, mask));
+  const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
+  return showsKeys
+    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET]))
+    : SECRET;
+}
+
+function mapTexts(value: Json, map: (text: string) => string): Json {
+  if (isJsonList(value)) return value.map((each) => mapTexts(each, map));
+  if (isJsonObject(value)) {
+    return Object.fromEntries(
+      Object.entries(value).map(([key, each]) => [map(key), mapTexts(each, map)]),
+    );
+  }
+  const text = map(String(value));
+  return text === String(value) ? value : text;
+}

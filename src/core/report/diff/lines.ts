@@ -1,0 +1,56 @@
+import { structuredPatch } from "diff";
+import { stringify } from "yaml";
+import { countText, visibleText } from "../../model/base/text.ts";
+import { type Json } from "../../model/object/json.ts";
+import { readablePath } from "../../model/object/pointer.ts";
+import { type FieldDiff } from "../documents/status-document.ts";
+
+const LINE_LENGTH_MAX = 240;
+const CONTEXT_LINES = 2;
+/** A line diff takes quadratic time, so values that differ in more lines are shown as replaced. */
+const EDITS_MAX = 500;
+
+/**
+ * Renders each field's path, then its lines, marked `-`, `+` or with a space. Control characters
+ * are escaped.
+ */
+export function diffLines(fields: readonly FieldDiff[], linesMax: number): readonly string[] {
+  const lines = fields.flatMap((field) => [`  ${readablePath(field.path)}:`, ...valueLines(field)]);
+  const shown = lines
+    .slice(0, linesMax)
+    .map((line) =>
+      visibleText(
+        line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}… (cut)` : line,
+      ),
+    );
+  const rest = lines.length - shown.length;
+  return rest === 0 ? shown : [...shown, `  … (cut, ${countText(rest, "more line")})`];
+}
+
+function valueLines(field: FieldDiff): readonly string[] {
+  const [before, after] = [linesOf(field.before), linesOf(field.after)];
+  const hunks =
+    before.length > 1 && after.length > 1
+      ? structuredPatch("", "", `${before.join("\n")}\n`, `${after.join("\n")}\n`, "", "", {
+          context: CONTEXT_LINES,
+          maxEditLength: EDITS_MAX,
+        })?.hunks
+      : undefined;
+  // Masked values can look equal although they differ.
+  if (hunks === undefined || hunks.length === 0) {
+    return [...before.map((line) => `-   ${line}`), ...after.map((line) => `+   ${line}`)];
+  }
+  return hunks.flatMap(({ lines }, index) => [
+    ...(index === 0 ? [] : ["    …"]),
+    ...lines.map((line) => `${line.charAt(0)}   ${line.slice(1)}`),
+  ]);
+}
+
+function linesOf(value: Json | undefined): readonly string[] {
+  if (value === undefined) return [];
+  const text =
+    typeof value === "string" && value.trimEnd().includes("\n")
+      ? value
+      : stringify(value, { lineWidth: 0, aliasDuplicateObjects: false });
+  return text.replace(/\n$/, "").split("\n");
+}

@@ -1,0 +1,159 @@
+import { reasonInfo } from "../../rollout/reasons.ts";
+import { type ObjectStatus } from "../documents/status-document.ts";
+import {
+  breakCommands,
+  type MarkdownTable,
+  markdownCode,
+  markdownRow,
+  markdownSentence,
+  markdownTable,
+} from "../messages/markdown.ts";
+import { diffLines } from "./lines.ts";
+import {
+  changeVerb,
+  distinctFailures,
+  type Failure,
+  type Review,
+  summarizeReview,
+} from "./review.ts";
+
+/** Fits a comment on every forge; GitHub has the lowest limit, 65,536. */
+export const MARKDOWN_LENGTH_MAX = 60_000;
+const ROWS_MAX = 200;
+const LINES_MAX = 200;
+/** Longer diffs start collapsed. */
+const OPEN_LINES_MAX = 30;
+const TARGETS_MAX = 3;
+
+const CUT_NOTICE =
+  "**This plan is truncated.** Run `lockstep plan --ref <branch> --output json` for all of it.";
+
+/**
+ * A plan in Markdown. All text from manifests and servers is in code spans or blocks.
+ *
+ * @param title Markdown.
+ */
+export function renderReview(
+  title: string,
+  review: Review,
+  lengthMax = MARKDOWN_LENGTH_MAX,
+): string {
+  const head = [`### ${title}`, `**${summarizeReview(review)}**`, ...review.notes];
+  const tables = listTables(review).filter(({ rows }) => rows.length > 0);
+  let rowsMax = ROWS_MAX;
+  while (rowsMax > 0 && renderTables(tables, rowsMax).length > lengthMax / 2) {
+    rowsMax = Math.floor(rowsMax / 2);
+  }
+  let text = [...head, renderTables(tables, rowsMax)].join("\n\n").trimEnd();
+  let isCut = tables.some(({ rows }) => rows.length > rowsMax);
+  for (const object of review.changes.slice(0, rowsMax)) {
+    const lines = diffLines(object.diff?.fields ?? [], LINES_MAX);
+    const block = lines.length === 0 ? "" : `\n\n${renderDiff(review.name(object.id), lines)}`;
+    const fits = text.length + block.length + `\n\n${CUT_NOTICE}\n`.length <= lengthMax;
+    if (fits) text += block;
+    isCut ||= !fits || lines.length > LINES_MAX;
+  }
+  return isCut ? `${text}\n\n${CUT_NOTICE}\n` : `${text}\n`;
+}
+
+type Table = MarkdownTable & { readonly title: string };
+
+function renderTables(tables: readonly Table[], rowsMax: number): string {
+  return tables
+    .map((table) =>
+      [
+        `#### ${table.title}`,
+        "",
+        ...markdownTable(table, rowsMax, (more) => (more === 0 ? [] : [`… and ${more} more.`])),
+      ].join("\n"),
+    )
+    .join("\n\n");
+}
+
+function listTables(review: Review): readonly Table[] {
+  const { changes, orphans, name } = review;
+  const tiers = [...new Set(changes.map(({ tier }) => tier))];
+  const hasWaits = changes.some((each) => waitsText(each, review) !== "");
+  return [
+    {
+      title: "Would fail",
+      rows: distinctFailures(review).map((each) => failureText(each, review)),
+    },
+    {
+      title: "Rollout order",
+      columns: ["Step", "Object", "Action", ...(hasWaits ? ["Waits for"] : [])],
+      rows: changes.map((each) =>
+        markdownRow([
+          String(tiers.indexOf(each.tier) + 1),
+          markdownCode(name(each.id)),
+          actionText(each),
+          ...(hasWaits ? [waitsText(each, review)] : []),
+        ]),
+      ),
+    },
+    {
+      title: "Removed from Git",
+      rows: orphans.map(
+        ({ id, action, reason, confirm, dataLoss }) =>
+          `- ${markdownCode(name(id))} ${action === "keep" ? `stays: ${markdownSentence(reason)}` : "is **pruned**"}${confirm === undefined ? "" : " once confirmed"}${dataLoss === undefined ? "" : `. **This deletes data:** ${markdownSentence(dataLoss)}`}`,
+      ),
+    },
+  ];
+}
+
+/** For failures that are not blockers. */
+const FAILURE_TITLES: ReadonlyMap<string, string> = new Map([
+  ["validation", "Invalid file"],
+  ["immutable", "Immutable field"],
+  ["prune-limit", "Prune limit"],
+  ["Deadlock", "Deadlock"],
+]);
+
+function failureText({ where, code, message }: Failure, { name }: Review): string {
+  const title = FAILURE_TITLES.get(code) ?? reasonInfo(code).failureTitle ?? "Cannot be applied";
+  const isNamed = code !== "validation" && message.includes(where);
+  const place = isNamed ? "" : `${markdownCode(code === "validation" ? where : name(where))} `;
+  return `- **${title}:** ${place}${markdownSentence(message)}`;
+}
+
+function actionText(object: ObjectStatus): string {
+  if (object.action === "skip") return "skipped";
+  const { diff, restartsPods } = object;
+  const isSame = diff?.source === "server" && diff.fields.length === 0 && restartsPods !== true;
+  const verb =
+    isSame && changeVerb(object) === "change" ? "apply, no field changes" : changeVerb(object);
+  if (object.mode === "observe") return `${verb} (observed only)`;
+  if (verb === "restart") return "**pods restart**";
+  if (verb === "recreate") return "**delete and recreate**";
+  return restartsPods === true ? `${verb}, **pods restart**` : verb;
+}
+
+function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {
+  const targets = [...new Set(blockers.map(({ to }) => to))].filter((to) => to !== id);
+  const more = targets.length > TARGETS_MAX ? ` and ${targets.length - TARGETS_MAX} more` : "";
+  return (
+    targets
+      .slice(0, TARGETS_MAX)
+      .map((to) => markdownCode(name(to)))
+      .join(", ") + more
+  );
+}
+
+/**
+ * Escapes runs of backticks so that no line can close the code block. Forges differ in where they
+ * accept a fence.
+ */
+function renderDiff(name: string, lines: readonly string[]): string {
+  const code = lines.map((line) =>
+    breakCommands(line)
+      .replaceAll(/(?<=``)`/g, "\\u0060")
+      // GitLab takes a line that starts with a slash for a command.
+      .replace(/^ (?= *\/)/, "·"),
+  );
+  const block = ["```diff", ...code, "```"].join("\n");
+  const body =
+    lines.length > OPEN_LINES_MAX
+      ? `<details><summary>Show the diff</summary>\n\n${block}\n\n</details>`
+      : block;
+  return `#### ${markdownCode(name)}\n\n${body}`;
+}

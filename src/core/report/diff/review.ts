@@ -1,0 +1,111 @@
+import { uniqueBy } from "../../model/base/collections.ts";
+import { countText } from "../../model/base/text.ts";
+import { reasonInfo } from "../../rollout/reasons.ts";
+import {
+  type BlockerStatus,
+  type ObjectStatus,
+  type StackStatus,
+} from "../documents/status-document.ts";
+import { explainHeld } from "../messages/blockers.ts";
+import { nameObjects, type ObjectNamer } from "../messages/objects.ts";
+
+/** Something that would stop a sync, or a part of it. */
+export interface Failure {
+  /** An object's id, a location in a file, or empty for the whole stack. */
+  readonly where: string;
+  readonly code: string;
+  readonly message: string;
+}
+
+/** A plan, arranged for a reviewer. */
+export interface Review {
+  readonly name: ObjectNamer;
+  /** In rollout order. */
+  readonly changes: readonly ObjectStatus[];
+  readonly orphans: StackStatus["orphans"];
+  readonly failures: readonly Failure[];
+  /** Markdown. */
+  readonly notes: readonly string[];
+  /** Replaces the counts where they are not known. */
+  readonly summary?: string;
+}
+
+export function reviewPlan(status: StackStatus): Review {
+  const isValid = status.problems.length === 0;
+  return {
+    name: nameObjects(status),
+    changes: status.objects.filter(
+      ({ action }) => isValid && action !== "keep" && action !== "skip",
+    ),
+    orphans: isValid ? status.orphans : [],
+    failures: findFailures(status),
+    notes:
+      status.suspended === undefined
+        ? []
+        : ["The stack is suspended. Nothing is applied until it is resumed."],
+  };
+}
+
+function findFailures(status: StackStatus): readonly Failure[] {
+  const name = nameObjects(status);
+  // The error of one member spells out the whole cycle.
+  const repeated = new Set(status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])));
+  const limited = status.orphans.find(({ confirm }) => confirm !== undefined);
+  return [
+    ...status.problems.map(({ where, what, expected }) => ({
+      where,
+      code: "validation",
+      message: expected === "" ? what : `${what}; expected ${expected}`,
+    })),
+    ...status.refusals
+      .filter(({ id }) => !repeated.has(id))
+      .map(({ id, code, message }) => ({ where: id, code, message })),
+    ...status.objects.flatMap(({ id, blockers, conditions }) => [
+      ...blockers
+        .filter((each) => isFailing(each, id))
+        .map((each) => ({ where: id, code: each.reason, message: explainHeld(each, name) })),
+      ...conditions
+        .filter(({ type }) => type === "Deadlock")
+        .map(({ type, message }) => ({ where: id, code: type, message })),
+    ]),
+    ...(limited === undefined ? [] : [{ where: "", code: "prune-limit", message: limited.reason }]),
+  ];
+}
+
+/**
+ * `NotServed` fails only for the object itself: a blocker that names a CRD of the same commit ends
+ * when that CRD is applied.
+ */
+function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
+  const { failsPreview } = reasonInfo(reason);
+  return failsPreview === "always" || (failsPreview === "own-object" && to === id);
+}
+
+/** The members of a deadlock all have the same error. */
+export function distinctFailures({ failures }: Review): readonly Failure[] {
+  return uniqueBy(failures, ({ where, code, message }) =>
+    code === "Deadlock" ? message : where + message,
+  );
+}
+
+export function changeVerb({ action, diff, takesOver }: ObjectStatus): string {
+  if (diff?.isNew === true) return "create";
+  if (takesOver !== undefined) return "take over";
+  return action === "recreate" || action === "restart" || action === "revert" ? action : "change";
+}
+
+/** One line of counts, without names or values. */
+export function summarizeReview(review: Review): string {
+  if (review.summary !== undefined) return review.summary;
+  const verbs = [
+    ...review.changes.map(changeVerb),
+    ...review.orphans.map(({ action }) => (action === "keep" ? "leave behind" : "prune")),
+  ];
+  const errors = distinctFailures(review).length;
+  const counts = [...new Set(verbs)].map(
+    (verb) => `${verbs.filter((each) => each === verb).length} to ${verb}`,
+  );
+  const text = [...(errors === 0 ? [] : [countText(errors, "error")]), ...counts].join(", ");
+  const losesData = review.orphans.some(({ dataLoss }) => dataLoss !== undefined);
+  return losesData ? `${text}; this deletes data` : text || "no changes";
+}

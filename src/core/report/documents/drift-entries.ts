@@ -1,0 +1,73 @@
+import { CONTROL_KEYS, LAST_APPLIED } from "../../model/base/control-keys.ts";
+import { compareUtf16 } from "../../model/base/text.ts";
+import { canonicalText } from "../../model/object/json.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
+import type { DriftStatus } from "./status-document.ts";
+
+/**
+ * A map key for a drift: object, path, manager and live value. Secret values are masked, so they
+ * all give the same key.
+ */
+export function driftIdentity(
+  drift: Pick<DriftStatus, "id" | "path" | "manager" | "live">,
+): string {
+  return JSON.stringify([drift.id, drift.path, drift.manager, canonicalText(drift.live)]);
+}
+
+/**
+ * Orders by identity, so that a report does not depend on the order in which objects were planned.
+ */
+export function compareDrift(a: DriftStatus, b: DriftStatus): number {
+  return compareUtf16(driftIdentity(a), driftIdentity(b));
+}
+
+/** When the cluster recorded a drift, or when the agent first saw it. RFC 3339 in UTC. */
+interface DriftTime {
+  readonly kind: "recorded" | "seen";
+  readonly time: string;
+}
+
+/** Prefers the time that the cluster recorded to the time at which the agent saw the drift. */
+export function findDriftTime({
+  at,
+  seenAt = "",
+}: Pick<DriftStatus, "at" | "seenAt">): DriftTime | undefined {
+  if (at !== "") return { kind: "recorded", time: at };
+  return seenAt === "" ? undefined : { kind: "seen", time: seenAt };
+}
+
+/** Newest first, and drift without a time last. RFC 3339 times sort as text, to the second. */
+export function compareNewest(a: DriftStatus, b: DriftStatus): number {
+  return compareUtf16(findDriftTime(b)?.time ?? "", findDriftTime(a)?.time ?? "");
+}
+
+/** Reports omit the time of the next revert, because it changes without any new drift. */
+export function withoutRevertTime<Entry extends { readonly nextRevertAt?: string }>(
+  entry: Entry,
+): Omit<Entry, "nextRevertAt"> {
+  const { nextRevertAt: _, ...rest } = entry;
+  return rest;
+}
+
+/**
+ * Labels and annotations that the agent adds to the objects it applies. Manifests may not set them.
+ */
+const OWN_KEYS: readonly (readonly [field: string, key: string])[] = [
+  ["labels", CONTROL_KEYS.stack],
+  ["labels", CONTROL_KEYS.partOf],
+  ["annotations", CONTROL_KEYS.revision],
+  ["annotations", CONTROL_KEYS.rendered],
+  ["annotations", CONTROL_KEYS.filledBy],
+];
+
+/** Whether the desired value at a path comes from the agent rather than from Git. */
+export function isSetByAgent(pointer: string): boolean {
+  const [top, field, key, ...below] = pointerSegments(pointer);
+  const isOwn = OWN_KEYS.some((each) => each[0] === field && each[1] === key);
+  return top === "metadata" && below.length === 0 && isOwn;
+}
+
+/** Whether a path is kubectl's copy of the manifest. An apply removes it, but it is never reported or adopted. */
+export function isLastApplied(pointer: string): boolean {
+  return pointerSegments(pointer).at(-1) === LAST_APPLIED;
+}

@@ -1,0 +1,165 @@
+import { WITHHELD } from "../../model/base/credential-names.ts";
+import { utf8Size } from "../../model/base/encoding.ts";
+import { maskCredentials, maskedName } from "../../model/base/masking.ts";
+import { isCredentialPath, maskValue } from "../../model/object/credentials.ts";
+import {
+  canonicalText,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  parseJson,
+} from "../../model/object/json.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
+import { escapedSegments, pointerOf, pointerSegments } from "../../model/object/pointer.ts";
+import type { BlockerStatus, DriftStatus } from "./status-document.ts";
+
+/**
+ * A value that is safe to show: no Secret data or credentials, and at most 1 KiB. The brand keeps
+ * raw JSON out of reports.
+ */
+export type RedactedValue =
+  | null
+  | ((boolean | number | string | readonly Json[] | JsonObject) & {
+      readonly __brand: "RedactedValue";
+    });
+
+const BYTES_MAX = 1024;
+const DEPTH_MAX = 32;
+
+/**
+ * Fields of a Secret that hold no secret data. Annotations can, because some tools store a copy of
+ * the object there.
+ */
+const NON_SECRET_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "type", "immutable"]);
+
+/**
+ * Redacts a value for display.
+ *
+ * @param location The object, and a path as in `Drift`. The path is empty for the whole object.
+ */
+export function redactValue(
+  location: { readonly id: ObjectId; readonly path: string; readonly isSensitive?: boolean },
+  value: Json | undefined,
+): RedactedValue {
+  if (value === undefined) return null;
+  const isSecret = location.id.kind === "Secret" && location.id.group === "";
+  // The number of replicas shows in every rollout anyway.
+  if (location.isSensitive === true && location.path !== "/spec/replicas")
+    return redactStored(WITHHELD);
+  const shown = isSecret ? redactSecret(escapedSegments(location.path), value) : value;
+  return redactStored(maskValue(location.path, shown));
+}
+
+/**
+ * Masks credentials and limits the size. Values from a stored document need this too, because users
+ * can edit the document.
+ */
+export function redactStored(value: Json): RedactedValue {
+  const masked = maskLeaves(value, 0);
+  const text = typeof masked === "string" ? masked : canonicalText(masked);
+  const sizeBytes = utf8Size(text);
+  const shown = sizeBytes <= BYTES_MAX ? masked : cutText(text, sizeBytes);
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the only place that makes a RedactedValue
+  return shown as RedactedValue;
+}
+
+/**
+ * Masks all but the fields known to be harmless. A single mask replaces a whole subtree, so its
+ * structure is hidden too.
+ */
+function redactSecret(path: readonly string[], value: Json): Json {
+  const [field, inner] = path;
+  if (field === undefined) return redactMembers(path, value);
+  if (NON_SECRET_FIELDS.has(field)) return value;
+  if (field !== "metadata" || inner === "annotations") return WITHHELD;
+  return inner === undefined ? redactMembers(path, value) : value;
+}
+
+function redactMembers(path: readonly string[], value: Json): Json {
+  if (!isJsonObject(value)) return WITHHELD;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, member]) => [key, redactSecret([...path, key], member)]),
+  );
+}
+
+function maskLeaves(value: Json, depth: number): Json {
+  if (typeof value === "string") return maskCredentials(value);
+  if (typeof value !== "object" || value === null) return value;
+  if (depth >= DEPTH_MAX) return "(too deep to show)";
+  if (isJsonList(value)) return value.map((item) => maskLeaves(item, depth + 1));
+  const members = Object.entries(value).map(
+    ([key, member]) => [maskCredentials(key), maskLeaves(member, depth + 1)] as const,
+  );
+  return Object.fromEntries(members.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function cutText(text: string, sizeBytes: number): string {
+  const note = `… (cut, ${sizeBytes} bytes)`;
+  let bytesLeft = BYTES_MAX - utf8Size(note);
+  let end = 0;
+  for (const character of text) {
+    bytesLeft -= utf8Size(character);
+    if (bytesLeft < 0) break;
+    end += character.length;
+  }
+  return text.slice(0, end) + note;
+}
+
+/**
+ * Redacts a pointer, which can contain the value of a set item. Segments are unescaped first, so
+ * that URLs are recognized.
+ */
+export function showPath(pointer: string): string {
+  const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
+  const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(maskStep);
+  return maskedName(pointerOf(steps));
+}
+
+function maskStep(step: string): string {
+  const item = step.startsWith("[=") ? parseJson(step.slice(2, -1)) : undefined;
+  if (typeof item !== "string") return maskCredentials(step);
+  return `[=${JSON.stringify(maskCredentials(item))}]`;
+}
+
+/** Masks the value that identifies a set item in a path. */
+export function withoutSetItem(pointer: string): string {
+  return pointer.replace(/\/\[=[^/]*/, `/[="${WITHHELD}"]`);
+}
+
+/** Redacts a stored drift entry by the current rules. Earlier releases withheld less. */
+export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(
+  entry: Entry,
+): Entry {
+  const { path, desired, live } = entry;
+  return {
+    ...entry,
+    path: showPath(path),
+    desired: redactStored(maskValue(path, desired)),
+    live: redactStored(maskValue(path, live)),
+  };
+}
+
+/**
+ * Masks credentials in a blocker. It quotes the target's status, which may contain a URL with a
+ * password.
+ */
+export function maskBlocker<Entry extends Pick<BlockerStatus, "want" | "have" | "note">>(
+  entry: Entry,
+): Entry {
+  const { want, have, note } = entry;
+  return {
+    ...entry,
+    want: maskCredentials(want),
+    have: maskCredentials(have),
+    ...(note === undefined ? {} : { note: maskCredentials(note) }),
+  };
+}
+
+/**
+ * Masks credentials in a message from a server or controller, which may quote a URL with a
+ * password.
+ */
+export function maskMessage<Entry extends { readonly message: string }>(entry: Entry): Entry {
+  return { ...entry, message: maskCredentials(entry.message) };
+}

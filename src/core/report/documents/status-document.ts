@@ -1,0 +1,418 @@
+import { z } from "zod";
+import { MODES } from "../../model/base/mode.ts";
+import type { Json } from "../../model/object/json.ts";
+import { type Published, redacted, unadoptedReason } from "./published-schemas.ts";
+
+/** How many reverted drifts `StackStatus.drift` keeps. */
+export const DRIFTS_KEPT_MAX = 100;
+
+const phase = z.enum([
+  "Pending",
+  "DelayingChanges",
+  "ApplyingChanges",
+  "Ready",
+  "Stalled",
+  "Done",
+  "Skipped",
+  "Pruning",
+]);
+export type Phase = z.output<typeof phase>;
+
+/** `recreate`: the object is deleted, and created again once it is gone. */
+const objectAction = z.enum([
+  "apply",
+  "recreate",
+  "hold",
+  "keep",
+  "revert",
+  "restart",
+  "prune",
+  "skip",
+]);
+export type ObjectAction = z.output<typeof objectAction>;
+
+/**
+ * The requests that change an object. `transfer` patches its `managedFields`, and `answer` removes
+ * the annotation that requested a revert.
+ */
+const writes = z.array(z.enum(["create", "transfer", "apply", "delete", "answer"]));
+export type PlannedWrite = z.output<typeof writes>[number];
+
+const mode = z.enum(MODES);
+
+/** A diff masks its values itself, so they are typed as plain JSON. */
+const diffValue: z.ZodType<Json> = redacted;
+
+/** A field that changes. Secret values are masked. */
+const fieldDiff = z.object({
+  /** A pointer, as in `DriftStatus`. */
+  path: z.string(),
+  /** Absent if the field is added. */
+  before: diffValue.exactOptional(),
+  /** Absent if the field is removed. */
+  after: diffValue.exactOptional(),
+});
+export type FieldDiff = Published<typeof fieldDiff>;
+
+const objectDiff = z.object({
+  /** `server`: the live object against a dry run. `git`: one manifest against another. */
+  source: z.enum(["server", "git"]),
+  isNew: z.literal(true).exactOptional(),
+  fields: z.array(fieldDiff),
+});
+export type ObjectDiff = Published<typeof objectDiff>;
+
+const condition = z.object({
+  type: z.enum([
+    "Drifted",
+    "Contested",
+    "HealthUnknown",
+    /** What the rollout of a custom resource waits for. */
+    "Waiting",
+    "NothingRuns",
+    "VersionOverridden",
+    /** Held objects wait for each other in a cycle. */
+    "Deadlock",
+    "Skipped",
+    "SkipIgnored",
+    "RevertRequested",
+    "NotUnderstood",
+    "OtherAgent",
+    "Unmarked",
+    "Unprotected",
+    "Hook",
+    "RestartDue",
+    "RestartsSlowed",
+    /** Kubernetes does not continue until a person runs the command in the message. */
+    "ActionRequired",
+  ]),
+  since: z.string(),
+  message: z.string(),
+});
+export type ConditionStatus = Published<typeof condition>;
+
+export const skipSchema = z.object({
+  label: z.string(),
+  /** The field manager that set the label, and when (RFC 3339). Empty if not recorded. */
+  by: z.string(),
+  at: z.string(),
+  /**
+   * The end as the user wrote it, normally RFC 3339. If empty, the skip lasts until the label is
+   * removed.
+   */
+  until: z.string(),
+});
+export type SkipStatus = Published<typeof skipSchema>;
+
+export const blockerSchema = z.object({
+  to: z.string(),
+  gate: z.string(),
+  origin: z.string(),
+  reason: z.string(),
+  want: z.string(),
+  have: z.string(),
+  /** Why Lockstep does not change the target, for example because it is skipped. */
+  note: z.string().exactOptional(),
+  since: z.string(),
+});
+export type BlockerStatus = Published<typeof blockerSchema>;
+
+const object = z.object({
+  id: z.string(),
+  tier: z.int(),
+  phase,
+  action: objectAction,
+  /**
+   * Only in a plan: the requests that the next pass sends for the object, in order. Absent if there
+   * are none.
+   */
+  writes: writes.exactOptional(),
+  /**
+   * Only in a plan, for an existing workload: whether the change replaces its pods. Absent if
+   * unknown.
+   */
+  restartsPods: z.boolean().exactOptional(),
+  /** In a plan, and while a running agent holds a change. It is not stored. */
+  diff: objectDiff.exactOptional(),
+  conditions: z.array(condition),
+  version: z.object({ declared: z.string().nullable(), running: z.array(z.string()) }),
+  blockers: z.array(blockerSchema),
+  /** The commit that was last applied to the object; empty if none was. */
+  appliedRevision: z.string(),
+  /** Absent for `enforce`. */
+  mode: mode.exactOptional(),
+  /** Where the mode is set: on the object, for its kind or for the stack. */
+  modeFrom: z.enum(["object", "kind", "stack"]).exactOptional(),
+  /** A mark against deletion that is in Git and not yet on the live object. */
+  unappliedMark: z.string().exactOptional(),
+  /** A skip label on the live object, which stops all writes to it. */
+  skip: skipSchema.exactOptional(),
+  /** The current managers of an object that this sync takes over. */
+  takesOver: z.array(z.string()).exactOptional(),
+  /**
+   * Paths that this sync stops managing, because an autoscaler sets them or `ignore` names them.
+   */
+  releases: z.array(z.string()).exactOptional(),
+  cause: z.object({ pod: z.string(), reason: z.string(), message: z.string() }).exactOptional(),
+});
+export type ObjectStatus = Published<typeof object>;
+
+/** A drift entry, shared by all documents. */
+export const driftSchema = z.object({
+  id: z.string(),
+  class: z.string(),
+  /** A pointer; empty for the whole object. `readablePath` formats it for display. */
+  path: z.string(),
+  /** `null`: Git does not set the path, or the whole object is `missing`. */
+  desired: redacted,
+  /** `null`: the cluster has nothing there. */
+  live: redacted,
+  manager: z.string(),
+  operation: z.string(),
+  /** RFC 3339: when the cluster recorded the change. Empty if it did not, as for a removal. */
+  at: z.string(),
+  /** RFC 3339, when the agent first saw it. */
+  seenAt: z.string().exactOptional(),
+  attribution: z.string(),
+  sharedWith: z.array(z.string()).exactOptional(),
+  action: z.string(),
+  /** With `ignored`: the configuration rule, such as `ignore /spec/replicas`. */
+  rule: z.string().exactOptional(),
+  /** With `observed`: the mode that prevented a revert. */
+  mode: z.string().exactOptional(),
+  /** Reverting it changed the pod template, and so replaced pods. */
+  rollsPods: z.literal(true).exactOptional(),
+  /** With `contested`: when the next revert is due (RFC 3339). */
+  nextRevertAt: z.string().exactOptional(),
+  /** Why the live value cannot be adopted or proposed in a pull request. Absent if it can. */
+  unadoptable: z.object({ reason: unadoptedReason, where: z.string() }).exactOptional(),
+});
+export type DriftStatus = Published<typeof driftSchema>;
+
+/** A field that another manager changed again after a revert. */
+export const fightSchema = z.object({
+  id: z.string(),
+  /** A pointer; empty for the whole object. */
+  path: z.string(),
+  /** The managers that changed it, as far as the cluster recorded them, in order of appearance. */
+  managers: z.array(z.string()),
+  /** The number of reverts. */
+  count: z.int(),
+  /** RFC 3339: the first and the last revert. */
+  first: z.string(),
+  last: z.string(),
+  /**
+   * True if the revert budget is spent and no quiet window has passed since. Reverts are then
+   * rate-limited.
+   */
+  contested: z.boolean(),
+  /**
+   * Absent in a status from an earlier release.
+   * - `in-budget`: every change is reverted at once.
+   * - `contested`, `stopped`: see the fields of those names.
+   * - `quiet`: contested earlier, and unchanged since.
+   * - `again`: contested earlier, and within the budget since.
+   * - `left`: no longer reverted.
+   */
+  state: z.enum(["in-budget", "contested", "stopped", "quiet", "again", "left"]).exactOptional(),
+  /**
+   * With state `left`: why it is no longer reverted, such as a rule, the mode, a skip, another
+   * owner or its removal from Git.
+   */
+  left: z.string().exactOptional(),
+  /** RFC 3339: when the current change will be reverted. */
+  nextRevertAt: z.string().exactOptional(),
+  /** True if reverts are paused until a quiet window passes (`fights.onBudget: stop`). */
+  stopped: z.boolean().exactOptional(),
+  /** While contested: the `ownership.allow` entries that would end it, as YAML, one for each manager. */
+  allow: z.array(z.string()).exactOptional(),
+});
+export type FightStatus = Published<typeof fightSchema>;
+
+/** The workloads that one pass restarted for one Secret or ConfigMap. */
+export const restartSchema = z.object({
+  /** The id of the Secret or ConfigMap. */
+  source: z.string(),
+  consumers: z.array(z.string()),
+  /** RFC 3339. */
+  at: z.string(),
+});
+export type RestartStatus = Published<typeof restartSchema>;
+
+export const orphanSchema = z.object({
+  id: z.string(),
+  /** `prune`: deleted or terminating. `hold`: the prune waits. `keep`: it is not pruned. */
+  action: z.string(),
+  /** Only in a plan. Absent for a terminating orphan, which is not deleted again. */
+  writes: writes.exactOptional(),
+  reason: z.string(),
+  /** A hook that is still in Git, and that its delete policy or TTL removes. */
+  hook: z.literal(true).exactOptional(),
+  /** Which data is deleted with it. Absent if it is kept, or if none is known to be. */
+  dataLoss: z.string().exactOptional(),
+  /**
+   * The revision to pass to `lockstep sync --confirm-prune`, if only the confirmation is missing.
+   */
+  confirm: z.string().exactOptional(),
+  /** The pod that blocks the prune is about to end, so `sync` waits. */
+  endsByItself: z.literal(true).exactOptional(),
+  /** The mark that keeps it, although it never reached the live object. */
+  unappliedMark: z.string().exactOptional(),
+  /** The mode annotation in its last manifest; absent if it had none. */
+  mode: mode.exactOptional(),
+});
+export type OrphanStatus = Published<typeof orphanSchema>;
+
+const validationError = z.object({
+  where: z.string(),
+  what: z.string(),
+  expected: z.string(),
+});
+
+const apiError = z.object({
+  /** The object's id; empty for an error of the whole stack. */
+  id: z.string(),
+  code: z.string(),
+  message: z.string(),
+  /** What failed, for an error of the whole stack. `reports` is the report branch. */
+  service: z.enum(["cluster", "repository", "reports", "forge"]).exactOptional(),
+});
+export type ErrorStatus = Published<typeof apiError>;
+
+const leftOut = z.object({
+  count: z.int(),
+  /**
+   * The first few files. `fault` is the reason why a file was not read, or `null` if it holds no
+   * objects.
+   */
+  files: z.array(z.object({ where: z.string(), fault: z.string().nullable() })),
+});
+export type LeftOutStatus = Published<typeof leftOut>;
+
+const promotion = z.object({
+  branch: z.string(),
+  commit: z.string(),
+  state: z.enum(["held", "waiting", "proposed", "promoted", "failed"]),
+  /** With `held` and `failed`. */
+  reason: z.string().exactOptional(),
+  /** RFC 3339, with `waiting`. */
+  dueAt: z.string().exactOptional(),
+  /** The pull request, with `proposed`. */
+  url: z.string().exactOptional(),
+});
+export type PromotionStatus = Published<typeof promotion>;
+
+/** A pull request that Lockstep opened. */
+const pullRequest = z.object({
+  number: z.int(),
+  /** The web page. */
+  url: z.string(),
+  /** The number of values that it proposes to adopt. */
+  offered: z.int(),
+  /** Set if it was retargeted away from the synced branch. Lockstep then stops updating it. */
+  base: z.string().exactOptional(),
+});
+export type PullRequestStatus = Published<typeof pullRequest>;
+
+/** A drift whose pull request was closed without a merge, or merged into another branch. */
+const declined = z.object({
+  id: z.string(),
+  path: z.string(),
+  /** `null` if the field was removed. A different value is proposed again. */
+  live: redacted,
+  manager: z.string(),
+  /** The number of the pull request. Reopening it proposes the change again. */
+  pullRequest: z.int(),
+  /**
+   * RFC 3339, for reverted drift: the same change is proposed again if it is made after this time.
+   */
+  until: z.string().exactOptional(),
+});
+export type DeclinedStatus = Published<typeof declined>;
+
+const suspension = z.object({
+  reason: z.string(),
+  /** RFC 3339; empty for a suspension that lasts until `lockstep resume`. */
+  until: z.string(),
+  since: z.string(),
+});
+export type SuspensionStatus = Published<typeof suspension>;
+
+/** Whether an agent is running for the stack, and when one was last active. */
+const watch = z.object({
+  /**
+   * `watched`: an agent holds the stack's Lease. `unwatched`: the Lease is not held. `unknown`: it
+   * cannot be read.
+   */
+  state: z.enum(["watched", "unwatched", "unknown"]),
+  /** RFC 3339: the last Lease renewal or status write. Empty if none is known. */
+  asOf: z.string(),
+  /** The holder of the Lease; empty if there is none or it is unknown. */
+  holder: z.string(),
+});
+export type WatchStatus = Published<typeof watch>;
+
+export const stackSchema = z.object({
+  name: z.string(),
+  /** The active commit; empty before the first one. */
+  revision: z.string(),
+  /**
+   * The newest commit of the source. If it was rejected, it differs from `revision` and `problems`
+   * lists its errors.
+   */
+  tip: z.string(),
+  inSync: z.boolean(),
+  /**
+   * The progress of `revision`. `pruning`: all objects are ready, but orphans remain. Absent while
+   * unknown.
+   */
+  rollout: z.enum(["incomplete", "pruning", "complete"]).exactOptional(),
+  /** A slow or incomplete pass has not assessed a known change yet, so `inSync: false` is provisional. */
+  reconciling: z.literal(true).exactOptional(),
+  /** The agent cannot compare the cluster with Git. Objects, drift and orphans are as of `lastSeenAt` (RFC 3339, or empty). */
+  notEnforcing: z.object({ lastSeenAt: z.string() }).exactOptional(),
+  /** Only from `sync` and `wait`: the timeout passed before the stack came to rest. */
+  timedOut: z.literal(true).exactOptional(),
+  promotion: promotion.exactOptional(),
+  /** The number of writes since the process started; zero in a plan. */
+  writes: z.int(),
+  objects: z.array(object),
+  /** Present drift, then a bounded history of reverted drift, newest first. */
+  drift: z.array(driftSchema),
+  /** Contested fights first, then newest first, including ended ones. Bounded. */
+  fights: z.array(fightSchema),
+  orphans: z.array(orphanSchema),
+  cycles: z.array(z.array(z.string())),
+  problems: z.array(validationError),
+  lints: z.array(z.object({ where: z.string(), what: z.string() })),
+  /** Files of the active revision that yield no Kubernetes objects. Absent if there are none. */
+  leftOut: leftOut.exactOptional(),
+  refusals: z.array(apiError),
+  /**
+   * Restarts for a changed Secret or ConfigMap, newest first. Bounded, and absent if there were
+   * none.
+   */
+  restarts: z.array(restartSchema).exactOptional(),
+  /** The open pull request that proposes to adopt drift, if there is one. */
+  pullRequest: pullRequest.exactOptional(),
+  /**
+   * Changes that users declined, which are not proposed again. Bounded, and absent if there are
+   * none.
+   */
+  declined: z.array(declined).exactOptional(),
+  /** Set while `lockstep suspend` stops all writes to the stack. */
+  suspended: suspension.exactOptional(),
+  /** Only from `lockstep status`: how stale the other fields may be. */
+  watch: watch.exactOptional(),
+});
+export type StackStatus = Published<typeof stackSchema>;
+
+/**
+ * The redacted document in `--output json`, `/status.json` and the state ConfigMap's `status.json`.
+ */
+// This schema generates `status-document.schema.json`. It accepts unknown fields, because later
+// releases may add some.
+export const statusDocumentSchema = z.object({
+  stacks: z.array(stackSchema),
+});
+export type StatusDocument = Published<typeof statusDocumentSchema>;

@@ -1,0 +1,66 @@
+import { findReplaced, memoizeScan } from "../../model/base/memoize.ts";
+import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
+
+/** Whether every object has mode `off`, in which case the stack was not checked at all. */
+export function isOff({ objects }: StackStatus): boolean {
+  return objects.length > 0 && objects.every(({ mode }) => mode === "off");
+}
+
+/**
+ * Whether a drift is unresolved. Ownership without a changed value, and changes that `create-only`
+ * allows, do not count.
+ */
+export function isOpen(drift: DriftStatus): boolean {
+  const isHarmless = drift.class === "coowned" || drift.class === "legacy";
+  const isAllowed = drift.action === "observed" && drift.mode === "create-only";
+  return !isHarmless && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action);
+}
+
+/** Whether the object has reached a final phase and waits for nothing. */
+export function isSettled(object: ObjectStatus): boolean {
+  const { phase, blockers } = object;
+  const isEnd = phase === "Ready" || phase === "Done" || phase === "Skipped";
+  return isEnd && blockers.length === 0 && !awaitsRestart(object);
+}
+
+/**
+ * Whether validation errors kept the newest commit from being applied. Errors in the active
+ * revision hold only their component.
+ */
+export function isTipRejected({
+  problems,
+  revision,
+  tip,
+}: Pick<StackStatus, "problems" | "revision" | "tip">): boolean {
+  return problems.length > 0 && (tip !== revision || revision === "");
+}
+
+/** Whether a ready object is about to restart its pods for a changed Secret or ConfigMap. */
+export function awaitsRestart({
+  conditions,
+  mode = "enforce",
+  phase,
+}: Pick<ObjectStatus, "conditions" | "mode" | "phase">): boolean {
+  const isDue = conditions.some(({ type }) => type === "RestartDue");
+  return isDue && mode === "enforce" && phase === "Ready";
+}
+
+/**
+ * The new and the old status of each object that may have changed. Unchanged objects keep their
+ * identity.
+ */
+export function findChangedObjects(
+  previous: StackStatus | undefined,
+  { objects }: StackStatus,
+): Record<"changed" | "replaced", StackStatus["objects"]> {
+  const before = previous?.objects ?? [];
+  const positions = findReplaced(before, objects);
+  return {
+    changed: positions.flatMap((index) => objects[index] ?? []),
+    replaced: positions.flatMap((index) => before[index] ?? []),
+  };
+}
+
+/** Leaves out the objects that are ready and wait for nothing, which are nearly all of a large stack. */
+export const withoutReady: (objects: readonly ObjectStatus[]) => readonly ObjectStatus[] =
+  memoizeScan((objects) => objects.filter((each) => each.phase !== "Ready" || !isSettled(each)));

@@ -1,0 +1,77 @@
+import type { UnadoptedReason } from "../../drift/adopt/adoption.ts";
+import { countText } from "../../model/base/text.ts";
+import { readablePath } from "../../model/object/pointer.ts";
+import type { DeclinedStatus, PullRequestStatus } from "../documents/status-document.ts";
+import { valueText } from "./drift.ts";
+import type { ObjectNamer } from "./objects.ts";
+
+/** Why a live value is not adopted, and what the user can do. One sentence without a full stop. */
+export function explainUnadopted(reason: UnadoptedReason): string {
+  return SENTENCES[reason];
+}
+
+const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
+  secret: "values of Secrets are never written into Git",
+  rights:
+    "RBAC and admission webhooks control access and are excluded by default: set reports.pullRequest.includeRights, or run lockstep adopt --include-rights",
+  kustomize:
+    "kustomize builds this object: change the base, the overlay or the patch that sets the value",
+  rendered:
+    "variables are substituted here, and their values stay out of Git: change the variable or the manifest",
+  generated: "the chart generates this field on each render, and its value stays out of Git",
+  "no-value":
+    "no single chart value was found that sets this field: change the values or the template",
+  "no-values-file":
+    "the stack has no unencrypted values file of its own: add one at the end of helm.valuesFiles",
+  "shared-base":
+    "other overlays or stacks build on this kustomization: give the stack an overlay of its own",
+  "side-effects":
+    "the edit that sets this field would also change other fields or objects: make it by hand if you want that",
+  "render-failed": "the overlay or chart could not be rendered: run lockstep validate",
+  "search-limit": "the time limit for trial renders was reached: adopt the other changes first",
+  masked: "the value is over 1 KiB, or replaces a credential: review it, then run lockstep adopt",
+  credential:
+    "the value holds a credential, which is never written into Git: put it in a Secret and refer to that",
+  "values-off":
+    "reports.values is false: run lockstep drift to see the value, and lockstep adopt to keep it",
+  encrypted:
+    "the object holds secret values: edit its file with sops, or change the Secret that provides them",
+  "missing-object":
+    "the object was deleted from the cluster: delete its manifest to adopt the deletion",
+  ownership: "the value matches Git; only field ownership differs",
+  "control-key": "the field is set by Lockstep, kubectl or the API server and is never adopted",
+  "no-manifest": "the file no longer contains this object's manifest",
+  "no-file": "its file is missing, is a symbolic link, or is not editable text",
+  already: "the file already has this value: commit and push it",
+  "git-moved": "the value in the file has changed since it was compared with the cluster",
+  "not-in-file": "the file does not set it, so there is nothing to remove",
+  "shared-anchor":
+    "the value shares a YAML anchor with other fields, which would change too: edit it by hand",
+  merged:
+    "the value comes from a YAML merge key (<<) and cannot be removed in just one place: edit it by hand",
+  tagged: "a YAML tag (such as !!str) fixes the value's type: edit it by hand",
+  "unclear-path": "the field path cannot be resolved in the file: edit it by hand",
+  "too-large": "the value or the file is too large or complex: edit it by hand, or split the file",
+  "no-safe-edit": "the file cannot be edited without changing other values: edit it by hand",
+};
+
+/** Describes what the open pull request proposes, with its URL. */
+export function explainPullRequest({ number, url, offered, base }: PullRequestStatus): string {
+  const changes = countText(offered, "change");
+  if (base !== undefined) {
+    return `pull request ${number} proposes ${changes} to ${base}, which is not the synced branch; Lockstep will not update it or open another until it is retargeted, merged or closed: ${url}`;
+  }
+  if (offered === 0) return `pull request ${number} reports drift that cannot be adopted: ${url}`;
+  return `pull request ${number} proposes adopting ${changes} into Git: ${url}`;
+}
+
+/** Describes a declined change, and when it is proposed again. */
+export function explainDeclined(
+  { id, path, live, manager, pullRequest, until }: DeclinedStatus,
+  name: ObjectNamer,
+): string {
+  const value = live === null ? "removed" : valueText(live);
+  const who = manager === "" ? "" : ` by ${manager}`;
+  const later = until === undefined ? "" : `, or the same change is made after ${until}`;
+  return `${name(id)}: ${readablePath(path)} (${value}${who}) was declined in pull request ${pullRequest}: it is proposed again if the pull request is reopened, or the value changes${later}`;
+}

@@ -1,0 +1,100 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { maskedExcerpt } from "../../model/base/masking.ts";
+import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { formatCycle } from "../../rollout/graph/order/cycles.ts";
+import { reasonInfo } from "../../rollout/reasons.ts";
+import { OWN_ORIGIN, type ReasonCode } from "../../rollout/verdict.ts";
+import type { BlockerStatus, ObjectStatus } from "../documents/status-document.ts";
+import type { ObjectNamer } from "./objects.ts";
+
+/** Explains a closed gate in terms of its target: `it runs 8.19.2, 9.1.0 wanted`. */
+export function explainBlocker(blocker: BlockerStatus): string {
+  return reasonInfo(blocker.reason).message(blocker);
+}
+
+/** Formats the cause of a stall: `pod web-1: ImagePullBackOff: …`. */
+export function explainCause({ pod, reason, message }: NonNullable<ObjectStatus["cause"]>): string {
+  const where = pod === "" ? "" : `pod ${pod}: `;
+  return `${where}${message === "" ? reason : `${reason}: ${message}`}`;
+}
+
+/**
+ * Explains what a held object waits for: `waits for Deployment/shop/db: it runs 1.4.0, 1.5.0
+ * wanted`.
+ */
+export function explainHeld(blocker: BlockerStatus, name: ObjectNamer): string {
+  return heldSentence(blocker, name).join("");
+}
+
+/** Like `explainHeld`, but in parts, so that the caller can render the target as a link. */
+export function heldSentence<Target>(
+  blocker: BlockerStatus,
+  target: (id: string) => Target,
+): readonly (string | Target)[] {
+  const { note } = blocker;
+  const text = `${explainBlocker(blocker)}${note === undefined ? "" : `; ${note}`}`;
+  if (reasonInfo(blocker.reason).isWholeSentence === true) return [text];
+  if (blocker.origin === OWN_ORIGIN) return [`is held: ${text}`];
+  return ["waits for ", target(blocker.to), `: ${text}`];
+}
+
+/** A wait that only a write of the target ends. */
+export interface PermanentWait {
+  readonly dependent: ObjectId;
+  readonly target: ObjectId;
+  readonly gate: string;
+  /** The origin of the edge; empty for an orphan that waits to be deleted. */
+  readonly origin: string;
+  readonly reason: ReasonCode | undefined;
+  /**
+   * True if the object waits for its own dependent. Removing that edge in Git does not help until
+   * the dependent is written.
+   */
+  readonly isReverse: boolean;
+  /** The number of other gates that hold the waiting object. */
+  readonly others: number;
+}
+
+/** Lists the cycle, with the gate and origin of each wait, and suggests a fix in Git. */
+export function explainDeadlock(cycle: readonly PermanentWait[]): string {
+  const text = formatCycle(cycle, describeWait);
+  return `these objects block each other: ${text}; ${suggestFix(cycle)}`;
+}
+
+function describeWait({ gate, origin }: PermanentWait): string {
+  return origin === "" ? gate : `${maskedExcerpt(gate)}, ${origin}`;
+}
+
+/**
+ * Prefers to remove an ordering annotation, because the object may need a reference. If no edge can
+ * be removed, suggests postponing a downgrade.
+ */
+function suggestFix(cycle: readonly PermanentWait[]): string {
+  const [easiest] = cycle
+    .filter(({ isReverse: isOfTarget }) => !isOfTarget)
+    .toSorted((a, b) => rankOf(a) - rankOf(b) || a.others - b.others);
+  if (easiest !== undefined) {
+    return `in Git, ${describeEdgeRemoval(easiest)}, at least until all of them are applied`;
+  }
+  const downgraded = cycle
+    .filter(({ reason }) => reason === "VersionAhead")
+    .map(({ dependent }) => objectKey(dependent));
+  return `in Git, keep ${downgraded[0] ?? "one of them"} at its running version, and downgrade it in a later commit`;
+}
+
+const PREFIX = "annotation:";
+const AFTER = `${PREFIX}${CONTROL_KEYS.after}`;
+
+function rankOf({ origin }: PermanentWait): number {
+  if (origin === AFTER) return 0;
+  return origin.startsWith(PREFIX) ? 1 : 2;
+}
+
+function describeEdgeRemoval(wait: PermanentWait): string {
+  const [dependent, target] = [objectKey(wait.dependent), objectKey(wait.target)];
+  const { origin } = wait;
+  if (origin === AFTER) return `remove or relax ${target} in ${CONTROL_KEYS.after} of ${dependent}`;
+  return origin.startsWith(PREFIX)
+    ? `change ${origin.slice(PREFIX.length)} of ${dependent}, so that it no longer comes after ${target}`
+    : `add ${target}@none to ${CONTROL_KEYS.after} of ${dependent}`;
+}

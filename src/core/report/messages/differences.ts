@@ -1,0 +1,66 @@
+import { readablePath } from "../../model/object/pointer.ts";
+import type { Difference, StackDifferences } from "../documents/difference.ts";
+import { driftIdentity } from "../documents/drift-entries.ts";
+import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
+import { isOpen } from "../documents/status-predicates.ts";
+import { explainCertainty, explainChange } from "./drift.ts";
+import { explainOutcome } from "./outcomes.ts";
+
+const UNAPPLIED: ReadonlySet<string> = new Set(["apply", "recreate", "hold"]);
+
+/**
+ * Explains each difference.
+ *
+ * @param preview The plan of a sync. Drift that it marks as reverted is still in the cluster.
+ * @param earlier The stored status, which lists the drift that was reverted before.
+ */
+export function describeDifferences(
+  preview: StackStatus,
+  earlier: StackStatus | undefined,
+): StackDifferences {
+  const { name, revision, tip, problems, refusals, suspended } = preview;
+  const present = preview.drift.map((drift) =>
+    describe(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
+  );
+  const presentIds = new Set(preview.drift.map(driftIdentity));
+  const past = (earlier?.drift ?? [])
+    .filter((drift) => drift.action === "reverted" && !presentIds.has(driftIdentity(drift)))
+    .map((drift) => describe(drift, { state: "past", outcome: "it was reverted" }));
+  const unapplied =
+    preview.objects.filter(({ action, phase }) => UNAPPLIED.has(action) || phase === "Pending")
+      .length +
+    preview.orphans.filter(({ action, hook }) => action !== "keep" && hook !== true).length;
+  return {
+    name,
+    revision,
+    tip,
+    open: present.filter(({ open }) => open).length,
+    ...(unapplied > 0 && { unapplied }),
+    differences: [...present, ...past],
+    problems,
+    refusals,
+    ...(suspended === undefined ? {} : { suspended }),
+  };
+}
+
+function describe(
+  drift: DriftStatus,
+  { state, outcome }: Pick<Difference, "state"> & Pick<Difference["words"], "outcome">,
+): Difference {
+  return {
+    ...drift,
+    state,
+    open: state === "present" && isUnresolved(drift),
+    words: {
+      what: explainChange(drift),
+      where: readablePath(drift.path),
+      certainty: explainCertainty(drift),
+      outcome,
+    },
+  };
+}
+
+/** In a preview, `reverted` means that a sync would revert the drift, so it is still open. */
+function isUnresolved(drift: DriftStatus): boolean {
+  return isOpen(drift.action === "reverted" ? { ...drift, action: "open" } : drift);
+}

@@ -1,0 +1,204 @@
+import { countText } from "../../model/base/text.ts";
+import { readablePath } from "../../model/object/pointer.ts";
+import { isSetByAgent } from "../documents/drift-entries.ts";
+import type { RedactedValue } from "../documents/redaction.ts";
+import type { DriftStatus, FightStatus, ObjectStatus } from "../documents/status-document.ts";
+
+/** An action that is not listed is shown as it is. */
+const ACTION_TEXTS: ReadonlyMap<string, string> = new Map([
+  ["reverted", "reverted"],
+  ["observed", "left unchanged"],
+  ["ignored", "ignored by a rule"],
+  ["skipped", "left unchanged (skipped)"],
+  ["contested", "reverted repeatedly; another client keeps changing it"],
+  ["failed", "the revert failed"],
+  ["open", "not reverted yet"],
+]);
+
+/** Describes what was done about a drift: `reverted`, `left unchanged (mode create-only)`. */
+export function explainAction({
+  action,
+  mode,
+  rollsPods,
+  rule,
+}: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">): string {
+  const done = ACTION_TEXTS.get(action) ?? action;
+  if (rollsPods === true) return `${done}, which restarted its pods`;
+  if (rule !== undefined) return `${done} (${rule})`;
+  return mode === undefined ? done : `${done} (mode ${mode})`;
+}
+
+/** Describes a drift with its values: `kubectl-edit changed spec.replicas from 3 to 5`. */
+export function explainChange(drift: DriftStatus): string {
+  const path = readablePath(drift.path);
+  const who = nameWriter(drift);
+  switch (drift.class) {
+    case "changed":
+      return `${who} changed ${path} from ${valueText(drift.desired)} to ${valueText(drift.live)}`;
+    case "added":
+      return `${who} added ${path}: ${valueText(drift.live)}`;
+    case "removed":
+      return `${who} removed ${path} (${setterOf(drift)} ${valueText(drift.desired)})`;
+    case "missing":
+      return `${who} deleted it`;
+    case "coowned":
+      return `${ownerOf(drift)} owns ${fieldNameOf(drift)} too`;
+    case "legacy":
+      return drift.manager === "" && path === ""
+        ? `${who} removed Lockstep's field ownership`
+        : `${ownerOf(drift)} still owns ${fieldNameOf(drift)} from an earlier write`;
+    default:
+      return `${drift.class} ${path} by ${who}`;
+  }
+}
+
+/** The agent's own labels and annotations are not in Git. */
+function setterOf({ path }: DriftStatus): string {
+  return isSetByAgent(path) ? "Lockstep sets it to" : "Git says";
+}
+
+function fieldNameOf({ path }: DriftStatus): string {
+  return path === "" ? "some of its fields" : readablePath(path);
+}
+
+/** Names the owner of the `managedFields` entry, who may not be the one that set the value. */
+function ownerOf(drift: DriftStatus): string {
+  return nameWriter({ ...drift, attribution: "recorded" });
+}
+
+/**
+ * Explains how reliable a drift's manager name is. Any client that can write an object can also
+ * forge its `managedFields`.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
+ */
+export function explainCertainty(drift: DriftStatus): string {
+  switch (drift.attribution) {
+    case "recorded":
+      return `recorded: ${explainRecorded(drift)}`;
+    case "shared":
+      return "shared: several field managers own the field, and which one set it first is unknown";
+    default:
+      return `unknown: ${explainUnknown(drift)}`;
+  }
+}
+
+function explainRecorded({ class: kind, operation }: DriftStatus): string {
+  if (kind === "coowned" || kind === "legacy") {
+    return "this manager owns the field in managedFields, but may not have set the value";
+  }
+  if (kind === "removed") {
+    return "the agent observed this manager's write removing the field; manager names can be forged";
+  }
+  return operation === "Apply"
+    ? "the agent observed this manager's write setting the value; manager names can be forged"
+    : "managedFields records this manager as the last to change the value; manager names can be forged";
+}
+
+function explainUnknown({ class: kind, manager, operation }: DriftStatus): string {
+  if (manager !== "" && operation === "Apply") {
+    return `${manager} applies this value, but another client may have set it first`;
+  }
+  if (manager !== "") return `the server merged the entries of several managers into ${manager}`;
+  if (kind === "missing") return "the cluster does not record who deletes an object";
+  if (kind === "removed") return "managedFields does not record who removes a field";
+  if (kind === "legacy") return "the cluster does not record who resets or strips managedFields";
+  return "only Lockstep owns the field: a webhook or server default changed it on admission, or ownership was reset";
+}
+
+/**
+ * Describes a drift without values, for texts with a wider audience than the report: `kubectl-edit
+ * changed spec.replicas`.
+ */
+export function explainEdit(drift: DriftStatus): string {
+  const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
+  if (kind !== "changed" && kind !== "added" && kind !== "removed") return explainChange(drift);
+  const isNamed = manager !== "" && attribution !== "unknown";
+  const who = isNamed ? [manager, ...sharedWith].join(" or ") : "somebody";
+  return `${who} ${kind} ${readablePath(path)}`;
+}
+
+/**
+ * Describes a fight: `k9s and kubectl changed spec.replicas 7 times: further reverts are
+ * rate-limited`.
+ */
+export function explainFight(
+  fight: Pick<
+    FightStatus,
+    "path" | "managers" | "count" | "contested" | "stopped" | "state" | "left"
+  >,
+): string {
+  const who = fight.managers.join(" and ") || "somebody";
+  const what = fight.path === "" ? "the whole object" : readablePath(fight.path);
+  return `${who} changed ${what} ${countText(fight.count, "time")}: ${explainFightState(fight)}`;
+}
+
+/** Precedes each entry of `FightStatus.allow`. */
+export const ALLOW_HINT = "to accept these changes, add to ownership.allow: ";
+
+/** Describes whether and how reverts continue. */
+export function explainFightState(
+  fight: Pick<FightStatus, "contested" | "stopped" | "state" | "left">,
+): string {
+  switch (fight.state ?? legacyStateOf(fight)) {
+    case "in-budget":
+      return "reverted each time, within the budget";
+    case "contested":
+      return "further reverts are rate-limited";
+    case "stopped":
+      return "reverts are paused until the changes stop";
+    case "quiet":
+      return "contested earlier, unchanged since";
+    case "again":
+      return "contested earlier, since then reverted within the budget";
+    case "left":
+      return `no longer reverted: ${fight.left ?? "it is left unchanged"}`;
+    case "calm":
+      return "not contested now";
+  }
+}
+
+/** Earlier releases stored no `state`. */
+function legacyStateOf({
+  contested,
+  stopped,
+}: Pick<FightStatus, "contested" | "stopped">): "calm" | "contested" | "stopped" {
+  if (stopped === true) return "stopped";
+  return contested ? "contested" : "calm";
+}
+
+/** Paths named in one sentence. */
+const PATHS_MAX = 5;
+
+/** Lists the paths that the sync stops managing; empty if there are none. */
+export function explainUnmanagedPaths({ releases = [] }: Pick<ObjectStatus, "releases">): string {
+  if (releases.length === 0) return "";
+  const named = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
+  const more = releases.length > PATHS_MAX ? ` and ${releases.length - PATHS_MAX} more` : "";
+  return `${named}${more} released to other field managers`;
+}
+
+/**
+ * Names the writer of a drifted value for use in a sentence: `kubectl-edit`, `kubectl-edit (or
+ * k9s)`.
+ */
+export function nameWriter(
+  drift: Pick<DriftStatus, "manager" | "attribution" | "sharedWith">,
+): string {
+  const { manager, attribution, sharedWith = [] } = drift;
+  if (manager === "") return "somebody";
+  const others = sharedWith.join(", ");
+  if (attribution === "unknown") {
+    return `somebody (field manager ${manager}${others === "" ? "" : `, or ${others}`})`;
+  }
+  return others === "" ? manager : `${manager} (or ${others})`;
+}
+
+/** Characters of a value that are shown. */
+const LENGTH_MAX = 60;
+
+/** Formats a value as JSON, truncated for use in a sentence. */
+export function valueText(value: RedactedValue): string {
+  const text = JSON.stringify(value);
+  const characters = Array.from(text);
+  return characters.length <= LENGTH_MAX ? text : `${characters.slice(0, LENGTH_MAX).join("")}…`;
+}

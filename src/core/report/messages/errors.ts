@@ -1,0 +1,167 @@
+import type { Warning } from "../../manifests/manifest.ts";
+import type { ClusterErrorCode, SourceErrorCode } from "../../model/base/errors.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { DID_YOU_MEAN } from "../../model/base/stored-phrases.ts";
+import { countText, shortCommit } from "../../model/base/text.ts";
+import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts";
+
+/**
+ * Formats a validation error in a line that editors can link: `shop/web.yaml:12:5: what; expected
+ * …`.
+ */
+export function describeValidationError({ where, what, expected }: Problem): string {
+  return `${where === "" ? "" : `${where}: `}${what}${hint(expected)}`;
+}
+
+function hint(expected: string): string {
+  if (expected === "") return "";
+  // A spelling suggestion is a complete question.
+  return expected.startsWith(DID_YOU_MEAN) ? `; ${expected}` : `; expected ${expected}`;
+}
+
+/**
+ * The next step for each error code. Empty where it depends on the case, so the message must give
+ * it.
+ */
+const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
+  conflict: "another client wrote at the same time; will retry",
+  throttled: "will retry after a delay",
+  unreachable: "check the address and the network; will retry",
+  "timed-out": "check the address and the network; will retry",
+  "unknown-kind": "install the CRD of this kind or add it to the repository",
+  "missing-namespace": "add the Namespace to the repository or create it",
+  terminating: "will retry when the deletion completes",
+  "webhook-failed": "check the webhook's Service; will retry",
+  unauthorized: "renew the credentials, or configure different ones",
+  "no-cluster": "",
+  "no-such-stack":
+    "select the right cluster with --context or cluster.context, or sync the stack first",
+  "not-ours": "",
+  forbidden: "grant the account this permission",
+  invalid: "correct the manifest",
+  immutable: "to keep the object as it is, put its live value in Git",
+  "too-large": "reduce its size",
+  quota: "raise the quota or reduce usage; will retry",
+  "not-found": "",
+  "no-such-branch": "check source.branch in the configuration, or --ref",
+  "no-such-tag": "push the tag, or correct source.tag or source.semver",
+  "host-key-rejected": "",
+  "unverified-commit": "push a commit signed by a trusted key",
+  "cannot-verify": "",
+  "program-missing": "",
+  unsupported: "",
+  "lost-commit": "push that commit again or sync a newer one",
+  "behind-cluster": "",
+  "lost-race": "will retry",
+  "push-refused": "",
+  "no-signature": "",
+  "no-work-folder": "set agent.workDir to a writable directory",
+};
+
+/** Formats an API or Git error with its code and the next step. */
+export function describeApiError({ id, code, message }: ErrorStatus): string {
+  const what = message.replace(/[.\s]+$/, "");
+  const whole = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
+  const advice = isKnown(code) ? ADVICE[code] : "";
+  return `${whole} (${code})${advice === "" ? "" : `; ${advice}`}`;
+}
+
+const SERVICE_NAMES: Readonly<Record<NonNullable<ErrorStatus["service"]>, string>> = {
+  cluster: "the cluster",
+  repository: "the repository",
+  reports: "the report branch",
+  forge: "the forge",
+};
+
+/** The errors of the whole stack in a few words: `a request to the repository failed (unreachable)`. Empty if there are none. */
+export function explainFailedRequests(refusals: readonly ErrorStatus[]): string {
+  const failures = refusals
+    .filter(({ id }) => id === "")
+    .map(({ service, code }) => {
+      // A status that an earlier version stored does not name the service.
+      const target = service === undefined ? "" : ` to ${SERVICE_NAMES[service]}`;
+      return `a request${target} failed (${code})`;
+    });
+  return [...new Set(failures)].join(" and ");
+}
+
+/** Whether the text contains the id itself, and not just a longer id with the same prefix. */
+function mentions(text: string, id: string): boolean {
+  const parts = text.split(id).slice(1);
+  return parts.some((after) => !/^[\w/-]|^\.\w/.test(after));
+}
+
+function isKnown(code: string): code is keyof typeof ADVICE {
+  return Object.hasOwn(ADVICE, code);
+}
+
+/** Explains the effect of a last-applied commit that cannot be fetched, and what to do. */
+export function explainLostCommit(commit: string, answer: "unreachable" | "lost"): string {
+  const what = `commit ${shortCommit(commit)}, which objects in the cluster were last applied from,`;
+  switch (answer) {
+    case "unreachable":
+      return `${what} cannot be read: these objects are held until the repository is reachable`;
+    case "lost":
+      return `${what} is not in the repository: drift on these objects cannot be distinguished from changes in Git, so held ones keep their edits and the others are reapplied; this is expected after a sync from a folder; if the commit was removed from Git, push it again to have the drift reported`;
+  }
+}
+
+/**
+ * A restricted service account may be forbidden to list dozens of kinds, so only a few are named.
+ */
+const NAMED_MAX = 5;
+
+/**
+ * A warning about kinds that may have members but that the agent may not list; empty if there are
+ * none.
+ */
+export function explainListForbidden(kinds: Iterable<string>): readonly Warning[] {
+  const all = [...kinds].toSorted();
+  if (all.length === 0) return [];
+  const more = all.length - NAMED_MAX;
+  const named = [...all.slice(0, NAMED_MAX), ...(more > 0 ? [countText(more, "more kind")] : [])];
+  const what = `cannot be listed (permission denied): objects of ${all.length === 1 ? "this kind" : "these kinds"} are not pruned when removed from Git, and do not block the pruning of their dependencies; grant the agent list and watch`;
+  return [{ where: "cluster", what: `${named.join(", ")} ${what}` }];
+}
+
+type PathKind = "file" | "folder";
+
+/**
+ * Explains a file system error for a path that the user gave; `undefined` for other error codes.
+ */
+export function explainUnreadable(code: unknown, pathKind: PathKind): string | undefined {
+  switch (code) {
+    case "ENOENT":
+    case "ENOTDIR":
+      return explainMissing(pathKind);
+    case "EISDIR":
+      return "it is a folder";
+    case "EACCES":
+      return "permission denied";
+    default:
+      return undefined;
+  }
+}
+
+export function explainMissing(pathKind: PathKind): string {
+  return `there is no such ${pathKind}`;
+}
+
+const LEFT_OUT_NAMED_MAX = 5;
+
+/**
+ * `2 files skipped: a.cue (not read: …), b.yaml (no Kubernetes objects)`, and the effect on
+ * pruning.
+ */
+export function explainLeftOut({ count, files }: LeftOutStatus): string {
+  const named = files.slice(0, LEFT_OUT_NAMED_MAX);
+  const names = named.map(({ where, fault }) =>
+    fault === null ? `${where} (no Kubernetes objects)` : `${where} (not read: ${fault})`,
+  );
+  const rest = count - named.length;
+  const list = [...names, ...(rest > 0 ? [`and ${rest} more`] : [])].join(", ");
+  const advice = files.some(({ fault }) => fault !== null)
+    ? "; pruning is held until unread files are fixed or listed in .lockstepignore"
+    : "";
+  return `${countText(count, "file")} skipped: ${list}${advice}`;
+}

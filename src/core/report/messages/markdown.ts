@@ -1,0 +1,114 @@
+import { truncate, visibleText } from "../../model/base/text.ts";
+import { canonicalText, type Json } from "../../model/object/json.ts";
+
+/** The length limit for untrusted text, in characters. The JSON report has more of it. */
+const TEXT_MAX = 160;
+/** The length limit for a sentence. Its end is kept, because that says what to do. */
+const SENTENCE_MAX = 2_000;
+const SENTENCE_END = 600;
+/**
+ * The length limit for a value. Forges do not wrap code spans, and a wide table hides its last
+ * columns.
+ */
+const VALUE_MAX = 60;
+
+/** Rows from `markdownRow`, or lines of a list where there are no columns. */
+export interface MarkdownTable {
+  readonly columns?: readonly string[];
+  readonly rows: readonly string[];
+}
+
+/**
+ * Renders a table or list of at most `rowsMax` rows, with notes below it.
+ *
+ * @param notesOf Receives the number of omitted rows.
+ */
+export function markdownTable(
+  { columns = [], rows }: MarkdownTable,
+  rowsMax: number,
+  notesOf: (more: number) => readonly string[],
+): readonly string[] {
+  const shown = rows.slice(0, rowsMax);
+  const notes = notesOf(rows.length - shown.length);
+  const heads =
+    columns.length === 0 || shown.length === 0 ? [] : [columns, columns.map(() => "---")];
+  const lines = [...heads.map(markdownRow), ...shown];
+  // A line right below a table would be one of its rows.
+  return [...lines, ...(lines.length > 0 && notes.length > 0 ? [""] : []), ...notes];
+}
+
+export function markdownRow(cells: readonly string[]): string {
+  return `| ${cells.join(" | ")} |`;
+}
+
+/** A heading with its content; nothing if there are no lines. */
+export function markdownSection(title: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [`## ${title}`, lines.join("\n")];
+}
+
+export function codeOfValue(value: Json): string {
+  return value === null ? "not set" : codeSpan(canonicalText(value), VALUE_MAX);
+}
+
+/**
+ * Wraps untrusted text in a code span, where forges ignore Markdown, HTML, mentions and references.
+ * Backticks and pipes are escaped, because they could end the span or a table cell.
+ * @see https://github.github.com/gfm/#code-spans
+ */
+export function markdownCode(text: string): string {
+  return codeSpan(text, TEXT_MAX);
+}
+
+/** Like `markdownCode`, for a name or time that is empty if it was not recorded. */
+export function codeOrUnknown(text: string): string {
+  return text === "" ? "unknown" : markdownCode(text);
+}
+
+/** Like `markdownCode`, for a long sentence outside a table. */
+export function markdownSentence(text: string): string {
+  return codeSpan(text, SENTENCE_MAX, SENTENCE_END);
+}
+
+/** @param end How many characters to keep from the end when the text is truncated. */
+function codeSpan(text: string, max: number, end = 0): string {
+  const characters = Array.from(breakCommands(visibleText(text)));
+  const { length } = characters;
+  const shown =
+    length > max
+      ? [...characters.slice(0, max - end), "…", ...characters.slice(length - end)]
+      : characters;
+  const inner = shown.join("").replaceAll("`", "\\u0060").replaceAll("|", "\\u007c");
+  return inner.trim() === "" ? "–" : `\`${inner}\``;
+}
+
+/**
+ * Matches `[skip ci]`, `[ci-skip]`, `[no ci]` and the like. They disable CI in a commit message,
+ * and a squash merge copies the pull request's text into one.
+ * @see https://docs.gitlab.com/ci/pipelines/#skip-a-pipeline
+ */
+const CI_MARK = /\[(?=(?:skip|no)[ _-][a-z]{1,20}\]|[a-z]{1,20}[ _-]skip\])/gi;
+
+/**
+ * Matches `Closes #12`. GitLab acts on it even in a code span, and all forges do in a commit
+ * message.
+ * @see https://docs.gitlab.com/user/project/issues/managing_issues/#closing-issues-automatically
+ */
+const CLOSING =
+  /\b(clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|implement(?:s|ed|ing)?)(:?) (?= *(?:issues? +)?(?:[\w./-]{0,99}#\d|https?:|[a-z][a-z0-9_]{0,30}-\d))/gi;
+
+/** Escapes one character of each forge command in untrusted text, which disables the command. */
+export function breakCommands(text: string): string {
+  return text.replaceAll(CI_MARK, "\\u005b").replaceAll(CLOSING, "$1$2\\u0020");
+}
+
+/** Characters of one name in a commit message. */
+const COMMIT_TEXT_MAX = 80;
+
+/**
+ * Makes untrusted text safe for a commit message. Characters that could form a mention, an issue
+ * reference, a CI command, a trailer or a new line become `?`.
+ */
+export function commitText(text: string): string {
+  const plain = breakCommands(text.replaceAll(/[^\w.:/=[\]-]/gu, "?"));
+  return truncate(plain, COMMIT_TEXT_MAX);
+}

@@ -1,0 +1,75 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { memoizeScan, once } from "../../model/base/memoize.ts";
+import { kindKey, parseKind } from "../../model/object/object-id.ts";
+import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
+
+/** Formats an object id for display. */
+export type ObjectNamer = (id: string) => string;
+
+/**
+ * Names the objects of a status without the API group (`Kibana/elastic/kb`), except for kinds that occur in more than
+ * one group.
+ */
+export function nameObjects(stack: StackStatus): ObjectNamer {
+  // Computed on first use, because most passes format no names.
+  const ambiguous = once(() => findAmbiguousKinds(stack));
+  return (id) => {
+    const { kind, rest } = partsOf(id);
+    return ambiguous().has(kind) ? id : kind + rest;
+  };
+}
+
+const findKinds = memoizeScan((objects: readonly ObjectStatus[]) => {
+  const ids = objects.flatMap(({ id, blockers }) => [id, ...blockers.map(({ to }) => to)]);
+  return [...new Set(ids.map((id) => kindKey(partsOf(id))))];
+});
+
+function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
+  const groups = new Map<string, Set<string>>();
+  function addKind(id: string): void {
+    const { kind, group } = partsOf(id);
+    groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
+  }
+  for (const kind of findKinds(stack.objects)) addKind(kind);
+  for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) addKind(id);
+  for (const id of stack.cycles.flat()) addKind(id);
+  return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));
+}
+
+function partsOf(id: string): ReturnType<typeof parseKind> & { readonly rest: string } {
+  const slash = id.indexOf("/");
+  const key = slash < 0 ? id : id.slice(0, slash);
+  return { ...parseKind(key), rest: id.slice(key.length) };
+}
+
+/**
+ * Shows one version if Git and the cluster agree, and both otherwise. Empty if the object has no
+ * version.
+ */
+export function describeVersion({ declared, running }: ObjectStatus["version"]): string {
+  const runs = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
+  if (declared === null) return runs;
+  if (runs === "") return `Git says ${declared}`;
+  return running.every((version) => version === declared)
+    ? declared
+    : `${runs}, Git says ${declared}`;
+}
+
+/** The display name of each phase. JSON output and metric labels use the keys. */
+export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
+  Pending: "Pending",
+  DelayingChanges: "Held",
+  ApplyingChanges: "Rolling out",
+  Ready: "Ready",
+  Stalled: "Stalled",
+  Done: "Done",
+  Skipped: "Skipped",
+  Pruning: "Pruning",
+};
+
+/** Objects by tier, lowest first. */
+export function groupByTier(
+  objects: readonly ObjectStatus[],
+): readonly (readonly [tier: number, members: readonly ObjectStatus[]])[] {
+  return [...groupBy(objects, ({ tier }) => tier)].toSorted(([a], [b]) => a - b);
+}

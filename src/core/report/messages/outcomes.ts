@@ -1,0 +1,111 @@
+import { protectionsWithKey } from "../../catalogue/protections/matching.ts";
+import { BEING_DELETED } from "../../model/base/stored-phrases.ts";
+import { countText } from "../../model/base/text.ts";
+import { parseTime } from "../../model/base/time.ts";
+import type {
+  DriftStatus,
+  ObjectStatus,
+  OrphanStatus,
+  RestartStatus,
+  SkipStatus,
+  StackStatus,
+} from "../documents/status-document.ts";
+import { explainHeld } from "./blockers.ts";
+import { describeApiError } from "./errors.ts";
+import { nameObjects } from "./objects.ts";
+
+/** Explains what Lockstep will do about present drift, or why it will do nothing. */
+export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
+  const object = stack.objects.find(({ id }) => id === drift.id);
+  switch (drift.action) {
+    case "reverted":
+      return stack.suspended === undefined
+        ? "the next sync reverts it"
+        : "it is reverted when the stack is resumed";
+    case "contested":
+      return "the next sync reverts it, with increasing delay: another client keeps changing it";
+    case "skipped":
+      return `not reverted: ${object?.skip === undefined ? "the object is skipped" : explainSkip(object.skip)}`;
+    case "ignored":
+      return drift.rule === undefined
+        ? "not reverted: a rule allows this field manager"
+        : `not reverted: ignored by a rule (${drift.rule})`;
+    case "observed":
+      return `not reverted: ${explainObserved(drift)}`;
+    default:
+      return `not reverted yet: ${explainPendingRevert(drift, { stack, object })}`;
+  }
+}
+
+function explainObserved({ class: kind, manager, mode }: DriftStatus): string {
+  if (mode !== undefined) return `mode ${mode}`;
+  if (kind === "coowned") {
+    return "the value matches Git; Lockstep takes over the field when it is removed from Git";
+  }
+  if (kind === "legacy") return "the value matches Git; the next apply takes over the field";
+  if (manager === "ancient-changes") {
+    return "this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway";
+  }
+  return "its field manager used another API version, or this stack does not manage the object";
+}
+
+function explainPendingRevert(
+  { id }: DriftStatus,
+  at: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
+): string {
+  const refusal = at.stack.refusals.find((each) => each.id === id);
+  if (refusal !== undefined) return describeApiError(refusal);
+  const [blocker] = at.object?.blockers ?? [];
+  return blocker === undefined
+    ? "it waits for another write of the same sync"
+    : explainHeld(blocker, nameObjects(at.stack));
+}
+
+/** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */
+export function explainOrphan(
+  orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "dataLoss">,
+  tense: "done" | "planned" = "done",
+): string {
+  return `${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
+}
+
+/** The warning to append to an orphan's description; empty if its deletion loses no data. */
+export function explainDataLoss({ dataLoss }: Pick<OrphanStatus, "dataLoss">): string {
+  return dataLoss === undefined ? "" : `; this deletes data: ${dataLoss}`;
+}
+
+function explainOrphanAction(
+  { action, reason, hook }: Pick<OrphanStatus, "hook" | "action" | "reason">,
+  tense: "done" | "planned",
+): string {
+  const why = hook === true ? "finished hook" : "no longer in Git";
+  switch (action) {
+    case "prune":
+      if (reason.startsWith(BEING_DELETED)) return `${why}, ${reason}`;
+      return tense === "done" ? `${why}, deleted` : `${why}, would be deleted`;
+    case "hold":
+      return `${why}, not deleted yet: ${reason}`;
+    default:
+      return `${why}, kept: ${reason}`;
+  }
+}
+
+/** `restarted 2 consumers because Secret/shop/db changed` */
+export function explainRestart({ source, consumers }: RestartStatus): string {
+  return `restarted ${countText(consumers.length, "consumer")} because ${source} changed`;
+}
+
+/**
+ * `no changes are applied until 2030-01-31T18:00:00Z (label …, set by kubectl-label)`. An invalid
+ * time does not end a skip, so it is left out.
+ */
+export function explainSkip({
+  label,
+  by,
+  until,
+}: Pick<SkipStatus, "label" | "by" | "until">): string {
+  const who = by === "" ? "" : `, set by ${by}`;
+  const end = parseTime(until) === undefined ? "" : ` until ${until}`;
+  const what = protectionsWithKey(label).length === 0 ? "label" : "protection";
+  return `no changes are applied${end} (${what} ${label}${who})`;
+}

@@ -1,0 +1,40 @@
+import { durationText, shortCommit } from "../../model/base/text.ts";
+import type { PromotionStatus } from "../documents/status-document.ts";
+import { markdownCode } from "./markdown.ts";
+
+export function explainPromotion({
+  branch,
+  commit,
+  state,
+  dueAt,
+  reason,
+  url,
+}: PromotionStatus): string {
+  const rest = {
+    held: `is not promoted to ${branch}: ${reason}`,
+    waiting: `will be promoted to ${branch} at ${dueAt} if it stays healthy`,
+    proposed: `was proposed for ${branch} in ${url}`,
+    promoted: `was promoted to ${branch}`,
+    failed: `could not be promoted to ${branch}: ${reason}`,
+  }[state];
+  return `${shortCommit(commit)} ${rest}`;
+}
+
+/** The body has the full commit id, by which a closed pull request is recognized. */
+export function describePromotionRequest(facts: {
+  readonly commit: string;
+  readonly cluster: string;
+  readonly stacks: readonly string[];
+  readonly afterMs: number;
+}): { readonly title: string; readonly body: string } {
+  const { commit, cluster, stacks, afterMs } = facts;
+  const healthy = afterMs === 0 ? "" : ` and stayed healthy for ${durationText(afterMs)}`;
+  return {
+    title: `Promote ${shortCommit(commit)} from ${cluster}`,
+    body: [
+      `Commit ${commit} rolled out on cluster ${markdownCode(cluster)}${healthy}.`,
+      `Stacks: ${stacks.map(markdownCode).join(", ")}`,
+      "Merge this pull request with a merge commit or a fast-forward, or close it to skip this commit. While it is open, Lockstep adds later commits once they have passed the same check.",
+    ].join("\n\n"),
+  };
+}

@@ -1,0 +1,176 @@
+import { countText, shortCommit } from "../../model/base/text.ts";
+import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import {
+  isOff,
+  isOpen,
+  isSettled,
+  isTipRejected,
+  withoutReady,
+} from "../documents/status-predicates.ts";
+import { explainFailedRequests } from "./errors.ts";
+import { nameObjects } from "./objects.ts";
+
+export interface StateSummary {
+  readonly text: string;
+  readonly tone: "good" | "bad" | "wait";
+}
+
+/** Summarizes a stack in one sentence, without its name. The most severe state wins. */
+export function describeState(stack: StackStatus): StateSummary {
+  return (
+    findOutage(stack) ??
+    findSuspension(stack) ??
+    findRejectedTip(stack) ??
+    findStall(stack) ??
+    findErrors(stack) ??
+    withMode(summarizeProgress(stack), stack)
+  );
+}
+
+/** An outage does not hide a suspension, which will still hold when the outage ends. */
+function findOutage(stack: StackStatus): StateSummary | undefined {
+  const { notEnforcing, refusals, revision } = stack;
+  const failed = explainFailedRequests(refusals);
+  if (notEnforcing === undefined && failed === "") return undefined;
+  const isActive = notEnforcing === undefined && revision !== "";
+  const active = isActive ? `the active revision is ${shortCommit(revision)}` : "";
+  const parts = [
+    notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
+    failed || (findRejectedTip(stack)?.text ?? ""),
+    findSuspension(stack)?.text ?? active,
+  ];
+  return { text: parts.filter((part) => part !== "").join("; "), tone: "bad" };
+}
+
+export function explainNotEnforcing({
+  lastSeenAt,
+}: NonNullable<StackStatus["notEnforcing"]>): string {
+  return `not enforcing; last seen at ${lastSeenAt || "an unknown time"}`;
+}
+
+function findSuspension({ suspended, revision }: StackStatus): StateSummary | undefined {
+  if (suspended === undefined) return undefined;
+  const { reason, until } = suspended;
+  const why = reason === "" ? "" : `: ${reason}`;
+  const end = until === "" ? "until resumed" : `until ${until}`;
+  return {
+    text: `suspended ${end} at revision ${shortCommit(revision)}, no changes are applied${why}`,
+    tone: "wait",
+  };
+}
+
+function findRejectedTip(stack: StackStatus): StateSummary | undefined {
+  const { problems, revision, tip } = stack;
+  if (!isTipRejected(stack)) return undefined;
+  const count = countText(problems.length, "validation error");
+  // Without a tip, the errors are in the arguments or the configuration.
+  if (tip === "") return { text: `not synced: ${count}`, tone: "bad" };
+  const rest =
+    revision === ""
+      ? "no active revision yet"
+      : `the active revision is still ${shortCommit(revision)}`;
+  return { text: `${shortCommit(tip)} is not applied, it has ${count}; ${rest}`, tone: "bad" };
+}
+
+function findStall(stack: StackStatus): StateSummary | undefined {
+  const [first, ...more] = withoutReady(stack.objects).filter(({ phase }) => phase === "Stalled");
+  if (first === undefined) return undefined;
+  const name = nameObjects(stack)(first.id);
+  const who =
+    more.length === 0 ? `${name} is making` : `${name} and ${more.length} more are making`;
+  return { text: `stalled at ${shortCommit(stack.revision)}, ${who} no progress`, tone: "bad" };
+}
+
+function findErrors({ refusals, problems, revision }: StackStatus): StateSummary | undefined {
+  const parts = [
+    ...(refusals.length === 0 ? [] : [countText(refusals.length, "error")]),
+    ...(problems.length === 0 ? [] : [countText(problems.length, "validation error")]),
+  ];
+  if (parts.length === 0) return undefined;
+  return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
+}
+
+/** Appends a mode that is set for the whole stack, since no object's line shows it. */
+function withMode(state: StateSummary, { objects }: StackStatus): StateSummary {
+  const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
+  if (mode === "observe") {
+    return { ...state, text: `${state.text}; mode: observe, no changes are applied` };
+  }
+  if (mode === "create-only") {
+    return { ...state, text: `${state.text}; mode: create-only, existing objects are not updated` };
+  }
+  return state;
+}
+
+function summarizeProgress(stack: StackStatus): StateSummary {
+  const { objects, drift, inSync, revision } = stack;
+  if (revision === "") return { text: "no active revision yet", tone: "wait" };
+  const commit = shortCommit(revision);
+  const skippedNote = skippedText(objects);
+  if (isOff(stack)) {
+    return {
+      text: "off (mode: off in the configuration), not checked or synced",
+      tone: "wait",
+    };
+  }
+  if (inSync) {
+    return {
+      text: `in sync at ${commit} (${countText(objects.length, "object")}${skippedNote})`,
+      tone: "good",
+    };
+  }
+  const waiting = objects.filter((each) => !isSettled(each));
+  if (waiting.length > 0 && waiting.every(isOnlyObserved)) {
+    const count = countText(waiting.length, "object");
+    return { text: `out of sync at ${commit}, ${count} only observed${skippedNote}`, tone: "bad" };
+  }
+  if (waiting.length > 0) {
+    const held = objects.filter(({ blockers }) => blockers.length > 0).length;
+    const waits = held === 0 ? "" : `, ${held} held`;
+    const ready = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
+    const counts = `${ready} of ${countText(objects.length, "object")} ready${waits}${skippedNote}`;
+    return { text: `${commit} is rolling out, ${counts}`, tone: "wait" };
+  }
+  const open = drift.filter(isOpen).length;
+  const why = open === 0 ? "" : ` with ${countText(open, "unresolved difference")}`;
+  return { text: `out of sync at ${commit}${why}${skippedNote}`, tone: "bad" };
+}
+
+/** Counts the objects that have a skip label or mode `off`. */
+function skippedText(objects: readonly ObjectStatus[]): string {
+  const all = withoutReady(objects).filter(({ phase }) => phase === "Skipped");
+  const off = all.filter(({ mode }) => mode === "off").length;
+  const skipped = all.length - off;
+  return `${skipped === 0 ? "" : `, ${skipped} skipped`}${off === 0 ? "" : `, ${off} off`}`;
+}
+
+/** Whether the object has a pending change that `observe` mode will never apply. */
+function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
+  return mode === "observe" && phase === "Pending";
+}
+
+/**
+ * Explains why a standby agent writes nothing.
+ *
+ * @param holder Omit it if the holder is shown next to the sentence.
+ */
+export function explainStandby(holder?: string): string {
+  const other = holder === undefined ? "another agent" : `another agent (${holder})`;
+  return `${other} holds the stack's Lease: this agent is on standby and takes over when the leader stops`;
+}
+
+const MODE_TEXTS = {
+  enforce: "it is kept in sync with Git",
+  observe: "drift is reported, but no changes are applied",
+  "create-only": "it is created if missing and never updated",
+  off: "it is not checked or synced",
+} as const;
+
+/**
+ * Explains a mode that is set on the object or for its kind: `mode observe (set by annotation): …`.
+ */
+export function explainMode({ mode, modeFrom }: ObjectStatus): string | undefined {
+  if (mode === undefined || modeFrom === undefined || modeFrom === "stack") return undefined;
+  const origin = modeFrom === "object" ? "set by annotation" : "set for its kind";
+  return `mode ${mode} (${origin}): ${MODE_TEXTS[mode]}`;
+}

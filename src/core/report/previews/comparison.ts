@@ -1,0 +1,89 @@
+import {
+  setField,
+  withoutGeneratedValues,
+} from "../../manifests/inputs/generated/generated-fields.ts";
+import { type Manifest } from "../../manifests/manifest.ts";
+import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { type DesiredState } from "../../plan/model/snapshot.ts";
+
+/** Compares a pull request with the active revision. Both are rendered with placeholders for secrets. */
+export class Comparison {
+  /** The objects that the pull request adds, changes or removes. */
+  readonly changed: ReadonlySet<string>;
+  readonly before: ReadonlyMap<string, Manifest>;
+  readonly after: ReadonlyMap<string, Manifest>;
+  readonly #active: ReadonlyMap<string, Manifest>;
+
+  /** @param active The same commit as `before`, with its secrets. */
+  constructor(
+    active: readonly Manifest[],
+    before: readonly Manifest[],
+    after: readonly Manifest[],
+  ) {
+    this.#active = byKey(active);
+    this.before = byKey(before);
+    this.after = byKey(after);
+    const keys = [...this.before.keys(), ...this.after.keys()];
+    this.changed = new Set(
+      keys.filter((key) => !isSame(this.before.get(key), this.after.get(key))),
+    );
+  }
+
+  /**
+   * Whether placeholders make the preview's manifest differ from the one that a sync would apply.
+   */
+  hasPlaceholders(key: string): boolean {
+    const versions = [this.#active, this.before, this.after].map((each) => each.get(key));
+    return (
+      versions.some((each) => each?.rendering?.isSensitive === true) ||
+      !isSame(versions[0], versions[1])
+    );
+  }
+
+  /** Whether the live object or the desired object may hold a secret. */
+  holdsSecrets(key: string): boolean {
+    return (
+      key.startsWith("Secret/") ||
+      this.hasPlaceholders(key) ||
+      [this.before, this.after].some(
+        (each) => (each.get(key)?.rendering?.generated.length ?? 0) > 0,
+      )
+    );
+  }
+
+  /** What to plan. An untouched object keeps its merged manifest, so that a placeholder does not count as a change. */
+  toPlan(desired: DesiredState): DesiredState {
+    const manifests = desired.manifests.map((each) => {
+      const key = objectKey(each.id);
+      return this.changed.has(key) ? each : (this.#active.get(key) ?? each);
+    });
+    // These objects are missing from both renders, because their names or their existence depend on
+    // a secret.
+    const secretDependent = [...this.#active.values()]
+      .map(({ id }) => objectKey(id))
+      .filter((key) => !this.before.has(key) && !this.after.has(key));
+    return {
+      ...desired,
+      manifests,
+      skipped: new Set([...(desired.skipped ?? []), ...secretDependent]),
+    };
+  }
+}
+
+/** A body with a marker for the values that differ on each render. */
+export function stableBody({ body, rendering }: Manifest): JsonObject {
+  const generated = rendering?.generated ?? [];
+  return generated.reduce(
+    (rest, { path }) => setField(rest, path, `${textAt(rest, ...path) ?? ""}(generated)`),
+    withoutGeneratedValues(body, generated),
+  );
+}
+
+function isSame(a: Manifest | undefined, b: Manifest | undefined): boolean {
+  return isJsonEqual(a && stableBody(a), b && stableBody(b));
+}
+
+function byKey(manifests: readonly Manifest[]): ReadonlyMap<ObjectKey, Manifest> {
+  return new Map(manifests.map((each) => [objectKey(each.id), each]));
+}

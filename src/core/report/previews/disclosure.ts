@@ -1,0 +1,160 @@
+import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
+import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
+import { CONFIRM_COMMAND } from "../../model/base/stored-phrases.ts";
+import { countText } from "../../model/base/text.ts";
+import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
+import { podTemplateOf } from "../../model/object/live-object.ts";
+import { type Snapshot } from "../../plan/model/snapshot.ts";
+import { replacesPods } from "../../plan/result/pod-replacement.ts";
+import { reasonInfo } from "../../rollout/reasons.ts";
+import { diffFields } from "../diff/fields.ts";
+import { type Failure, type Review, reviewPlan } from "../diff/review.ts";
+import { type ObjectStatus, type StackStatus } from "../documents/status-document.ts";
+import { markdownCode } from "../messages/markdown.ts";
+import { indexStatuses } from "../status/object-statuses.ts";
+import type { Comparison } from "./comparison.ts";
+import { stableBody } from "./comparison.ts";
+
+const WITHHELD =
+  "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
+
+/**
+ * Failures whose messages hold only names and text from Git. `REASONS` says the same for blockers.
+ */
+const PUBLIC_CODES: ReadonlySet<string> = new Set(["refused-component", "prune-limit", "Deadlock"]);
+
+const NAMES_MAX = 5;
+
+interface PreviewInput {
+  /** The plan of the merge, with diffs. */
+  readonly planned: StackStatus;
+  readonly snapshot: Pick<Snapshot, "observations" | "members">;
+  /** The status of the running stack. */
+  readonly current: StackStatus;
+  readonly comparison: Comparison;
+  readonly placeholders: SecretValues;
+}
+
+/**
+ * The part of a plan that a pull request causes, and that its readers may see. Nothing is masked by comparing it with real
+ * secrets: the author could use that to test guesses.
+ */
+export function reviewPullRequest(input: PreviewInput): Review {
+  const { planned, current, comparison, snapshot } = input;
+  const { changed } = comparison;
+  const live = new Map<string, JsonObject>();
+  const nonMembers = new Set<string>();
+  for (const [key, seen] of snapshot.observations) {
+    if (seen.kind !== "present") continue;
+    live.set(key, seen.object);
+    if (!snapshot.members.has(key)) nonMembers.add(key);
+  }
+  function isPrivate(id: string): boolean {
+    return (
+      nonMembers.has(id) ||
+      comparison.holdsSecrets(id) ||
+      isSensitive(appliedDigestOf(live.get(id)))
+    );
+  }
+  const objects = planned.objects.map((each) => ({
+    ...each,
+    // A blocker quotes the version or the status of its target.
+    blockers: each.blockers.map((blocker) =>
+      isPrivate(blocker.to) && blocker.reason !== "NotServed" ? { ...blocker, have: "" } : blocker,
+    ),
+  }));
+  // `--confirm-prune` needs the id of the merge commit, which does not exist yet.
+  const pruned = planned.orphans.map((each) => ({
+    ...each,
+    reason: each.reason.replace(new RegExp(`${CONFIRM_COMMAND}.*`), " to the merge commit"),
+  }));
+  const review = reviewPlan({ ...planned, objects, orphans: pruned });
+  const { failures, notes } = filterFailures(review, input, isPrivate);
+  const before = indexStatuses(current.objects);
+  const orphans = new Map(planned.orphans.map((each) => [each.id, each]));
+  return {
+    ...review,
+    changes: objects
+      .filter(({ id, action }) =>
+        changed.has(id)
+          ? action !== "keep" || isPrivate(id)
+          : action === "restart" && before.get(id)?.action !== "restart",
+      )
+      .map((each) =>
+        isPrivate(each.id) || each.diff?.source !== "server"
+          ? withGitDiff(each, live.get(each.id), input)
+          : each,
+      ),
+    orphans: [...changed]
+      .filter((id) => !comparison.after.has(id))
+      .flatMap(
+        (id) =>
+          orphans.get(id) ??
+          (comparison.hasPlaceholders(id) ? { id, action: "prune", reason: "" } : []),
+      ),
+    failures,
+    notes: [...review.notes, ...notes],
+  };
+}
+
+/**
+ * Drops failures that also occur without the pull request, and those that a placeholder may have
+ * caused.
+ */
+function filterFailures(
+  review: Review,
+  { current, comparison, placeholders }: PreviewInput,
+  isPrivate: (id: string) => boolean,
+): Pick<Review, "failures" | "notes"> {
+  const known = new Set(reviewPlan(current).failures.map(({ where, code }) => `${where} ${code}`));
+  const failures: Failure[] = [];
+  const unverified: string[] = [];
+  for (const { where, code, message } of review.failures) {
+    const isChanged = comparison.changed.has(where);
+    if (!isChanged && known.has(`${where} ${code}`)) continue;
+    if (["invalid", "immutable"].includes(code) && comparison.hasPlaceholders(where)) {
+      if (isChanged) unverified.push(`${markdownCode(review.name(where))} (${code})`);
+      continue;
+    }
+    const isPublic =
+      PUBLIC_CODES.has(code) || reasonInfo(code).isPublic === true || !isPrivate(where);
+    failures.push({
+      where,
+      code,
+      message: isPublic ? placeholders.mask(message) : `${code}: ${WITHHELD}`,
+    });
+  }
+  const note = `**Not verified:** the server rejected ${countText(unverified.length, "object")} with placeholders for secrets, which may be the cause: ${unverified.slice(0, NAMES_MAX).join(", ")}.`;
+  return { failures, notes: unverified.length === 0 ? [] : [note] };
+}
+
+/** Replaces a diff with one that holds only what is in Git. */
+function withGitDiff(
+  planned: ObjectStatus,
+  live: JsonObject | undefined,
+  { comparison, placeholders }: PreviewInput,
+): ObjectStatus {
+  const { diff: _, restartsPods, ...object } = planned;
+  const [old, manifest] = [comparison.before.get(object.id), comparison.after.get(object.id)];
+  if (manifest === undefined) return object;
+  const [before, after] = [old && stableBody(old), stableBody(manifest)];
+  const { id } = manifest;
+  const fields = diffFields(before, after, {
+    id,
+    served: [live],
+    isSensitive: false,
+    mask: (text) => placeholders.mask(text),
+  });
+  const isNew =
+    live === undefined && (before === undefined || !comparison.hasPlaceholders(object.id));
+  const changesPods =
+    live !== undefined &&
+    before !== undefined &&
+    !isJsonEqual(podTemplateOf(before), podTemplateOf(after)) &&
+    replacesPods(id, { live, desired: after, takenBack: [] }) === true;
+  return {
+    ...object,
+    diff: { source: "git", fields, ...(isNew ? { isNew } : {}) },
+    restartsPods: changesPods || (restartsPods === true && !comparison.hasPlaceholders(object.id)),
+  };
+}

@@ -1,0 +1,287 @@
+import { allowChange } from "../../drift/allowed-changes.ts";
+import type { Mismatch } from "../../drift/ownership/fields/atomic-values.ts";
+import {
+  EMPTY_SET,
+  type FieldSet,
+  hasPath,
+  leavesOf,
+  ownsPath,
+  unionSets,
+} from "../../drift/ownership/fields/field-set.ts";
+import {
+  type ManagerEntry,
+  readManagerEntries,
+} from "../../drift/ownership/fields/manager-entry.ts";
+import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
+import { type FieldPath, formatPath } from "../../drift/ownership/fields/path.ts";
+import { setsPath, valueIn } from "../../drift/ownership/fields/resolution.ts";
+import {
+  findAllowRule,
+  inferAllowance,
+  type ManagerRole,
+  managerRoleOf,
+  nameAllowRule,
+} from "../../drift/ownership/rules/allow-rules.ts";
+import type { ManagedObject } from "../../drift/ownership/rules/controller-fields.ts";
+import { isAttributable } from "../../drift/ownership/rules/field-managers.ts";
+import { isNeverTouched } from "../../drift/ownership/rules/never-touched.ts";
+import { withLiveValues } from "../../drift/unmanaged/live-values.ts";
+import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
+import {
+  explainUnmanaged,
+  findUnmanaged,
+  findUnmanagedInside,
+  type UnmanagedPath,
+} from "../../drift/unmanaged/unmanaged-path.ts";
+import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
+import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { maskCredentials } from "../../model/base/masking.ts";
+import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { readablePath } from "../../model/object/pointer.ts";
+import { modeOf } from "../../plan/model/mode.ts";
+import type { StackRules } from "../../plan/model/snapshot.ts";
+import type {
+  Blame,
+  FieldBlame,
+  OwnerBlame,
+  SubresourceBlame,
+  UnownedBlame,
+} from "../documents/blame.ts";
+import { isSetByAgent } from "../documents/drift-entries.ts";
+import { redactValue, showPath } from "../documents/redaction.ts";
+
+/** The object as Git defines it. */
+interface GitState {
+  /** The last applied object, including Lockstep's labels and the unmanaged paths. */
+  readonly desired: JsonObject;
+  /** The commit that it comes from. */
+  readonly revision: string;
+  readonly released: readonly UnmanagedPath[];
+}
+
+export interface BlameInput {
+  readonly id: ObjectId;
+  readonly live: JsonObject;
+  readonly manifest: Manifest | undefined;
+  /** `undefined` when Git does not have it. */
+  readonly git: GitState | undefined;
+  readonly rules: StackRules;
+  /** People may have pasted these into an object that holds no secret in Git. */
+  readonly secrets?: SecretValues;
+}
+
+/**
+ * Lists the owners of each field, with the time of their last write and why they may own it. Secret
+ * values are masked.
+ */
+export function describeBlame(input: BlameInput): Blame {
+  const { id, live, manifest, git, rules } = input;
+  const { entries, isStripped } = readManagerEntries(live);
+  const kept = entries.filter((entry) => managerRoleOf(entry, rules) !== "apart");
+  const subresourceEntries = entries.filter((entry) => !kept.includes(entry));
+  const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
+  const applied = git === undefined ? {} : withLiveValues(git.desired, live, git.released);
+  const unowned = git === undefined ? [] : findUnownedUnmanagedPaths(git, input, all);
+  return {
+    id: objectKey(id),
+    stack: rules.name,
+    inGit: manifest !== undefined,
+    mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
+    appliedRevision: masked(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
+    ...(git === undefined ? {} : { judgedBy: masked(git.revision) }),
+    fields: leavesOf(all).map((path) => describeField(path, { input, entries: kept, applied })),
+    ...(unowned.length === 0 ? {} : { unowned }),
+    subresources: subresourceEntries.map(describeSubresource),
+    isStripped,
+  };
+}
+
+function holdsSecrets({ manifest, live }: BlameInput): boolean {
+  return isSensitive(manifest?.digest, appliedDigestOf(live));
+}
+
+interface FieldContext {
+  /** The desired object, with the live values that an apply copies. */
+  readonly applied: JsonObject;
+  readonly input: BlameInput;
+  readonly entries: readonly ManagerEntry[];
+}
+
+function describeField(path: FieldPath, { input, entries, applied }: FieldContext): FieldBlame {
+  const { id, live, git, rules } = input;
+  const desired = git?.desired;
+  const text = formatPath(path);
+  const location = { id, path: text, isSensitive: holdsSecrets(input) };
+  const wanted = desired === undefined ? undefined : valueIn(desired, path);
+  const value = valueIn(live, path);
+  const owners = entries.filter(({ fields }) => hasPath(fields, path));
+  const hasOwn = owners.some((entry) => managerRoleOf(entry, rules) === "own");
+  const isSetByGit = desired !== undefined && setsPath(desired, path);
+  const isOther = isSetByGit && wanted !== undefined && !isJsonEqual(wanted, value);
+  const released = git?.released ?? [];
+  const release = findUnmanaged(released, text);
+  const object = { live, git: applied };
+  const change = { path, live: value, desired: valueIn(applied, path) };
+  const where = { ...location, isSetByGit, hasOwn, release, released, object, change };
+  const shownPath = showPath(input.secrets?.maskPath(text) ?? text);
+  return {
+    path: shownPath,
+    where: readablePath(shownPath),
+    value: redactValue(location, input.secrets?.maskPasted(value, wanted) ?? value),
+    setByGit: isSetByGit,
+    ...(isOther ? { desired: redactValue(location, wanted) } : {}),
+    owners: owners
+      .toSorted((a, b) => compareOwners(a, b, rules))
+      .map((entry) => describeOwner(entry, where, rules)),
+  };
+}
+
+function describeOwner(entry: ManagerEntry, where: OwnedField, rules: StackRules): OwnerBlame {
+  return {
+    ...describeEntry(entry),
+    named: isAttributable(entry),
+    ...explainOwner(entry, where, rules),
+  };
+}
+
+function describeEntry(entry: ManagerEntry): Omit<SubresourceBlame, "fields"> {
+  const { manager, operation, subresource, apiVersion, time = "" } = entry;
+  return { manager: masked(manager), operation, subresource, apiVersion, at: time };
+}
+
+function describeSubresource(entry: ManagerEntry): SubresourceBlame {
+  return { ...describeEntry(entry), fields: leavesOf(entry.fields).length };
+}
+
+function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): number {
+  const own = Number(managerRoleOf(b, rules) === "own") - Number(managerRoleOf(a, rules) === "own");
+  if (own !== 0) return own;
+  return (b.time ?? "") < (a.time ?? "") ? -1 : 1;
+}
+
+/** Manager names and annotations are untrusted, and may hold credentials. */
+function masked(text: string): string {
+  return maskCredentials(text);
+}
+
+interface OwnedField {
+  readonly id: ObjectId;
+  /** Text of `formatPath`. */
+  readonly path: string;
+  readonly isSetByGit: boolean;
+  /** True if Lockstep owns the field too, which means that it has the value from Git. */
+  readonly hasOwn: boolean;
+  /** The rule or controller that makes the path unmanaged. */
+  readonly release?: UnmanagedPath | undefined;
+  readonly released: readonly UnmanagedPath[];
+  readonly object: ManagedObject;
+  readonly change: Mismatch;
+}
+
+/**
+ * Explains why a manager owns a field. This must use the rules of drift detection, in the same
+ * order.
+ */
+function explainOwner(
+  entry: ManagerEntry,
+  location: OwnedField,
+  rules: StackRules,
+): Pick<OwnerBlame, "standing" | "why"> {
+  const standing = managerRoleOf(entry, rules);
+  if (location.release !== undefined) return explainUnmanagedOwner(location.release, standing);
+  if (standing === "own") return { standing, why: explainOwn(location) };
+  const allowed = explainAllowance(entry, location, rules);
+  const inside = findUnmanagedInside(location.released, location.path);
+  if (
+    inside !== undefined &&
+    (allowed !== undefined || isJsonEqual(location.change.live, location.change.desired))
+  ) {
+    return { standing: "released", why: `partly ${explainUnmanaged(inside)}` };
+  }
+  if (allowed !== undefined) return { standing: "allowed", why: `allowed: ${allowed}` };
+  if (!location.isSetByGit && isUnenforced(location, rules)) {
+    return { standing: "left", why: "ignored unless Git sets it" };
+  }
+  if (standing === "legacy") {
+    return {
+      standing,
+      why: "predates Lockstep: the next apply takes over the fields that Git sets",
+    };
+  }
+  return { standing: "foreign", why: explainForeign(location) };
+}
+
+function explainAllowance(
+  entry: ManagerEntry,
+  location: OwnedField,
+  rules: StackRules,
+): string | undefined {
+  const { id, path, object, change } = location;
+  if (location.isSetByGit && !location.hasOwn) {
+    return allowChange(entry, change, { id, object, rules })?.why;
+  }
+  const rule = findAllowRule(entry, { id, path, git: object.git }, rules);
+  if (rule !== undefined) return nameAllowRule(rule);
+  return isUnenforced(location, rules)
+    ? undefined
+    : inferAllowance(entry, change.path, { object, rules });
+}
+
+/**
+ * Any manager may own an unmanaged path. Lockstep gives up its own ownership before the next apply.
+ */
+function explainUnmanagedOwner(
+  release: UnmanagedPath,
+  standing: ManagerRole,
+): Pick<OwnerBlame, "standing" | "why"> {
+  const end =
+    standing === "own" && release.kind !== "copied" ? "; the next sync gives up ownership" : "";
+  return { standing: "released", why: `${explainUnmanaged(release)}${end}` };
+}
+
+function explainOwn({ path, isSetByGit }: OwnedField): string {
+  if (isSetByAgent(path)) return "Lockstep metadata";
+  return isSetByGit ? "from Git" : "Lockstep applied it; Git does not set it";
+}
+
+function isUnenforced({ id, path }: OwnedField, rules: StackRules): boolean {
+  return isNeverTouched(id, path, { revert: rules.revertPaths, labels: rules.skipLabels });
+}
+
+function explainForeign({ isSetByGit, hasOwn }: OwnedField): string {
+  if (!isSetByGit) return "foreign: Git does not set it";
+  return hasOwn ? "foreign, with the same value as Git" : "foreign: Git sets it";
+}
+
+/**
+ * Finds unmanaged paths that Git sets and no manager owns. For example, a write of `replicas`
+ * through `scale` is not always recorded.
+ *
+ * @param owned The union of all managers' fields.
+ */
+function findUnownedUnmanagedPaths(
+  git: GitState,
+  input: BlameInput,
+  owned: FieldSet,
+): readonly UnownedBlame[] {
+  const { id, live, secrets } = input;
+  const how = { released: git.released, shape: shapeOf([owned]), choose: () => undefined };
+  return replaceUnmanaged(git.desired, how)
+    .places.filter(({ path }) => !ownsPath(owned, path, owned))
+    .map(({ path, value: wanted, by }) => {
+      const text = formatPath(path);
+      const location = { id, path: text, isSensitive: holdsSecrets(input) };
+      const value = valueIn(live, path);
+      return {
+        path: showPath(text),
+        where: readablePath(showPath(text)),
+        value: redactValue(location, secrets?.maskPasted(value, wanted) ?? value),
+        desired: redactValue(location, wanted),
+        why: explainUnmanaged(by),
+      };
+    });
+}

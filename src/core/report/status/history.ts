@@ -1,0 +1,110 @@
+import { objectKey } from "../../model/object/object-id.ts";
+import type { Condition } from "../../plan/model/plan.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
+import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
+import { maskBlocker, maskMessage } from "../documents/redaction.ts";
+import {
+  type BlockerStatus,
+  type ConditionStatus,
+  DRIFTS_KEPT_MAX,
+  type DriftStatus,
+  type FightStatus,
+  type ObjectStatus,
+  type StackStatus,
+} from "../documents/status-document.ts";
+
+/** Redacts a blocker, and keeps its `since` from the previous status. `now` is RFC 3339. */
+export function toBlockerStatus(
+  blocker: Blocker,
+  before: ObjectStatus | undefined,
+  now: string,
+): BlockerStatus {
+  const to = objectKey(blocker.to);
+  const known = before?.blockers.find(
+    (each) => each.to === to && each.gate === blocker.gate && each.reason === blocker.reason,
+  );
+  return { ...maskBlocker(blocker), to, since: known?.since ?? now };
+}
+
+/** Redacts a condition, and keeps its `since` from the previous status. */
+export function toConditionStatus(
+  condition: Condition,
+  before: ObjectStatus | undefined,
+  now: string,
+): ConditionStatus {
+  const known = before?.conditions.find((each) => each.type === condition.type);
+  return { ...maskMessage(condition), since: known?.since ?? now };
+}
+
+/** Returns the unresolved drift, followed by a bounded history of resolved drift, newest first. */
+export function withDriftHistory(
+  previous: readonly DriftStatus[],
+  current: readonly DriftStatus[],
+): readonly DriftStatus[] {
+  const present = new Set(current.map(driftIdentity));
+  const kept = previous.filter((each) => isResolved(each) && !present.has(driftIdentity(each)));
+  const reverted = [...current.filter(isResolved), ...kept].slice(0, DRIFTS_KEPT_MAX);
+  return [...current.filter((each) => !isResolved(each)), ...reverted];
+}
+
+/**
+ * Whether a write reverted the drift or deliberately left it to another owner, so that no later
+ * pass finds it again.
+ */
+export function isResolved({ action, class: kind }: DriftStatus): boolean {
+  return action === "reverted" || (action === "ignored" && kind === "coowned");
+}
+
+/**
+ * Finds contested drift of earlier passes that is absent now, although its fight continues. Keeping
+ * it between rounds holds the warning steady, and makes the report show one fight.
+ *
+ * @param current The drift that this pass found or could not check.
+ */
+export function findStillContested(
+  previous: readonly DriftStatus[],
+  current: readonly DriftStatus[],
+  fights: readonly FightStatus[],
+): readonly DriftStatus[] {
+  const contested = fights.filter((each) => each.contested);
+  if (contested.length === 0) return [];
+  const contestedFields = new Set(contested.map(fieldKey));
+  const found = new Set(current.map(fieldKey));
+  const foundIds = new Set(current.map(({ id }) => id));
+  return previous
+    .filter((each) => each.action === "contested" && !found.has(fieldKey(each)))
+    .filter(
+      (each) =>
+        contestedFields.has(fieldKey(each)) ||
+        // In a fight over the whole object, the fields differ from round to round, so keep those of
+        // the last round.
+        (contestedFields.has(fieldKey({ id: each.id, path: "" })) && !foundIds.has(each.id)),
+    )
+    .map(withoutRevertTime);
+}
+
+/** Adds the time of the next revert to contested drift. */
+export function addRevertTime(drift: DriftStatus, fights: readonly FightStatus[]): DriftStatus {
+  if (drift.action !== "contested") return drift;
+  const own = fights.find((each) => fieldKey(each) === fieldKey(drift));
+  const whole = fights.find((each) => each.id === drift.id && each.path === "");
+  const nextRevertAt = (own?.contested === true ? own : whole)?.nextRevertAt;
+  return nextRevertAt === undefined ? drift : { ...drift, nextRevertAt };
+}
+
+function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
+  return `${id}\n${path}`;
+}
+
+/**
+ * When each unresolved drift was first seen, by identity. Drift that recurs after a revert counts
+ * as new.
+ */
+export function findFirstSeenTimes({ drift }: StackStatus): ReadonlyMap<string, string> {
+  const present = drift.filter((each) => !isResolved(each));
+  return new Map(
+    present.flatMap((each): [string, string][] =>
+      each.seenAt === undefined ? [] : [[driftIdentity(each), each.seenAt]],
+    ),
+  );
+}

@@ -1,0 +1,88 @@
+import { dequal } from "dequal";
+import { findReplaced, once } from "../../model/base/memoize.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { ObjectPlan } from "../../plan/model/plan.ts";
+import type { ObjectStatus } from "../documents/status-document.ts";
+import { isSettled } from "../documents/status-predicates.ts";
+
+export interface ObjectSummary {
+  readonly objects: readonly ObjectStatus[];
+  /** By id. */
+  readonly positions: ReadonlyMap<string, number>;
+  readonly areSettled: boolean;
+}
+
+/** The status of each planned object. Values that do not change keep their identity, and so does the array if none does. */
+export class ObjectStatuses {
+  #plans: readonly ObjectPlan[] = [];
+  #objects: readonly ObjectStatus[] = [];
+  #positions: ReadonlyMap<string, number> = new Map();
+  /** Positions whose status also depends on the pass: on its results, or on whether it is a preview. */
+  #writing: readonly number[] = [];
+  #unsettledCount = 0;
+
+  update(
+    plans: readonly ObjectPlan[],
+    previous: readonly ObjectStatus[],
+    summarize: (plan: ObjectPlan, before: ObjectStatus | undefined) => ObjectStatus,
+  ): ObjectSummary {
+    const changed = new Map<number, ObjectStatus>();
+    const writing: number[] = [];
+    const previousById = once(() => indexStatuses(previous));
+    for (const index of this.#findOutdated(plans, previous)) {
+      const plan = plans[index];
+      if (plan === undefined) continue;
+      const id = objectKey(plan.ref.id);
+      const before = previous[index]?.id === id ? previous[index] : previousById().get(id);
+      const made = summarize(plan, before);
+      const known = this.#objects[this.#positions.get(id) ?? -1];
+      const status = known !== undefined && dequal(known, made) ? known : made;
+      if (status !== this.#objects[index]) changed.set(index, status);
+      if ((plan.step ?? plan.answer ?? plan.restartsPods) !== undefined) writing.push(index);
+    }
+    this.#plans = plans;
+    this.#writing = writing;
+    if (changed.size > 0 || plans.length !== this.#objects.length) {
+      this.#replace(changed, plans.length);
+    }
+    return {
+      objects: this.#objects,
+      positions: this.#positions,
+      areSettled: this.#unsettledCount === 0,
+    };
+  }
+
+  #findOutdated(
+    plans: readonly ObjectPlan[],
+    previous: readonly ObjectStatus[],
+  ): ReadonlySet<number> {
+    return new Set([
+      ...this.#writing,
+      ...findReplaced(plans, this.#plans),
+      ...findReplaced(previous, this.#objects),
+    ]);
+  }
+
+  #replace(changed: ReadonlyMap<number, ObjectStatus>, length: number): void {
+    const objects = this.#objects.slice(0, length);
+    let hasSameIds = length === this.#objects.length;
+    for (const dropped of this.#objects.slice(length)) {
+      this.#unsettledCount -= countUnsettled(dropped);
+    }
+    for (const [index, status] of changed) {
+      hasSameIds &&= objects[index]?.id === status.id;
+      this.#unsettledCount += countUnsettled(status) - countUnsettled(objects[index]);
+      objects[index] = status;
+    }
+    this.#objects = objects;
+    if (!hasSameIds) this.#positions = new Map(objects.map(({ id }, index) => [id, index]));
+  }
+}
+
+function countUnsettled(status: ObjectStatus | undefined): number {
+  return status === undefined || isSettled(status) ? 0 : 1;
+}
+
+export function indexStatuses(objects: readonly ObjectStatus[]): ReadonlyMap<string, ObjectStatus> {
+  return new Map(objects.map((each) => [each.id, each]));
+}

@@ -1,0 +1,98 @@
+import { isDenial } from "../../config/access/denial.ts";
+import { once } from "../../model/base/memoize.ts";
+import { reasonInfo } from "../../rollout/reasons.ts";
+import { STACK_ORIGIN } from "../../rollout/verdict.ts";
+import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import { awaitsRestart, withoutReady } from "../documents/status-predicates.ts";
+import { indexStatuses } from "./object-statuses.ts";
+
+/**
+ * Whether the stack will make no more progress by itself: every object is Ready, Done, Stalled,
+ * Skipped, rejected, only observed, deadlocked, or held behind such an object. A target outside the
+ * stack may still progress.
+ */
+export function isAtRest(status: StackStatus): boolean {
+  if (status.suspended !== undefined) return true;
+  if (status.reconciling === true) return false;
+  if (status.orphans.some((each) => each.action === "prune" || each.endsByItself)) return false;
+  // A busy server has only postponed the write.
+  if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;
+  const refused = new Set(status.refusals.map((each) => each.id));
+  const byId = once(() => indexStatuses(status.objects));
+  const open = status.drift.filter((each) => each.action === "open");
+  // While the first write of an object is refused, there is no applied state to revert to.
+  const isReverting = open.some(
+    ({ id }) => !refused.has(id) || byId().get(id)?.appliedRevision !== "",
+  );
+  if (isReverting) return false;
+  const moving = withoutReady(status.objects).filter(
+    (each) => !hasEnded(each) && !refused.has(each.id),
+  );
+  return moving.every(({ blockers }) => blockers.length > 0) && areAllStuck(moving, status);
+}
+
+/** Objects are ordered with targets first, so one round resolves a whole chain. */
+function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
+  const targets = new Set(held.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
+  const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
+  const undecided = new Map(held.map((each) => [each.id, each]));
+  const targetStates: TargetStates = {
+    isResting: (id) => !undecided.has(id) && byId().has(id),
+    isReady: (id) => byId().get(id)?.phase === "Ready",
+  };
+  for (let size = -1; size !== undecided.size; ) {
+    size = undecided.size;
+    for (const [id, each] of undecided) if (isHeldBehind(each, targetStates)) undecided.delete(id);
+  }
+  return undecided.size === 0;
+}
+
+function hasEnded(object: ObjectStatus): boolean {
+  const isFinalPhase = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
+  const isEnd = isFinalPhase && !willRestart(object);
+  return isEnd || isOnlyObserved(object) || isDeadlocked(object);
+}
+
+function isDeadlocked({ conditions }: ObjectStatus): boolean {
+  return conditions.some(({ type }) => type === "Deadlock");
+}
+
+/**
+ * A Secret or ConfigMap that keeps changing causes endless restarts, so slowed restarts are not
+ * waited for.
+ */
+function willRestart(object: ObjectStatus): boolean {
+  return awaitsRestart(object) && !object.conditions.some(({ type }) => type === "RestartsSlowed");
+}
+
+/** In `observe` mode, a pending change is never applied. */
+function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
+  return mode === "observe" && (phase === "Pending" || phase === "DelayingChanges");
+}
+
+interface TargetStates {
+  isResting(id: string): boolean;
+  isReady(id: string): boolean;
+}
+
+/** One permanently closed gate is enough to keep an object held. */
+function isHeldBehind(object: ObjectStatus, targetStates: TargetStates): boolean {
+  return object.blockers.some((blocker) => isStuck(object, blocker, targetStates));
+}
+
+function isStuck(
+  object: ObjectStatus,
+  blocker: BlockerStatus,
+  targetStates: TargetStates,
+): boolean {
+  // The server is about to serve the kind of a CRD that is ready.
+  const isAboutToBeServed =
+    blocker.reason === "NotServed" && blocker.to !== object.id && targetStates.isReady(blocker.to);
+  if (isAboutToBeServed) return false;
+  if (blocker.reason === "Unreadable" && isDenial(blocker.have)) return true;
+  if (blocker.reason === "Unreadable" && blocker.origin === STACK_ORIGIN) return true;
+  const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
+  return (
+    (isOwn && reasonInfo(blocker.reason).endsBy === "user") || targetStates.isResting(blocker.to)
+  );
+}

@@ -1,0 +1,120 @@
+import { maskCredentials } from "../../model/base/masking.ts";
+import { countText, shortCommit, truncate, visibleText } from "../../model/base/text.ts";
+import type { Notification } from "../documents/notification.ts";
+import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
+import { findChangedObjects, isOff } from "../documents/status-predicates.ts";
+import { explainCause } from "../messages/blockers.ts";
+import { explainEdit, explainFight } from "../messages/drift.ts";
+import { describeValidationError } from "../messages/errors.ts";
+import { emptyStatus } from "./empty-status.ts";
+
+/** Together these stay below the 4,000 characters at which Slack splits a message, and with it a code block. */
+const DETAILS_MAX = 10;
+const DETAIL_LENGTH_MAX = 300;
+
+interface Pass {
+  readonly previous: StackStatus;
+  readonly status: StackStatus;
+  /** The drift that this pass found first. */
+  readonly drift: readonly DriftStatus[];
+}
+
+type Change = Pick<Notification, "event" | "summary" | "details">;
+
+/** Turns the passes of one stack into one notification per change of state. */
+export class StateChanges {
+  #previous = emptyStatus("");
+  #rolledOut = "";
+  /** A crash-looping object leaves `Stalled` again and again. It stays here until it is ready, or the commit changes. */
+  readonly #stalled = new Set<string>();
+
+  /** Continues from the status that an earlier run or another leader stored. */
+  restore(stored: StackStatus): void {
+    this.#previous = stored;
+  }
+
+  next(status: StackStatus, drift: readonly DriftStatus[]): readonly Notification[] {
+    if (status === this.#previous && drift.length === 0) return [];
+    const pass = { previous: this.#previous, status, drift };
+    this.#previous = status;
+    const { name, revision, tip } = status;
+    const changes = [
+      ...findRejection(pass),
+      ...findDrift(pass),
+      ...findFights(pass),
+      ...this.#findStalls(pass),
+      ...this.#findRollout(pass),
+    ];
+    return changes.map(({ event, summary, details }) => ({
+      event,
+      stack: name,
+      commit: event === "commit-rejected" ? tip : revision,
+      summary,
+      details: limitDetails(details),
+    }));
+  }
+
+  #findRollout({ previous, status }: Pass): readonly Change[] {
+    if (previous.inSync) this.#rolledOut = previous.revision;
+    if (!status.inSync || status.revision === this.#rolledOut || isOff(status)) return [];
+    const summary = `rolled out commit ${shortCommit(status.revision)}`;
+    return [{ event: "rolled-out", summary, details: [] }];
+  }
+
+  #findStalls({ previous, status }: Pass): readonly Change[] {
+    if (status.inSync || status.revision !== previous.revision) this.#stalled.clear();
+    if (status.inSync) return [];
+    const { changed, replaced } = findChangedObjects(previous, status);
+    for (const { id, phase } of replaced) {
+      if (phase === "Stalled") this.#stalled.add(id);
+      if (phase === "Ready") this.#stalled.delete(id);
+    }
+    const details = changed
+      .filter(({ id, phase }) => phase === "Stalled" && !this.#stalled.has(id))
+      .map(({ id, cause }) => (cause === undefined ? id : `${id}: ${explainCause(cause)}`));
+    const summary = `${countText(details.length, "object")} stalled at commit ${shortCommit(status.revision)}`;
+    return details.length === 0 ? [] : [{ event: "stalled", summary, details }];
+  }
+}
+
+function findRejection({ previous, status }: Pass): readonly Change[] {
+  const isKnown = previous.problems.length > 0 && previous.tip === status.tip;
+  if (status.problems.length === 0 || isKnown) return [];
+  const summary = `rejected commit ${shortCommit(status.tip)}`;
+  return [
+    { event: "commit-rejected", summary, details: status.problems.map(describeValidationError) },
+  ];
+}
+
+/** Values are left out, since a chat channel has more readers than the drift report. */
+function findDrift({ drift, status }: Pass): readonly Change[] {
+  const contested = contestedFields(status);
+  const details = drift
+    .filter((each) => each.action !== "ignored" && !["coowned", "legacy"].includes(each.class))
+    .filter(({ id, path }) => !contested.has(`${id} ${path}`) && !contested.has(`${id} `))
+    .map((each) => `${each.id}: ${explainEdit(each)} (${each.action})`);
+  const summary = `drift: ${countText(details.length, "difference")} from Git`;
+  return details.length === 0 ? [] : [{ event: "drift", summary, details }];
+}
+
+function findFights({ previous, status }: Pass): readonly Change[] {
+  const known = contestedFields(previous);
+  const details = status.fights
+    .filter(({ id, path, contested }) => contested && !known.has(`${id} ${path}`))
+    .map((fight) => `${fight.id}: ${explainFight(fight)}`);
+  const summary = `another field manager keeps changing ${countText(details.length, "field")}`;
+  return details.length === 0 ? [] : [{ event: "fight", summary, details }];
+}
+
+function contestedFields({ fights }: StackStatus): ReadonlySet<string> {
+  return new Set(fights.filter((each) => each.contested).map(({ id, path }) => `${id} ${path}`));
+}
+
+function limitDetails(details: readonly string[]): readonly string[] {
+  const lines = details.slice(0, DETAILS_MAX).map((each) => {
+    const line = visibleText(maskCredentials(each));
+    return truncate(line, DETAIL_LENGTH_MAX);
+  });
+  const omitted = details.length - lines.length;
+  return omitted === 0 ? lines : [...lines, `and ${omitted} more`];
+}

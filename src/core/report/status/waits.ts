@@ -1,0 +1,79 @@
+import type { UnenforcedPaths } from "../../drift/fights/summary.ts";
+import { textAt } from "../../model/object/json.ts";
+import {
+  type ObjectId,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../model/object/object-id.ts";
+import type { Plan } from "../../plan/model/plan.ts";
+import { belongsToStack, keysOf, type Snapshot } from "../../plan/model/snapshot.ts";
+
+/**
+ * The other stacks that this one waits for, because they use one of its orphans or their objects
+ * block one of its writes.
+ */
+export function findAwaitedStacks(plan: Plan, { siblings }: Snapshot): ReadonlySet<string> {
+  const blocking = siblings.length === 0 ? [] : [...findBlocking(plan).keys()];
+  const blockingStacks = siblings.filter((sibling) =>
+    blocking.some((key) => {
+      const reading = sibling.readings?.get(key);
+      return reading !== undefined && belongsToStack(reading.object, sibling);
+    }),
+  );
+  return new Set([
+    ...plan.orphans.flatMap(({ behind }) => behind),
+    ...blockingStacks.map(({ name }) => name),
+  ]);
+}
+
+/**
+ * The unmanaged objects that block a write. The agent watches them by name, so that it need not
+ * poll.
+ */
+export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly ObjectRef[] {
+  return [...findBlocking(plan)]
+    .filter(
+      ([key]) =>
+        isUnmanaged(key, snapshot) &&
+        !snapshot.memos.call(keysOf, snapshot.desired.manifests).has(key),
+    )
+    .flatMap(([, id]) => refOf(id, snapshot) ?? []);
+}
+
+/**
+ * Sync waves produce many blockers with few targets, so ids are deduplicated before their keys are
+ * computed.
+ */
+function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
+  const ids = new Set<ObjectId>();
+  for (const { blockers } of active) for (const { to } of blockers) ids.add(to);
+  return new Map([...ids].map((id) => [objectKey(id), id]));
+}
+
+function isUnmanaged(key: ObjectKey, { members, siblings }: Snapshot): boolean {
+  return !members.has(key) && !siblings.some(({ readings }) => readings?.has(key) === true);
+}
+
+function refOf(id: ObjectId, { readings }: Snapshot): ObjectRef | undefined {
+  const apiVersion = textAt(readings.get(objectKey(id))?.object, "apiVersion");
+  return apiVersion === undefined ? undefined : { id, apiVersion };
+}
+
+/**
+ * The fought-over paths that are no longer reverted, by object key. For an orphan, that is the
+ * whole object.
+ */
+export function findUnenforcedFights({
+  active,
+  orphans,
+}: Plan): ReadonlyMap<string, UnenforcedPaths> {
+  return new Map([
+    ...active
+      .filter(({ left }) => left.size > 0)
+      .map(({ ref, left }) => [objectKey(ref.id), left] as const),
+    ...orphans.map(({ ref }) => [objectKey(ref.id), DROPPED] as const),
+  ]);
+}
+
+const DROPPED: UnenforcedPaths = new Map([["", "removed from Git"]]);

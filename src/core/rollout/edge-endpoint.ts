@@ -1,0 +1,63 @@
+import type { Memos } from "../model/base/memoize.ts";
+import type { JsonObject } from "../model/object/json.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
+import type { RolloutStatus } from "./rollout-status.ts";
+import type { Verdict } from "./verdict.ts";
+
+/** The dependent or target of an edge, as seen by the current pass. */
+export interface EdgeEndpoint {
+  readonly id: ObjectId;
+  /** Caches health and versions. Every edge to an object needs them, and sync waves create many edges. */
+  readonly memos: Memos;
+  readonly observation: "present" | "absent" | "unreadable" | "not-served";
+  /** The missing permission, if that is why it is unreadable. */
+  readonly missingPermission?: string;
+  /** Set exactly when the object is `present`. */
+  readonly rollout: RolloutStatus | undefined;
+  /**
+   * The desired object from Git. `undefined` if this stack does not manage it, in which case its
+   * live spec is used.
+   */
+  readonly desired: JsonObject | undefined;
+  /**
+   * The state of our change to it.
+   *
+   * - `none`: Git's version is already applied.
+   * - `pending`: Git differs from the last applied state, and nothing was sent yet.
+   * - `sent`: it was applied earlier in this pass, so its rollout status predates the write.
+   */
+  readonly change: "none" | "pending" | "sent";
+  /**
+   * The body of a write that this pass has already planned. Its version counts as running, both for
+   * a target's lowest version and for a dependent's highest.
+   */
+  readonly planned?: JsonObject | undefined;
+  /** This pass deletes it, and a later pass creates it again. */
+  readonly isBeingRecreated?: boolean | undefined;
+  /**
+   * A Job that completed with Git's current spec and was then deleted. It no longer has to exist.
+   */
+  readonly isDone?: boolean | undefined;
+  /** Why a hook has not completed its current run. This overrides its live status. */
+  readonly hookVerdict?: Verdict | undefined;
+  /** Why its operator cannot have rolled out a recent change yet, even if it looks ready. */
+  readonly lag?: Verdict | undefined;
+  /** Any failure that it reports is too recent to count, because its operator may still retry. */
+  readonly mayRecover?: boolean | undefined;
+  /** Its uid has changed since we last applied it. */
+  readonly isRecreated: boolean;
+  /** Fields that we manage have drifted and are not reverted yet. */
+  readonly isDrifted: boolean;
+  /**
+   * The downgrade rule holds its write for some dependent. Other dependents then do not wait for
+   * that write under the rollout rule, which could deadlock three objects when a status reports
+   * only the lowest version.
+   */
+  readonly isDowngradeHeld?: boolean | undefined;
+  /** The error message, if its write or its component was rejected. */
+  readonly refusal: string | undefined;
+  /** The rejection comes from validating Git's manifests, not from the API server. */
+  readonly isRejectedInGit?: boolean | undefined;
+  /** The stall message, if it missed its progress deadline or failed permanently. */
+  readonly stall: string | undefined;
+}

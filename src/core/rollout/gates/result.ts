@@ -1,0 +1,88 @@
+import type { ObjectId } from "../../model/object/object-id.ts";
+import type { EdgeEndpoint } from "../edge-endpoint.ts";
+import { type Edge, gateText } from "../graph/model/edge.ts";
+import { reasonInfo } from "../reasons.ts";
+import type { Blocker, ReasonCode, Verdict } from "../verdict.ts";
+
+/**
+ * The result of checking gates: those that are closed, and those that are open only by an override.
+ */
+export interface GateResult {
+  /** At most one for each edge. */
+  readonly blockers: readonly Blocker[];
+  readonly overrides: readonly GateOverride[];
+}
+
+/** A gate that is open only because of `unknownVersion: allow`. It is recorded in the report. */
+export interface GateOverride {
+  readonly to: ObjectId;
+  readonly gate: string;
+  readonly origin: string;
+  /** Describes which version is unknown. */
+  readonly detail: string;
+}
+
+export const OPEN: GateResult = { blockers: [], overrides: [] };
+
+export interface ClosedGate {
+  readonly reason: ReasonCode;
+  readonly want: string;
+  readonly have: string;
+}
+
+/**
+ * A closed gate to the edge's far endpoint. If that endpoint is stalled, the reason may become
+ * `Stalled`.
+ */
+export function closedGate(edge: Edge, endpoint: EdgeEndpoint, gate: ClosedGate): GateResult {
+  const { stall } = endpoint;
+  const common = {
+    to: endpoint.id,
+    gate: gateText(edge.gate),
+    origin: edge.origin,
+    want: gate.want,
+  };
+  const blocker: Blocker =
+    stall !== undefined && reasonInfo(gate.reason).becomesStalled
+      ? { ...common, reason: "Stalled", have: `${gate.have}; ${stall}` }
+      : { ...common, reason: gate.reason, have: gate.have };
+  return { blockers: [blocker], overrides: [] };
+}
+
+/** Converts a verdict to a gate result. Only `ok` is open. */
+export function gateOfVerdict(
+  edge: Edge,
+  endpoint: EdgeEndpoint,
+  verdict: Verdict,
+  want: string,
+): GateResult {
+  switch (verdict.kind) {
+    case "ok":
+      return OPEN;
+    case "waiting":
+      return closedGate(edge, endpoint, { reason: verdict.reason, want, have: verdict.message });
+    case "failed": {
+      const reason = endpoint.mayRecover === true ? "NotReady" : "Stalled";
+      return closedGate(edge, endpoint, { reason, want, have: verdict.message });
+    }
+  }
+}
+
+/** An unknown version closes the gate, unless the edge has `unknownVersion: allow`. */
+export function unknownVersionGate(
+  edge: Edge,
+  endpoint: EdgeEndpoint,
+  want: string,
+  detail: string,
+): GateResult {
+  if (edge.unknownVersion === "hold") {
+    return closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: detail });
+  }
+  const override = { to: endpoint.id, gate: gateText(edge.gate), origin: edge.origin };
+  return { blockers: [], overrides: [{ ...override, detail }] };
+}
+
+/** The gate to a target whose write, or whose whole component, was rejected. */
+export function rejectedGate(edge: Edge, target: EdgeEndpoint, refusal: string): GateResult {
+  return closedGate(edge, target, { reason: "Refused", want: "applied", have: refusal });
+}

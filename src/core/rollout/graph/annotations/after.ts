@@ -1,0 +1,228 @@
+import type { ScopeOf, Warning } from "../../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
+import { suggestionText, suggestKey } from "../../../model/base/spelling.ts";
+import {
+  kindKey,
+  type ObjectId,
+  objectKey,
+  parseKind,
+  parseObjectId,
+} from "../../../model/object/object-id.ts";
+import { type EdgeIds, type Gate, makeEdge, parseGate } from "../model/edge.ts";
+import {
+  type AnnotatedEdges,
+  type GraphObject,
+  type ObjectSet,
+  selfReferenceWarning,
+} from "../model/object-set.ts";
+import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
+
+interface FoundAfter extends AnnotatedEdges {
+  /** Pairs whose other edges `@none` disables. */
+  readonly off: readonly EdgeIds[];
+}
+
+/**
+ * Reads the edges of an object's `lockstep.dev/after`. A reference to the object itself is dropped
+ * with a warning.
+ */
+export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter {
+  const { text, problems } = readAnnotation(object, CONTROL_KEYS.after);
+  if (text === undefined) return { edges: [], off: [], problems, lints: [] };
+  const { items, faults: errors } = parseAfter({
+    object: object.id,
+    value: text,
+    scopeOf: set.scopeOf,
+    suggestId: (written) => suggestId(written, set),
+  });
+  const self = objectKey(object.id);
+  const dependent = object.id;
+  const others = items.filter(({ target }) => objectKey(target) !== self);
+  const misnamed = others.flatMap(({ target }) => [
+    ...findMissingGroup(target, set),
+    ...findWrongCase(target, set),
+  ]);
+  return {
+    edges: others.flatMap(({ target, gate }) =>
+      gate.kind === "none" ? [] : [makeEdge({ dependent, target, gate, origin: ORIGIN })],
+    ),
+    off: others
+      .filter(({ gate }) => gate.kind === "none")
+      .map(({ target }) => ({ dependent, target })),
+    problems: [...errors, ...misnamed].map((error) =>
+      annotationProblem(object, CONTROL_KEYS.after, error),
+    ),
+    lints: [
+      ...(others.length < items.length ? [selfReferenceWarning(object, CONTROL_KEYS.after)] : []),
+      ...others.flatMap(({ target }) => findMistypedKind(object, target, set)),
+    ],
+  };
+}
+
+/** Suggests the closest id in Git, with or without its namespace. */
+function suggestId(written: string, { byKey, objects }: ObjectSet): string | undefined {
+  const short = objects.map(({ id }) => `${kindKey(id)}/${id.name}`);
+  return suggestKey(written, [...byKey.keys(), ...short]);
+}
+
+/**
+ * Warns if Git has no object of the target's kind, but has the same name under a similar kind. With
+ * such a typo the dependent would wait forever.
+ */
+function findMistypedKind(
+  { id, where }: GraphObject,
+  target: ObjectId,
+  set: ObjectSet,
+): readonly Warning[] {
+  if (set.isPartial || set.byKind.has(kindKey(target))) return [];
+  const kinds = [...set.byKind.keys()].filter((kind) =>
+    set.byKey.has(objectKey({ ...target, ...parseKind(kind) })),
+  );
+  const suggestion = suggestKey(kindKey(target), kinds);
+  if (suggestion === undefined) return [];
+  const named = objectKey({ ...target, ...parseKind(suggestion) });
+  const what = `${objectKey(id)}: ${CONTROL_KEYS.after} refers to ${objectKey(target)}, which is not in Git; did you mean ${named}?`;
+  return [{ where, what }];
+}
+
+const ORIGIN = `annotation:${CONTROL_KEYS.after}`;
+
+/** kubectl accepts `kibana` for `Kibana`, but as an ID it would name a kind that does not exist. */
+function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
+  const written = kindKey(target);
+  if (/^[A-Z]/.test(written) || set.byKind.has(written)) return [];
+  const suggestion = [...set.byKind.keys()].find(
+    (kind) => kind.toLowerCase() === written.toLowerCase(),
+  );
+  return suggestion === undefined
+    ? []
+    : [{ what: `refers to the unknown kind ${written}`, expected: suggestion }];
+}
+
+/**
+ * Detects `Deployment/shop/db`, which names the core group, when Git has that object in another
+ * group.
+ */
+function findMissingGroup(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
+  if (set.isPartial || target.group !== "" || set.byKey.has(objectKey(target))) return [];
+  const suggestion = [...set.byKind.keys()]
+    .filter((kind) => kind.startsWith(`${target.kind}.`))
+    .map((kind) => objectKey({ ...target, group: kind.slice(target.kind.length + 1) }))
+    .find((key) => set.byKey.has(key));
+  if (suggestion === undefined) return [];
+  return [{ what: `refers to ${objectKey(target)} without its API group`, expected: suggestion }];
+}
+
+/** One item of `lockstep.dev/after`. The gate `none` disables other edges to the target. */
+interface AfterItem {
+  readonly target: ObjectId;
+  readonly gate: Gate | { readonly kind: "none" };
+}
+
+/** The annotation's value, and the context for resolving its ids. */
+interface WrittenAfter {
+  readonly object: ObjectId;
+  readonly value: string;
+  readonly scopeOf: ScopeOf;
+  /** Suggests a correction for an invalid id. */
+  readonly suggestId?: (text: string) => string | undefined;
+}
+
+const GATES: readonly string[] = ["exists", "ready", "rolled-out", "lockstep", "none"];
+
+const GRAMMAR =
+  "Kind[.group]/[namespace/]name, optionally followed by @exists, @ready, @rolled-out, @lockstep, @none or @<semver range>; items are separated by commas";
+
+/**
+ * Parses `lockstep.dev/after`: `Deployment.apps/shop/db, StatefulSet.apps/mq@>=3.13 <5`. Duplicates
+ * count once.
+ *
+ * @returns The valid items in order, and an error for each invalid item and each target listed with
+ * two gates.
+ */
+export function parseAfter(written: WrittenAfter): {
+  readonly items: readonly AfterItem[];
+  readonly faults: readonly AnnotationError[];
+} {
+  const items = new Map<string, AfterItem>();
+  const errors: AnnotationError[] = [];
+  for (const text of written.value.split(",").map((part) => part.trim())) {
+    const item = parseItem(text, written);
+    if ("expected" in item) {
+      errors.push(item);
+      continue;
+    }
+    const key = objectKey(item.target);
+    const earlier = items.get(key);
+    if (earlier === undefined) items.set(key, item);
+    else if (!isSameGate(earlier, item)) {
+      errors.push({ what: `lists ${key} with two gates`, expected: "one gate for each target" });
+    }
+  }
+  return { items: [...items.values()], faults: errors };
+}
+
+function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationError {
+  if (text === "") return { what: "has an empty item", expected: GRAMMAR };
+  const at = text.lastIndexOf("@");
+  const named = at < 0 ? text : text.slice(0, at);
+  const id = parseObjectId(named);
+  if (id === undefined || !hasValidName(id)) {
+    const suggestion = suggestionText(written.suggestId?.(named.trim()));
+    return {
+      what: `has the item "${text}", which does not start with an object ID${suggestion}`,
+      expected: GRAMMAR,
+    };
+  }
+  const gate = at < 0 ? ({ kind: "rolled-out" } as const) : parseSuffix(text.slice(at + 1));
+  if (gate === undefined) {
+    const suggestion = suggestionText(suggestKey(text.slice(at + 1).trim(), GATES));
+    const what = `has the item "${text}", whose suffix is neither a gate nor a semver range${suggestion}`;
+    return { what, expected: GRAMMAR };
+  }
+  const target = inNamespace(id, written);
+  return "expected" in target ? target : { target, gate };
+}
+
+function parseSuffix(text: string): AfterItem["gate"] | undefined {
+  return text.trim() === "none" ? { kind: "none" } : parseGate(text);
+}
+
+/**
+ * RBAC names may be any path segment (`system:node`, `anna@example.org`). Other names must be DNS
+ * names, which catches a second `@` or a missing comma.
+ *
+ * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
+ */
+function hasValidName({ group, namespace, name }: ObjectId): boolean {
+  return (
+    (namespace === "" || DNS_NAME.test(namespace)) &&
+    (group === "rbac.authorization.k8s.io" || DNS_NAME.test(name))
+  );
+}
+
+const DNS_NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
+
+function inNamespace(id: ObjectId, { object, scopeOf }: WrittenAfter): ObjectId | AnnotationError {
+  const scope = scopeOf(id);
+  if (id.namespace !== "") {
+    if (scope !== "cluster") return id;
+    return {
+      what: `gives ${kindKey(id)}/${id.name} the namespace ${id.namespace}, but the kind is cluster-scoped`,
+      expected: `${kindKey(id)}/${id.name}`,
+    };
+  }
+  if (scope === "cluster") return id;
+  if (scope === "namespaced" && object.namespace === "") {
+    return {
+      what: `gives no namespace for ${kindKey(id)}/${id.name}, and the object itself has none`,
+      expected: `${kindKey(id)}/<namespace>/${id.name}`,
+    };
+  }
+  return { ...id, namespace: object.namespace };
+}
+
+function isSameGate(a: AfterItem, b: AfterItem): boolean {
+  if (a.gate.kind !== "range" || b.gate.kind !== "range") return a.gate.kind === b.gate.kind;
+  return a.gate.range === b.gate.range;
+}

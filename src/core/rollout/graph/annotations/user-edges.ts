@@ -1,0 +1,166 @@
+import type { Warning } from "../../../manifests/manifest.ts";
+import { objectAt } from "../../../model/object/json.ts";
+import { podTemplateOf } from "../../../model/object/live-object.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import { type Edge, type EdgeIds, makeEdge, pairOf } from "../model/edge.ts";
+import {
+  type AnnotatedEdges,
+  type GraphObject,
+  type ObjectProblem,
+  type ObjectSet,
+  selfReferenceWarning,
+} from "../model/object-set.ts";
+import { findAfterEdges } from "./after.ts";
+import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
+import { findChangeRuleEdges } from "./change-rules.ts";
+import { findWaveEdges, type Waves } from "./waves.ts";
+
+/** The ordering that users declared in annotations. */
+export interface UserEdges {
+  /** Edges of `lockstep.dev/after`. */
+  readonly after: readonly Edge[];
+  /** Pairs whose edges `@none` disables. */
+  readonly off: readonly EdgeIds[];
+  /** Edges from other tools' annotations: depends-on, sync waves and change rules. */
+  readonly field: readonly Edge[];
+  readonly waves: Waves;
+  readonly problems: readonly ObjectProblem[];
+  readonly lints: readonly Warning[];
+}
+
+export function findUserEdges(set: ObjectSet): UserEdges {
+  const found = set.objects.map((object) => {
+    const after = findAfterEdges(object, set);
+    const dependsOn = findDependsOnEdges(object);
+    const problems = [...after.problems, ...dependsOn.problems];
+    return {
+      after,
+      dependsOn,
+      problems: problems.map((problem) => ({ object, problem })),
+      lints: [...after.lints, ...dependsOn.lints, ...findMisplaced(object)],
+    };
+  });
+  const rules = findChangeRuleEdges(set);
+  const waves = findWaveEdges(set);
+  return {
+    after: found.flatMap(({ after }) => after.edges),
+    off: found.flatMap(({ after }) => after.off),
+    field: [...found.flatMap(({ dependsOn }) => dependsOn.edges), ...rules.edges, ...waves.edges],
+    waves: waves.waves,
+    problems: [...found.flatMap(({ problems }) => problems), ...rules.problems, ...waves.problems],
+    lints: [...found.flatMap(({ lints }) => lints), ...rules.lints, ...waves.lints],
+  };
+}
+
+const ORDER_KEY =
+  /^(?:lockstep\.dev\/after|config\.kubernetes\.io\/depends-on|argocd\.argoproj\.io\/sync-wave|kapp\.k14s\.io\/change-(?:group|rule)(?:\..+)?)$/;
+
+/** Whether the annotation declares an ordering. */
+export function isOrderKey(key: string): boolean {
+  return ORDER_KEY.test(key);
+}
+
+/**
+ * Warns about ordering annotations on a pod template. They have no effect, because those pods are
+ * not in Git.
+ */
+function findMisplaced({ id, body, where }: GraphObject): readonly Warning[] {
+  const annotations = objectAt(podTemplateOf(body), "metadata", "annotations") ?? {};
+  return Object.keys(annotations)
+    .filter(isOrderKey)
+    .toSorted()
+    .map((key) => {
+      const what = `${objectKey(id)}: ${key} on the pod template has no effect; it belongs on the object itself`;
+      return { where, what };
+    });
+}
+
+/**
+ * Drops the built-in edges that annotations override. `lockstep.dev/after` replaces them in both
+ * directions, and `@none` disables them. Other tools' annotations replace only an edge in the
+ * opposite direction: they cannot express a version gate, so one in the same direction must stay.
+ */
+export function keepBuiltInEdges(builtIn: readonly Edge[], userEdges: UserEdges): readonly Edge[] {
+  const { after, off, field } = userEdges;
+  const overridden = pairsOf([...after, ...after.map(reverse), ...off, ...field.map(reverse)]);
+  return builtIn.filter(
+    (edge) => !overridden.has(pairOf(edge)) && !contradictsWaves(userEdges.waves, edge),
+  );
+}
+
+/** Drops the edges from other tools' annotations that `lockstep.dev/after` replaces or disables. */
+export function keepThirdPartyEdges({ after, off, field }: UserEdges): readonly Edge[] {
+  const overridden = pairsOf([...after, ...off]);
+  return field.filter((edge) => !overridden.has(pairOf(edge)));
+}
+
+function pairsOf(edges: readonly EdgeIds[]): ReadonlySet<string> {
+  return new Set(edges.map(pairOf));
+}
+
+function reverse({ dependent, target }: EdgeIds): EdgeIds {
+  return { dependent: target, target: dependent };
+}
+
+/** Compares wave numbers, because wave edges connect only neighbouring waves. */
+function contradictsWaves(waves: Waves, { dependent, target }: Edge): boolean {
+  const own = waves.get(objectKey(dependent));
+  const other = waves.get(objectKey(target));
+  return own !== undefined && other !== undefined && other > own;
+}
+
+const KEY = "config.kubernetes.io/depends-on";
+const GRAMMAR =
+  "<group>/<Kind>/<name> or <group>/namespaces/<namespace>/<Kind>/<name>, separated by commas, each once; the core group is empty";
+
+/**
+ * Reads `config.kubernetes.io/depends-on` as `rolled-out` edges. A reference to the object itself
+ * is dropped with a warning.
+ *
+ * @see https://github.com/kubernetes-sigs/cli-utils for the annotation
+ */
+function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
+  const { text, problems } = readAnnotation(object, KEY);
+  if (text === undefined) return { edges: [], problems, lints: [] };
+  const targets = new Map<ObjectKey, ObjectId>();
+  const errors: AnnotationError[] = [];
+  for (const item of text.split(",").map((part) => part.trim())) {
+    const target = parseTarget(item);
+    if (target === undefined) {
+      errors.push({
+        what: `has the item "${item}", which is not a valid reference`,
+        expected: GRAMMAR,
+      });
+    } else if (targets.has(objectKey(target))) {
+      errors.push({ what: `lists ${objectKey(target)} twice`, expected: GRAMMAR });
+    } else targets.set(objectKey(target), target);
+  }
+  const namesItself = targets.delete(objectKey(object.id));
+  return {
+    edges: [...targets.values()].map((target) =>
+      makeEdge({
+        dependent: object.id,
+        target,
+        gate: { kind: "rolled-out" },
+        origin: `annotation:${KEY}`,
+      }),
+    ),
+    problems: errors.map((error) => annotationProblem(object, KEY, error)),
+    lints: namesItself ? [selfReferenceWarning(object, KEY)] : [],
+  };
+}
+
+const NAMESPACED = /^([^/]*)\/namespaces\/([^/]+)\/([^/]+)\/([^/]+)$/;
+const CLUSTER_SCOPED = /^([^/]*)\/([^/]+)\/([^/]+)$/;
+
+function parseTarget(item: string): ObjectId | undefined {
+  const namespaced = NAMESPACED.exec(item);
+  if (namespaced !== null) {
+    const [, group = "", namespace = "", kind = "", name = ""] = namespaced;
+    return { group, kind, namespace, name };
+  }
+  const clusterScoped = CLUSTER_SCOPED.exec(item);
+  if (clusterScoped === null) return undefined;
+  const [, group = "", kind = "", name = ""] = clusterScoped;
+  return { group, kind, namespace: "", name };
+}

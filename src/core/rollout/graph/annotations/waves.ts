@@ -1,0 +1,140 @@
+import type { Warning } from "../../../manifests/manifest.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
+import type { Problem } from "../../../model/base/problem.ts";
+import {
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+} from "../../../model/object/object-id.ts";
+import { type Edge, makeEdge } from "../model/edge.ts";
+import {
+  crdsByKind,
+  type GraphObject,
+  type ObjectProblem,
+  type ObjectSet,
+  type SetEdges,
+} from "../model/object-set.ts";
+import { annotationProblem, readAnnotation } from "./annotation.ts";
+
+const KEY = "argocd.argoproj.io/sync-wave";
+
+/**
+ * Each object waits for every object of the previous wave, so the number of edges can be quadratic.
+ */
+const EDGES_MAX = 100_000;
+
+/** The wave of each object. Empty if no object declares one. */
+export type Waves = ReadonlyMap<ObjectKey, number>;
+
+interface FoundWaves extends SetEdges {
+  readonly waves: Waves;
+}
+
+/**
+ * Reads the edges of `argocd.argoproj.io/sync-wave`. Each wave waits until the previous one is
+ * rolled out. If any object declares a wave, the others are in wave 0. A Namespace or CRD moves to
+ * the earliest wave of the objects that need it.
+ *
+ * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
+ */
+export function findWaveEdges(whole: ObjectSet): FoundWaves {
+  const all = whole.objects.map((object) => ({ object, ...readWave(object) }));
+  const problems = all.flatMap(({ object, problems: own }) =>
+    own.map((problem) => ({ object, problem })),
+  );
+  const read = all.filter(({ object }) => whole.outsideWaves?.has(objectKey(object.id)) !== true);
+  const set = { ...whole, objects: read.map(({ object }) => object) };
+  const annotated = read.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
+  if (annotated.length === 0) return { edges: [], waves: new Map(), problems, lints: [] };
+  const written = new Map(read.map(({ object, wave }) => [objectKey(object.id), wave ?? 0]));
+  const waves = withPrerequisitesFirst(set, written);
+  const groups = [...groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
+    .toSorted(([a], [b]) => a - b)
+    .map(([, members]) => members);
+  const isBounded = countEdges(groups) <= EDGES_MAX;
+  return {
+    edges: isBounded ? edgesBetween(groups) : [],
+    waves,
+    problems: isBounded ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
+    lints:
+      groups.length > 1 || read.length < all.length
+        ? findOverruled(annotated, { written, waves })
+        : annotated.map(singleWaveWarning),
+  };
+}
+
+function readWave(object: GraphObject): {
+  readonly wave: number | undefined;
+  readonly problems: readonly Problem[];
+} {
+  const { text, problems } = readAnnotation(object, KEY);
+  if (text === undefined) return { wave: undefined, problems };
+  if (/^[+-]?\d{1,9}$/.test(text)) return { wave: Number(text), problems };
+  const error = { what: `has the value "${text}"`, expected: "an integer of at most 9 digits" };
+  return { wave: undefined, problems: [annotationProblem(object, KEY, error)] };
+}
+
+function withPrerequisitesFirst(set: ObjectSet, written: Waves): Waves {
+  const earliest = new Map(written);
+  const crds = crdsByKind(set);
+  for (const { id } of set.objects) {
+    const wave = written.get(objectKey(id)) ?? 0;
+    const namespace = objectKey({
+      group: "",
+      kind: "Namespace",
+      namespace: "",
+      name: id.namespace,
+    });
+    const crd = crds.get(kindKey(id));
+    for (const root of [namespace, crd && objectKey(crd)]) {
+      const present = root === undefined ? undefined : earliest.get(root);
+      if (root !== undefined && present !== undefined) earliest.set(root, Math.min(present, wave));
+    }
+  }
+  return earliest;
+}
+
+function countEdges(groups: readonly (readonly GraphObject[])[]): number {
+  return groups.reduce(
+    (sum, members, index) => sum + members.length * (groups[index - 1]?.length ?? 0),
+    0,
+  );
+}
+
+function edgesBetween(groups: readonly (readonly GraphObject[])[]): readonly Edge[] {
+  return groups.flatMap((members, index) =>
+    members.flatMap((dependent) =>
+      (groups[index - 1] ?? []).map((target) => waveEdge(dependent.id, target.id)),
+    ),
+  );
+}
+
+export function waveEdge(dependent: ObjectId, target: ObjectId): Edge {
+  return makeEdge({ dependent, target, gate: { kind: "rolled-out" }, origin: `annotation:${KEY}` });
+}
+
+function tooManyEdges(object: GraphObject): ObjectProblem {
+  const error = {
+    what: `creates more than ${EDGES_MAX} dependencies in this stack`,
+    expected: "smaller waves, or lockstep.dev/after on the objects that must wait",
+  };
+  return { object, problem: annotationProblem(object, KEY, error) };
+}
+
+/** Warns about a Namespace or CRD that declares a later wave than an object that needs it. */
+function findOverruled(
+  annotated: readonly GraphObject[],
+  { written, waves }: { readonly written: Waves; readonly waves: Waves },
+): readonly Warning[] {
+  return annotated.flatMap(({ id, where }) => {
+    const wave = waves.get(objectKey(id));
+    if (wave === written.get(objectKey(id))) return [];
+    const why = `an object that needs it is in wave ${wave}`;
+    return [{ where, what: `${objectKey(id)}: ${KEY} has no effect: ${why}` }];
+  });
+}
+
+function singleWaveWarning({ id, where }: GraphObject): Warning {
+  return { where, what: `${objectKey(id)}: ${KEY} has no effect: all objects are in one wave` };
+}

@@ -1,0 +1,20 @@
+import { type Json, textAt, valueAt } from "../../../model/object/json.ts";
+
+/** The types of Argo Rollouts' API that do not name their target with `kind`, `namespace` and `name`. */
+export type ArgoSelector = "AnalysisTemplateRef" | "IstioVirtualService";
+
+/**
+ * Rewrites such a reference to `kind`, `namespace` and `name`.
+ *
+ * @see https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/istio/istio.go for the form `name.namespace`
+ */
+export function toPlainReference(value: Json, selector: ArgoSelector): Json {
+  if (selector === "AnalysisTemplateRef") {
+    const name = textAt(value, "templateName") ?? "";
+    const isClusterScoped = valueAt(value, "clusterScope") === true;
+    return isClusterScoped ? { name, kind: "ClusterAnalysisTemplate" } : { name };
+  }
+  const name = (textAt(value, "name") ?? "").replace(/\.cluster\.local$/, "");
+  const dot = name.lastIndexOf(".");
+  return dot < 0 ? { name } : { name: name.slice(0, dot), namespace: name.slice(dot + 1) };
+}

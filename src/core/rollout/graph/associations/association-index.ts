@@ -1,0 +1,148 @@
+import { CATALOGUE } from "../../../catalogue/catalogue.ts";
+import { kindPatternsOf } from "../../../catalogue/schema/entries.ts";
+import type { AssociationEntry, ReferenceEntry } from "../../../catalogue/schema/integration.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
+import { once } from "../../../model/base/memoize.ts";
+import { parseKind } from "../../../model/object/object-id.ts";
+import type { Edge } from "../model/edge.ts";
+
+/**
+ * How a field is read. `source` marks a Secret or ConfigMap reference from `secrets.references`.
+ */
+export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
+
+/** A field that refers to another object, from the catalogue or the configuration. */
+export interface Association
+  extends Pick<ReferenceEntry, "namespace" | "annotation">,
+    Pick<Edge, "compare" | "informational" | "unknownVersion" | "trust"> {
+  /** Kind key or pattern of the dependent: `Kibana.kibana.k8s.elastic.co`. */
+  readonly kind: string;
+  /** Path of the reference with `[]` after lists: `spec.remoteClusters[].elasticsearchRef`. */
+  readonly field: string;
+  /** Kind key of the target, unless the reference has a `kind` of its own. */
+  readonly target: string;
+  /** `lockstep`, `rolled-out`, `ready`, `exists`, or a semver range. */
+  readonly gate: string;
+  readonly enabled: boolean;
+  /** Orders only objects of the same stack, and never rejects an object. */
+  readonly optional?: boolean | undefined;
+  readonly selector?: SelectorName | undefined;
+  /**
+   * For Secret and ConfigMap references: whether the dependent may carry its target's uid label.
+   */
+  readonly uidLabel?: boolean;
+}
+
+/** An association and how its field is read. */
+export interface ResolvedAssociation extends Association {
+  readonly selector: SelectorName;
+}
+
+/** The active associations, by kind key of the dependent. */
+export interface AssociationIndex {
+  get(kind: string): readonly ResolvedAssociation[];
+  has(kind: string): boolean;
+}
+
+const DEFAULTS = {
+  gate: "lockstep",
+  compare: "full",
+  informational: false,
+  unknownVersion: "hold",
+  trust: "status",
+  enabled: true,
+  selector: "any",
+} as const;
+
+const indexBuiltIn = once(() => {
+  const builtIn = CATALOGUE.flatMap(({ associations = [], secrets }): ResolvedAssociation[] => [
+    ...associations.map((entry) => ({ ...DEFAULTS, ...entry })),
+    ...(secrets?.references ?? []).flatMap(expandReference),
+  ]);
+  return groupBy(builtIn, ({ kind }) => kind);
+});
+
+/**
+ * The catalogue's associations with those of the configuration. A configured entry replaces the built-in ones of the
+ * same kind and field, and `enabled: false` leaves it out. Each kind is resolved at its first use.
+ */
+export function indexAssociations(configured: readonly Association[]): AssociationIndex {
+  const resolved = new Map<string, readonly ResolvedAssociation[]>();
+  function get(kind: string): readonly ResolvedAssociation[] {
+    const entries = resolved.get(kind) ?? resolveKind(kind, configured);
+    resolved.set(kind, entries);
+    return entries;
+  }
+  return { get, has: (kind) => get(kind).length > 0 };
+}
+
+function resolveKind(
+  kind: string,
+  configured: readonly Association[],
+): readonly ResolvedAssociation[] {
+  const keys = [kind, ...kindPatternsOf(kind)];
+  return merge(
+    keys.flatMap((key) => indexBuiltIn().get(key) ?? []),
+    keys.flatMap((key) => configured.filter((each) => each.kind === key)),
+  );
+}
+
+function merge(
+  builtIn: readonly ResolvedAssociation[],
+  configured: readonly Association[],
+): readonly ResolvedAssociation[] {
+  const selectors = new Map(builtIn.map((entry) => [overrideKeyOf(entry), entry.selector]));
+  const replaced = new Set(configured.map(overrideKeyOf));
+  return [
+    ...builtIn.filter((entry) => !replaced.has(overrideKeyOf(entry))),
+    ...configured
+      .filter((entry) => entry.enabled)
+      .map((entry) => ({
+        ...entry,
+        selector: entry.selector ?? selectors.get(overrideKeyOf(entry)) ?? "any",
+      })),
+  ];
+}
+
+function overrideKeyOf({ field, selector }: Association): string {
+  return `${selector === "source" ? "source" : "association"} ${field}`;
+}
+
+/** An entry of `secrets.references` as one association for each kind and field. */
+export function expandReference(entry: ReferenceEntry): readonly ResolvedAssociation[] {
+  const { kinds, secrets = [], configMaps = [], uidLabel = true, enabled = true } = entry;
+  const common = {
+    ...DEFAULTS,
+    gate: "exists",
+    selector: "source",
+    optional: true,
+    namespace: entry.namespace,
+    annotation: entry.annotation,
+    uidLabel,
+    enabled,
+  } as const;
+  return kinds.flatMap((kind) => [
+    ...secrets.map((field) => ({ ...common, kind, field, target: "Secret" })),
+    ...configMaps.map((field) => ({ ...common, kind, field, target: "ConfigMap" })),
+  ]);
+}
+
+/** The sorted kind keys whose associations can have a `lockstep` edge to the kind `target`. */
+export function findDependentKinds(
+  target: string,
+  associations: readonly Association[],
+): readonly string[] {
+  const catalogue = indexAssociations(associations);
+  const kinds = [...indexBuiltIn().keys(), ...associations.map(({ kind }) => kind)]
+    .flatMap((kind) => catalogue.get(kind))
+    .filter((each) => each.gate === "lockstep" && !each.informational && mayReferTo(each, target))
+    .map(({ kind }) => kind);
+  return [...new Set(kinds)].toSorted();
+}
+
+/** A reference's own `kind` can choose another kind of the target's group. */
+function mayReferTo({ target, selector }: ResolvedAssociation, kind: string): boolean {
+  return (
+    target === kind || (selector === "any" && parseKind(target).group === parseKind(kind).group)
+  );
+}

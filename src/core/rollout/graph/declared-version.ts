@@ -1,0 +1,189 @@
+import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { evaluateExpression } from "../../catalogue/expression/evaluation.ts";
+import {
+  type Expression,
+  type ExpressionPath,
+  fieldAt,
+  memberPath,
+} from "../../catalogue/expression/expression.ts";
+import { compileExpression, compilePath } from "../../catalogue/schema/entries.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { type Json, type JsonObject, listAt, numberAt, textAt } from "../../model/object/json.ts";
+import {
+  isBuiltInKind,
+  podTemplateOrPodOf,
+  workloadFamilyOf,
+} from "../../model/object/kind-family.ts";
+import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+
+/** The fields that hold the version of a kind without a pod template. */
+export interface VersionPath {
+  readonly declared: ExpressionPath;
+  /** Without it, the running version is read from the object's pods. */
+  readonly running?: ExpressionPath | undefined;
+  /** The container whose image tag is a pod's version. Pods without it are ignored. */
+  readonly container?: string | undefined;
+  /** A pod label whose value is the object's name. Without it, pods are found by their owner references. */
+  readonly podLabel?: string | undefined;
+  /** The replica count, if it is not `spec.replicas`. */
+  readonly replicas?: ExpressionPath | undefined;
+  /** The counts of running replicas, if not `status.replicas`. */
+  readonly runningReplicas?: readonly ExpressionPath[] | undefined;
+  /** The field of a pod that holds its version, if the image tag does not. */
+  readonly podField?: ExpressionPath | undefined;
+  /** While this is true the fields cannot be trusted, so the object has no version. */
+  readonly unless?: Expression | undefined;
+}
+
+/** Version paths by kind (`Kind.group`). Other kinds use the catalogue, then `spec.version` and `status.version`. */
+export type VersionPaths = ReadonlyMap<string, VersionPath>;
+
+/** Where a pod or pod template keeps its version. */
+export type VersionLocation =
+  | { readonly kind: "annotation" }
+  | { readonly kind: "label" }
+  | { readonly kind: "image"; readonly container: string };
+
+const DEFAULT_PATH: VersionPath = {
+  declared: memberPath(["spec", "version"]),
+  running: memberPath(["status", "version"]),
+};
+const BUILT_IN: VersionPaths = new Map(
+  CATALOGUE.flatMap(({ health = [] }) => health).flatMap(({ kind, version }) => {
+    if (version === undefined) return [];
+    const [running, replicas, podField] = [version.running, version.replicas, version.podField].map(
+      (text) => (text === undefined ? undefined : compilePath(text)),
+    );
+    const compiled = {
+      declared: compilePath(version.declared),
+      runningReplicas: version.runningReplicas?.map(compilePath),
+      unless: compileExpression(version.unless),
+    };
+    return [[kind, { ...version, ...compiled, running, replicas, podField }]];
+  }),
+);
+const VERSION_LABEL = "app.kubernetes.io/version";
+const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
+
+/**
+ * The version that a manifest, desired object or live object declares, as written. It may not be a
+ * valid version. Workloads use an annotation, label or image tag of their pod template, and other
+ * kinds their version path.
+ *
+ * @see https://kubernetes.io/docs/reference/labels-annotations-taints/ for the label and the
+ * annotation
+ */
+export function declaredVersion(body: JsonObject, paths: VersionPaths): string | undefined {
+  if (workloadFamilyOf(body) === undefined) {
+    const rule = versionRuleOf(body, paths);
+    return isUnversioned(body, rule) ? undefined : textOf(body, rule.declared);
+  }
+  const pod = podTemplateOrPodOf(body);
+  const location = pod === undefined ? undefined : findVersionLocation(pod);
+  return pod === undefined || location === undefined ? undefined : versionAt(pod, location);
+}
+
+/** The version text that a kind without visible pods reports in its status. */
+export function reportedVersion(body: JsonObject, paths: VersionPaths): string | undefined {
+  const rule = versionRuleOf(body, paths);
+  return isUnversioned(body, rule) ? undefined : rule.running && textOf(body, rule.running);
+}
+
+export function isUnversioned(body: JsonObject, { unless }: VersionPath): boolean {
+  return unless !== undefined && evaluateExpression(unless, body) === "true";
+}
+
+/** Whether a custom resource's running version can be read only from its pods. */
+export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean {
+  if (isBuiltInKind(body) || declaredVersion(body, paths) === undefined) return false;
+  const path = versionRuleOf(body, paths);
+  return (
+    path.running === undefined ||
+    (path === DEFAULT_PATH && reportedVersion(body, paths) === undefined)
+  );
+}
+
+/** The first location in which a pod or pod template has a version, if any. */
+export function findVersionLocation(pod: JsonObject): VersionLocation | undefined {
+  const container = mainContainerOf(pod);
+  const locations: VersionLocation[] = [
+    { kind: "annotation" },
+    { kind: "label" },
+    { kind: "image", container },
+  ];
+  return locations.find((location) => versionAt(pod, location) !== undefined);
+}
+
+/**
+ * Reads the version at one location. Containers are found by name, because injected sidecars may
+ * come first.
+ */
+export function versionAt(pod: JsonObject, location: VersionLocation): string | undefined {
+  switch (location.kind) {
+    case "annotation":
+      return nonEmpty(annotationOf(pod, CONTROL_KEYS.version));
+    case "label":
+      return nonEmpty(labelOf(pod, VERSION_LABEL));
+    case "image":
+      return imageVersion(textAt(containerOf(pod, location.container), "image") ?? "");
+  }
+}
+
+/** Whether the spec asks for zero replicas. */
+export function isScaledToZero(body: JsonObject, paths?: VersionPaths): boolean {
+  const { replicas } = versionRuleOf(body, paths);
+  return (
+    (replicas === undefined ? numberAt(body, "spec", "replicas") : fieldAt(body, replicas)) === 0
+  );
+}
+
+/**
+ * The tag of an image reference; its digest when it has no tag; `undefined` when it has neither.
+ *
+ * @see https://github.com/distribution/reference/blob/main/reference.go for the grammar
+ */
+function imageVersion(image: string): string | undefined {
+  const [name = "", digest] = image.split("@");
+  const lastSegment = name.slice(name.lastIndexOf("/") + 1);
+  const colon = lastSegment.indexOf(":");
+  return colon < 0 ? digest : nonEmpty(lastSegment.slice(colon + 1));
+}
+
+function mainContainerOf(pod: JsonObject): string {
+  const named = annotationOf(pod, DEFAULT_CONTAINER) ?? "";
+  if (containerOf(pod, named) !== undefined) return named;
+  return textAt(pod, "spec", "containers", 0, "name") ?? "";
+}
+
+function containerOf(pod: JsonObject, name: string): Json | undefined {
+  return listAt(pod, "spec", "containers").find((each) => textAt(each, "name") === name);
+}
+
+/** A configured entry keeps the catalogue's `podLabel` and replica counts unless it sets them. */
+export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPath {
+  const kind = kindKey(idOf(body));
+  const [own, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
+  if (own === undefined || builtIn === undefined) return own ?? builtIn ?? DEFAULT_PATH;
+  return {
+    ...own,
+    podLabel: own.podLabel ?? builtIn.podLabel,
+    replicas: own.replicas ?? builtIn.replicas,
+    runningReplicas: own.runningReplicas ?? builtIn.runningReplicas,
+  };
+}
+
+function textOf(body: JsonObject, path: ExpressionPath): string | undefined {
+  const found = fieldAt(body, path);
+  // A number in an unknown kind's spec.version is often a schema revision, and 1.10 has lost its zero.
+  if (typeof found === "number" && Number.isInteger(found) && path !== DEFAULT_PATH.declared) {
+    return String(found);
+  }
+  if (typeof found !== "string") return undefined;
+  const isImage = found.includes(":") && !found.startsWith("sha256:");
+  return nonEmpty(isImage ? (imageVersion(found) ?? found) : found);
+}
+
+function nonEmpty(text: string | undefined): string | undefined {
+  return text === "" ? undefined : text;
+}

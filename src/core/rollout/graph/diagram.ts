@@ -1,0 +1,105 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import type { Mode } from "../../model/base/mode.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
+import { describeGraph, type GraphDocument } from "./document.ts";
+import type { Graph } from "./model/edge.ts";
+
+type Link = GraphDocument["edges"][number];
+
+/**
+ * Renders a graph as text grouped by tier, or as a Mermaid flowchart. Arrows lead from target to
+ * dependent, and are dotted for informational edges. Names come from manifests and are escaped.
+ */
+export function renderGraph(
+  graph: Graph,
+  format: "text" | "mermaid",
+  modes?: ReadonlyMap<ObjectKey, Mode>,
+): string {
+  const document = describeGraph(graph, modes);
+  return format === "text" ? renderText(document, graph) : renderMermaid(document);
+}
+
+function renderText({ nodes, edges }: GraphDocument, { cycles }: Graph): string {
+  const known = new Set(nodes.map(({ id }) => id));
+  const linksOf = groupBy(edges, ({ from }) => from);
+  const lines = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
+    `tier ${tier}`,
+    ...members.flatMap(({ id, mode }) => [
+      `  ${id}${mode === undefined ? "" : ` (mode ${mode})`}`,
+      ...(linksOf.get(id) ?? []).map((link) => `    ${linkText(link, known)}`),
+    ]),
+  ]);
+  return joinLines([...lines, ...cycles.map(({ text }) => `cycle: ${text}`)].map(printable));
+}
+
+function linkText(link: Link, known: ReadonlySet<string>): string {
+  const { to, origin, informational } = link;
+  const notes = [
+    informational ? "not waited for" : describeGate(link),
+    origin,
+    ...(known.has(to) ? [] : ["not in Git"]),
+  ];
+  return `${informational ? "refers to" : "after"} ${to} (${notes.join("; ")})`;
+}
+
+/** Points out a target without a version, for which `rolled-out` means the same as `ready`. */
+function describeGate({ gate, unversioned }: Link): string {
+  if (!unversioned) return gate;
+  return gate === "rolled-out"
+    ? `${gate}: no version is declared, ready is enough`
+    : `${gate}: no version is declared`;
+}
+
+/** Control and format characters could move a terminal's cursor or hide text. */
+function printable(line: string): string {
+  return line.replaceAll(/[\p{C}\u2028\u2029]/gu, "\uFFFD");
+}
+
+const NOT_IN_GIT = "not in Git";
+
+function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
+  const known = new Set(nodes.map(({ id }) => id));
+  const notInGit = [...new Set(edges.map(({ to }) => to))]
+    .filter((id) => !known.has(id))
+    .toSorted();
+  const names = new Map([...known, ...notInGit].map((id, index) => [id, `n${index}`]));
+  function box(id: string, mode?: Mode): string {
+    const text = mode === undefined ? id : `${id}, mode ${mode}`;
+    return `    ${names.get(id)}["${escapeLabel(text)}"]`;
+  }
+  const tiers = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
+    `  subgraph tier${tier}["tier ${tier}"]`,
+    ...members.map(({ id, mode }) => box(id, mode)),
+    "  end",
+  ]);
+  const rest =
+    notInGit.length === 0
+      ? []
+      : [`  subgraph outside["${NOT_IN_GIT}"]`, ...notInGit.map((id) => box(id)), "  end"];
+  const arrows = edges.map((link) => {
+    const { from, to, informational } = link;
+    const arrow = informational ? "-.->" : `-->|"${escapeLabel(describeGate(link))}"|`;
+    return `  ${names.get(to)} ${arrow} ${names.get(from)}`;
+  });
+  const cycleMembers = [...new Set(cycles.flat())].map((id) => names.get(id)).join(",");
+  const styles =
+    cycleMembers === ""
+      ? []
+      : ["  classDef cycle stroke:#c00,stroke-width:3px", `  class ${cycleMembers} cycle`];
+  return joinLines(["flowchart LR", ...tiers, ...rest, ...arrows, ...styles]);
+}
+
+/**
+ * Replaces every character that Mermaid, Markdown or HTML could interpret with a Mermaid character
+ * code.
+ */
+function escapeLabel(text: string): string {
+  return printable(text).replaceAll(
+    /[^\p{L}\p{N} ./_-]/gu,
+    (character) => `#${character.codePointAt(0) ?? 0};`,
+  );
+}
+
+function joinLines(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join("");
+}

@@ -1,0 +1,53 @@
+import type { Mode } from "../../model/base/mode.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { type Graph, gateText } from "./model/edge.ts";
+import { needsVersion } from "./unversioned.ts";
+
+/** A graph as JSON: what `lockstep graph --output json` prints for each stack. Fields are added, never changed. */
+export interface GraphDocument {
+  /** The objects of the set, by tier and then by id. */
+  readonly nodes: readonly {
+    readonly id: string;
+    readonly tier: number;
+    /** Omitted for `enforce`. */
+    readonly mode?: Mode;
+  }[];
+  /** `from` is the dependent. If `to` is not among the nodes, it is not in Git. */
+  readonly edges: readonly {
+    readonly from: string;
+    readonly to: string;
+    readonly gate: string;
+    readonly origin: string;
+    readonly informational: boolean;
+    /**
+     * The gate needs a version, but the target declares none in Git. `rolled-out` then means
+     * `ready`.
+     */
+    readonly unversioned: boolean;
+  }[];
+  /** In each, every object waits for the next and the last for the first. */
+  readonly cycles: readonly (readonly string[])[];
+}
+
+export function describeGraph(
+  graph: Graph,
+  modes: ReadonlyMap<ObjectKey, Mode> = new Map(),
+): GraphDocument {
+  return {
+    nodes: [...graph.tiers]
+      .map(([id, tier]) => {
+        const mode = modes.get(id);
+        return mode === undefined ? { id, tier } : { id, tier, mode };
+      })
+      .toSorted((a, b) => a.tier - b.tier || (a.id < b.id ? -1 : 1)),
+    edges: graph.edges.map((edge) => ({
+      from: objectKey(edge.dependent),
+      to: objectKey(edge.target),
+      gate: gateText(edge.gate),
+      origin: edge.origin,
+      informational: edge.informational,
+      unversioned: needsVersion(edge) && graph.unversioned.has(objectKey(edge.target)),
+    })),
+    cycles: graph.cycles.map(({ ids }) => ids.map(objectKey)),
+  };
+}

@@ -1,0 +1,126 @@
+import type { Warning } from "../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { findAfterEdges } from "./annotations/after.ts";
+import {
+  findUserEdges,
+  keepBuiltInEdges,
+  keepThirdPartyEdges,
+  type UserEdges,
+} from "./annotations/user-edges.ts";
+import {
+  type Association,
+  type AssociationIndex,
+  indexAssociations,
+} from "./associations/association-index.ts";
+import { findAssociationEdges } from "./associations/edges.ts";
+import { type GraphInput, indexManifests } from "./input.ts";
+import { type Edge, type Graph, mergeEdges, pairOf } from "./model/edge.ts";
+import {
+  type GraphObject,
+  indexObjects,
+  type ObjectSet,
+  type SetEdges,
+} from "./model/object-set.ts";
+import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
+
+/** Collects built-in and user-declared edges, merged to one for each dependent and target. */
+export function findEdges(
+  set: ObjectSet,
+  catalogue: AssociationIndex,
+): Pick<Graph, "waves"> & SetEdges {
+  const associations = set.objects.map((object) => ({
+    object,
+    ...findAssociationEdges(object, catalogue, set),
+  }));
+  const builtIn = [
+    ...associations.flatMap(({ edges }) => edges),
+    ...findStructureEdges(set),
+    ...findPodSetupEdges(set),
+  ];
+  const userEdges = findUserEdges(set);
+  const overridden = new Set([...userEdges.after, ...userEdges.off].map(pairOf));
+  return {
+    ...(userEdges.waves.size === 0 ? {} : { waves: { byObject: userEdges.waves, overridden } }),
+    edges: mergeEdges([
+      ...keepBuiltInEdges(builtIn, userEdges),
+      ...keepThirdPartyEdges(userEdges),
+      ...userEdges.after,
+    ]),
+    problems: [
+      ...associations.flatMap(({ object, problems }) =>
+        problems.map((problem) => ({ object, problem })),
+      ),
+      ...userEdges.problems,
+    ],
+    lints: [...findUnusedNones(set, userEdges, builtIn), ...userEdges.lints],
+  };
+}
+
+/** Warns about a `@none` that disables nothing, which usually means a wrong id. */
+function findUnusedNones(
+  set: ObjectSet,
+  { off, field, waves }: UserEdges,
+  builtIn: readonly Edge[],
+): readonly Warning[] {
+  if (off.length === 0) return [];
+  const existing = new Set([...builtIn, ...field].map(pairOf));
+  return off
+    .filter((ends) => !existing.has(pairOf(ends)))
+    .filter(
+      ({ dependent, target }) =>
+        (waves.get(objectKey(target)) ?? Infinity) >=
+        (waves.get(objectKey(dependent)) ?? -Infinity),
+    )
+    .map(({ dependent, target }) => ({
+      where: set.byKey.get(objectKey(dependent))?.where ?? objectKey(dependent),
+      what: `${objectKey(dependent)}: ${CONTROL_KEYS.after} disables a dependency on ${objectKey(target)}, but there is no such dependency`,
+    }));
+}
+
+/**
+ * The edges from the references of live objects, minus those that annotations in Git override. The
+ * downgrade rule needs them, because one commit can remove a reference and lower its target's
+ * version.
+ *
+ * @param live Live objects of any owner. Their `lockstep.dev/after` is ignored: it counts only in
+ * Git.
+ * @param input The current desired state, as for `buildGraph`.
+ * @returns One edge for each dependent and target, sorted. Invalid references are skipped.
+ */
+export function findLiveEdges(
+  live: readonly { readonly id: ObjectId; readonly body: JsonObject }[],
+  input: GraphInput,
+): readonly Edge[] {
+  const catalogue = indexAssociations(input.associations);
+  const referring = live.filter(({ id }) =>
+    catalogue.get(kindKey(id)).some(({ gate }) => gate === "lockstep"),
+  );
+  // This runs for every write, so skip indexing the manifests when there are no references.
+  if (referring.length === 0) return [];
+  const set = indexManifests(input);
+  const found = referring.flatMap(({ id, body }) => {
+    const object = { id, body, where: objectKey(id) };
+    return findAssociationEdges(object, catalogue, set).edges;
+  });
+  if (found.length === 0) return [];
+  return mergeEdges(keepBuiltInEdges(found, findUserEdges(set)));
+}
+
+/** The kinds that `lockstep.dev/after` and associations name, sorted. If Git has no such object, only the cluster knows the scope. */
+export function findTargetKinds(
+  objects: readonly Pick<GraphObject, "id" | "body">[],
+  associations: readonly Association[],
+): readonly string[] {
+  const catalogue = indexAssociations(associations);
+  const empty = indexObjects([]);
+  const edges = objects.flatMap(({ id, body }) => {
+    const object = { id, body, where: "" };
+    return [
+      ...findAfterEdges(object, empty).edges,
+      ...findAssociationEdges(object, catalogue, empty).edges,
+    ];
+  });
+  return [...new Set(edges.map(({ target }) => kindKey(target)))].toSorted();
+}

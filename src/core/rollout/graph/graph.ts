@@ -1,0 +1,126 @@
+import { findHookEdges, orderHooks } from "../../manifests/hooks/order.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { findInvalidControlValues } from "./annotations/control-values.ts";
+import { indexAssociations } from "./associations/association-index.ts";
+import { findEdges } from "./edges.ts";
+import { type GraphInput, indexManifests } from "./input.ts";
+import { type Cycle, type Edge, type Graph, mergeEdges } from "./model/edge.ts";
+import type { ObjectProblem, ObjectSet } from "./model/object-set.ts";
+import { type CyclicComponent, findOrder } from "./order/tiers.ts";
+import { isFoundByLabels } from "./structure/edges.ts";
+import { findUnversioned } from "./unversioned.ts";
+
+/**
+ * Builds the dependency graph of one revision: edges, tiers, cycles and rejected objects. The
+ * result does not depend on the order of the manifests, and the cost is linear in objects and
+ * edges.
+ */
+export function buildGraph(input: GraphInput): Graph {
+  const set = indexManifests(input);
+  const { edges, problems, ...rest } = findAllEdges(set, input);
+  const order = orderOf([...set.byKey.keys()], edges);
+  const { tiers, cyclicComponents } = order;
+  return {
+    edges: order.edges,
+    tiers,
+    cycles: cyclicComponents.flatMap(({ cycles }) => cycles),
+    unversioned: findUnversioned(set, order.edges, input.versionPaths),
+    refused: collectRejected(set, [
+      ...problems,
+      ...findInvalidControlValues(set),
+      ...cyclicComponents.flatMap((component) => problemsOf(component, set)),
+    ]),
+    ...rest,
+  };
+}
+
+/** Hooks and what they need take no part in sync waves, so a first round without waves finds those objects. */
+function findAllEdges(
+  set: ObjectSet,
+  { manifests, associations }: GraphInput,
+): ReturnType<typeof findEdges> & Pick<Graph, "hooks"> {
+  const catalogue = indexAssociations(associations);
+  const hookKeys = manifests
+    .filter(({ hook }) => hook !== undefined)
+    .map(({ id }) => objectKey(id));
+  if (hookKeys.length === 0) return findEdges(set, catalogue);
+  const keys = [...set.byKey.keys()];
+  const { early } = orderHooks(
+    manifests,
+    findEdges({ ...set, outsideWaves: new Set(keys) }, catalogue).edges,
+  );
+  const found = findEdges({ ...set, outsideWaves: new Set([...hookKeys, ...early]) }, catalogue);
+  const hooks = orderHooks(manifests, orderOf(keys, found.edges).edges);
+  return {
+    ...found,
+    hooks,
+    edges: mergeEdges([...hooks.edges, ...findHookEdges(hooks, () => true)]),
+  };
+}
+
+/**
+ * Computes the order. Optional edges and those inferred from labels are only hints, so they are
+ * dropped from cycles.
+ */
+function orderOf(
+  keys: readonly ObjectKey[],
+  edges: readonly Edge[],
+): ReturnType<typeof findOrder> & Pick<Graph, "edges"> {
+  const order = findOrder(keys, edges);
+  if (order.cyclicComponents.length === 0) return { edges, ...order };
+  const componentOf = new Map(
+    order.cyclicComponents.flatMap((component) =>
+      component.members.map((key) => [key, component] as const),
+    ),
+  );
+  const kept = edges.filter((edge) => {
+    const component = componentOf.get(objectKey(edge.dependent));
+    const isInCycle =
+      component !== undefined && component === componentOf.get(objectKey(edge.target));
+    return !(isInCycle && (edge.isOptional === true || isFoundByLabels(edge)));
+  });
+  return kept.length === edges.length
+    ? { edges, ...order }
+    : { edges: kept, ...findOrder(keys, kept) };
+}
+
+/**
+ * One error for each reported cycle that a member is on. A member on none of them gets the
+ * component's first cycle.
+ */
+function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
+  const memberships = component.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
+  const membershipsOf = groupBy(memberships, ({ id }) => objectKey(id));
+  return component.members.flatMap((key) => {
+    const object = set.byKey.get(key);
+    const cycles =
+      membershipsOf.get(key)?.map(({ cycle }) => cycle) ?? component.cycles.slice(0, 1);
+    return object === undefined
+      ? []
+      : cycles.map((cycle) => ({ object, problem: cycleProblem(object.where, key, cycle) }));
+  });
+}
+
+function cycleProblem(where: string, key: ObjectKey, cycle: Cycle): Problem {
+  return {
+    where,
+    what: `${key} is in a dependency cycle: ${cycle.text}`,
+    expected:
+      "one of these references to be removed, or disabled with lockstep.dev/after: <id>@none",
+  };
+}
+
+function collectRejected(
+  set: ObjectSet,
+  found: readonly ObjectProblem[],
+): ReadonlyMap<ObjectKey, readonly Problem[]> {
+  const byKey = groupBy(found, ({ object }) => objectKey(object.id));
+  return new Map(
+    [...set.byKey.keys()].flatMap((key) => {
+      const problems = byKey.get(key)?.map(({ problem }) => problem);
+      return problems === undefined ? [] : [[key, problems] as const];
+    }),
+  );
+}

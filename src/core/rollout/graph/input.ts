@@ -1,0 +1,36 @@
+import { formatLocation, type Manifest, type ScopeOf } from "../../manifests/manifest.ts";
+import type { PodTemplates } from "../references/pod-references.ts";
+import type { Association } from "./associations/association-index.ts";
+import type { VersionPaths } from "./declared-version.ts";
+import { indexObjects, type ObjectSet } from "./model/object-set.ts";
+
+export interface GraphInput {
+  /** The manifests of one revision, ids unique, in any order. */
+  readonly manifests: readonly Manifest[];
+  /** Configured associations. They replace built-in ones of the same kind and field. */
+  readonly associations: readonly Association[];
+  /** Configured version paths. By default, the built-in ones apply. */
+  readonly versionPaths?: VersionPaths;
+  /** Configured pod template paths of custom kinds. By default, the built-in ones apply. */
+  readonly templates?: PodTemplates;
+  /**
+   * If this is omitted or does not know a kind, the scope is inferred from the manifests and CRDs.
+   */
+  readonly scopeOf?: ScopeOf;
+  /** Some manifests could not be read, so an object's absence proves nothing. */
+  readonly isPartial?: boolean;
+}
+
+export function indexManifests({
+  manifests,
+  scopeOf,
+  isPartial,
+  templates,
+}: GraphInput): ObjectSet {
+  const objects = manifests.map(({ id, body, location: place }) => ({
+    id,
+    body,
+    where: formatLocation(place),
+  }));
+  return indexObjects(objects, scopeOf, { isPartial: isPartial === true, templates });
+}

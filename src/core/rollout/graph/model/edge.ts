@@ -1,0 +1,213 @@
+import semver from "semver";
+import type { Hook } from "../../../manifests/hook-annotations.ts";
+import type { Warning } from "../../../manifests/manifest.ts";
+import type { Problem } from "../../../model/base/problem.ts";
+import { compareUtf16 } from "../../../model/base/text.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+
+/** What an edge waits for. `range` is a valid semver range. */
+export type Gate =
+  | { readonly kind: "exists" }
+  | { readonly kind: "ready" }
+  | { readonly kind: "rolled-out" }
+  | { readonly kind: "range"; readonly range: string }
+  | { readonly kind: "lockstep" };
+
+/** A dependency: the dependent is applied after the target. */
+export interface Edge {
+  readonly dependent: ObjectId;
+  readonly target: ObjectId;
+  readonly gate: Gate;
+  /** `association:spec.elasticsearchRef`, `annotation:lockstep.dev/after`, `structure:Namespace`. */
+  readonly origin: string;
+  /** Shown, never waited for. */
+  readonly informational: boolean;
+  /** How versions of a `lockstep` edge compare: full semver, or major and minor only. */
+  readonly compare: "full" | "minor";
+  /** Whether an unknown target version holds the dependent (the default), or is only reported. */
+  readonly unknownVersion: "hold" | "allow";
+  /** `pods`: trust the visible pods when `status.version` lags behind them. */
+  readonly trust: "status" | "pods";
+  /**
+   * For a target outside the cluster, its kind (`Kibana.kibana.k8s.elastic.co`), and `target` is
+   * the Secret that describes it. Otherwise empty.
+   */
+  readonly external: string;
+  /** Dropped if it is part of a dependency cycle. */
+  readonly isOptional?: boolean;
+}
+
+/** The dependency graph of a set of objects. */
+export interface Graph {
+  /** Absent without sync waves. `overridden`: the pairs (`pairOf`) for which `lockstep.dev/after` decides. */
+  readonly waves?: {
+    readonly byObject: ReadonlyMap<ObjectKey, number>;
+    readonly overridden: ReadonlySet<string>;
+  };
+  /** Sorted by dependent, then target, then origin; one per (dependent, target). */
+  readonly edges: readonly Edge[];
+  /**
+   * Each object's longest path of gated edges to an object without dependencies. Targets outside
+   * the set do not count.
+   */
+  readonly tiers: ReadonlyMap<ObjectKey, number>;
+  /** Each a list `A, B, …` in which each waits for the next and the last for the first. */
+  readonly cycles: readonly Cycle[];
+  /** Objects that declare no version although a gate needs one. */
+  readonly unversioned: ReadonlySet<ObjectKey>;
+  /**
+   * Objects that must not be written because of invalid references, invalid annotations or a cycle.
+   * Their dependents are not listed; the planner holds those.
+   */
+  readonly refused: ReadonlyMap<ObjectKey, readonly Problem[]>;
+  readonly lints: readonly Warning[];
+  /** Present if the set has hooks. */
+  readonly hooks?: HookOrder;
+}
+
+export interface Cycle {
+  readonly ids: readonly ObjectId[];
+  /** For messages: `A → B (annotation:…) → A (association:…)`. */
+  readonly text: string;
+}
+
+/** Creates a gated edge. Each option defaults to its strictest value. */
+export function makeEdge(
+  required: Pick<Edge, "dependent" | "target" | "gate" | "origin">,
+  options: Partial<Edge> = {},
+): Edge {
+  return {
+    informational: false,
+    compare: "full",
+    unknownVersion: "hold",
+    trust: "status",
+    external: "",
+    ...options,
+    ...required,
+  };
+}
+
+/**
+ * Formats a gate as users write it: `lockstep`, `rolled-out`, `ready`, `exists`, or the semver
+ * range.
+ */
+export function gateText(gate: Gate): string {
+  return gate.kind === "range" ? gate.range : gate.kind;
+}
+
+/**
+ * The inverse of `gateText`.
+ *
+ * @returns `undefined` unless the text is a gate name or a semver range. The empty string is
+ * rejected, although semver reads it as "any version".
+ */
+export function parseGate(text: string): Gate | undefined {
+  const trimmed = text.trim();
+  switch (trimmed) {
+    case "":
+      return undefined;
+    case "exists":
+    case "ready":
+    case "rolled-out":
+    case "lockstep":
+      return { kind: trimmed };
+    default:
+      // Validate here, because `semver.satisfies` silently returns false for an invalid range.
+      return semver.validRange(trimmed) === null ? undefined : { kind: "range", range: trimmed };
+  }
+}
+
+/** The two objects of an edge. */
+export type EdgeIds = Pick<Edge, "dependent" | "target">;
+
+/** A dependent and its target as a map key. */
+type Pair = `${ObjectKey} after ${ObjectKey}`;
+
+export function pairOf({ dependent, target }: EdgeIds): Pair {
+  return `${objectKey(dependent)} after ${objectKey(target)}`;
+}
+
+/**
+ * Merges edges to one for each dependent and target, sorted by dependent, target and origin. The
+ * strictest gate wins, and any gated edge beats an informational one. Equally strict edges join
+ * their origins with `, ` and keep the stricter value of each option.
+ */
+export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
+  const merged = new Map<Pair, Edge>();
+  for (const { edge, pair } of edges.map(keyed).toSorted(compareKeyed)) {
+    const earlier = merged.get(pair);
+    merged.set(pair, earlier === undefined ? edge : stricterOf(earlier, edge));
+  }
+  return [...merged.values()];
+}
+
+function stricterOf(a: Edge, b: Edge): Edge {
+  const difference = strictness(a) - strictness(b);
+  const isRequired = a.isOptional !== b.isOptional;
+  const required = isRequired ? { isOptional: false } : {};
+  if (difference !== 0) return { ...(difference > 0 ? a : b), ...required };
+  const origins = new Set([...a.origin.split(ORIGIN_SEPARATOR), b.origin]);
+  return {
+    ...a,
+    ...required,
+    origin: [...origins].join(ORIGIN_SEPARATOR),
+    compare: a.compare === b.compare ? a.compare : "full",
+    unknownVersion: a.unknownVersion === b.unknownVersion ? a.unknownVersion : "hold",
+    trust: a.trust === b.trust ? a.trust : "status",
+    external: a.external === "" ? b.external : a.external,
+  };
+}
+
+const ORIGIN_SEPARATOR = ", ";
+
+const STRICTNESS: Readonly<Record<Gate["kind"], number>> = {
+  exists: 1,
+  ready: 2,
+  "rolled-out": 3,
+  range: 4,
+  lockstep: 5,
+};
+
+function strictness({ informational, gate }: Edge): number {
+  return informational ? STRICTNESS[gate.kind] - 10 : STRICTNESS[gate.kind];
+}
+
+/** An edge with its sort keys precomputed. */
+interface Keyed {
+  readonly edge: Edge;
+  readonly pair: Pair;
+  readonly dependent: ObjectKey;
+  readonly target: ObjectKey;
+}
+
+function keyed(edge: Edge): Keyed {
+  const dependent = objectKey(edge.dependent);
+  const target = objectKey(edge.target);
+  return { edge, pair: `${dependent} after ${target}`, dependent, target };
+}
+
+function compareKeyed(a: Keyed, b: Keyed): number {
+  return (
+    compareUtf16(a.dependent, b.dependent) ||
+    compareUtf16(a.target, b.target) ||
+    compareUtf16(a.edge.origin, b.edge.origin) ||
+    compareUtf16(gateText(a.edge.gate), gateText(b.edge.gate))
+  );
+}
+
+/** An object's position in a rollout. A stage is one weight or wave of one phase. */
+export interface RolloutPosition {
+  readonly key: ObjectKey;
+  readonly id: ObjectId;
+  readonly hook: Hook | undefined;
+  readonly stage: number;
+}
+
+export interface HookOrder {
+  /** Every object of the stack, by stage. Within a stage, targets come before their dependents. */
+  readonly stages: readonly (readonly RolloutPosition[])[];
+  /** Main objects that are applied early because a hook needs them. */
+  readonly early: ReadonlySet<ObjectKey>;
+  /** The edges of the graph without those of `findHookEdges`. */
+  readonly edges: readonly Edge[];
+}

@@ -1,0 +1,146 @@
+import type { ScopeOf, Warning } from "../../../manifests/manifest.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
+import type { Problem } from "../../../model/base/problem.ts";
+import { type JsonObject, objectAt, textAt } from "../../../model/object/json.ts";
+import { indexLabels, type LabelIndex } from "../../../model/object/label-index.ts";
+import {
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+} from "../../../model/object/object-id.ts";
+import type { PodTemplates } from "../../references/pod-references.ts";
+import type { Edge } from "./edge.ts";
+
+/** An object whose references are read: a manifest, or a live object. */
+export interface GraphObject {
+  readonly id: ObjectId;
+  readonly body: JsonObject;
+  /** The location for errors: `shop/web.yaml:12:5`, or the id of a live object. */
+  readonly where: string;
+}
+
+/** A validation error, and the object that it prevents from being written. */
+export interface ObjectProblem {
+  readonly object: GraphObject;
+  readonly problem: Problem;
+}
+
+/** The edges and errors found in one object. */
+export interface FoundEdges {
+  readonly edges: readonly Edge[];
+  readonly problems: readonly Problem[];
+}
+
+/** The result of reading one annotation. Warnings are about entries that have no effect. */
+export interface AnnotatedEdges extends FoundEdges {
+  readonly lints: readonly Warning[];
+}
+
+/** The edges, errors and warnings found in a whole set. */
+export interface SetEdges {
+  readonly edges: readonly Edge[];
+  readonly problems: readonly ObjectProblem[];
+  readonly lints: readonly Warning[];
+}
+
+export function selfReferenceWarning({ id, where }: GraphObject, key: string): Warning {
+  const what = `${objectKey(id)}: ${key} refers to the object itself, which has no effect`;
+  return { where, what };
+}
+
+/** The objects in Git, indexed by id, kind and label so that finding edges is not quadratic. */
+export interface ObjectSet {
+  /** Objects that sync waves leave out, because hooks determine their order. */
+  readonly outsideWaves?: ReadonlySet<ObjectKey>;
+  /** Sorted by key. */
+  readonly objects: readonly GraphObject[];
+  readonly byKey: ReadonlyMap<ObjectKey, GraphObject>;
+  /** Keys are kind keys; each list is sorted by key. */
+  readonly byKind: ReadonlyMap<string, readonly GraphObject[]>;
+  /** The objects of a kind key by their own labels. */
+  readonly labelled: (kind: string) => LabelIndex<GraphObject>;
+  /**
+   * The caller's answer if it has one, and otherwise the scope inferred from the set's CRDs and
+   * objects.
+   */
+  readonly scopeOf: ScopeOf;
+  /** Whether objects of the revision are missing, because their files cannot be read. */
+  readonly isPartial: boolean;
+  readonly templates: PodTemplates;
+}
+
+const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
+const NO_TEMPLATES: PodTemplates = new Map();
+
+export function indexObjects(
+  objects: readonly GraphObject[],
+  scopeOf: ScopeOf = () => undefined,
+  {
+    isPartial = false,
+    templates = NO_TEMPLATES,
+  }: { readonly isPartial?: boolean; readonly templates?: PodTemplates | undefined } = {},
+): ObjectSet {
+  const keyed = objects
+    .map((object) => ({ key: objectKey(object.id), object }))
+    .toSorted((a, b) => (a.key < b.key ? -1 : 1));
+  const sorted = keyed.map(({ object }) => object);
+  const byKind = groupBy(sorted, ({ id }) => kindKey(id));
+  const scopes = scopesIn(byKind, isPartial);
+  return {
+    objects: sorted,
+    byKey: new Map(keyed.map(({ key, object }) => [key, object])),
+    byKind,
+    labelled: labelledKinds(byKind),
+    scopeOf: (kind) => scopeOf(kind) ?? scopes.get(kindKey(kind)),
+    isPartial,
+    templates,
+  };
+}
+
+/** Builds each kind's label index on first use, because most kinds are never selected. */
+function labelledKinds(
+  byKind: ReadonlyMap<string, readonly GraphObject[]>,
+): (kind: string) => LabelIndex<GraphObject> {
+  const built = new Map<string, LabelIndex<GraphObject>>();
+  return (kind) => {
+    const index = built.get(kind) ?? indexLabels(byKind.get(kind) ?? [], labelsOf);
+    built.set(kind, index);
+    return index;
+  };
+}
+
+function labelsOf(object: GraphObject): JsonObject | undefined {
+  return objectAt(object.body, "metadata", "labels");
+}
+
+function scopesIn(
+  byKind: ReadonlyMap<string, readonly GraphObject[]>,
+  isPartial: boolean,
+): ReadonlyMap<string, "namespaced" | "cluster"> {
+  const scopes = new Map<string, "namespaced" | "cluster">();
+  for (const [kind, [first]] of byKind) {
+    // A custom kind (its group has a dot) may have its CRD in an unreadable file, so do not guess
+    // its scope.
+    if (first === undefined || (isPartial && first.id.group.includes("."))) continue;
+    scopes.set(kind, first.id.namespace === "" ? "cluster" : "namespaced");
+  }
+  // CRDs override the inferred scopes.
+  for (const { body } of byKind.get(CRD) ?? []) {
+    scopes.set(
+      definedKind(body),
+      textAt(body, "spec", "scope") === "Cluster" ? "cluster" : "namespaced",
+    );
+  }
+  return scopes;
+}
+
+/** The CRDs in the set, by the kind that they define. */
+export function crdsByKind({ byKind }: ObjectSet): ReadonlyMap<string, ObjectId> {
+  return new Map(byKind.get(CRD)?.map(({ id, body }) => [definedKind(body), id]));
+}
+
+function definedKind(crd: JsonObject): string {
+  const group = textAt(crd, "spec", "group") ?? "";
+  return kindKey({ group, kind: textAt(crd, "spec", "names", "kind") ?? "" });
+}

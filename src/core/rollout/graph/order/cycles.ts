@@ -1,0 +1,101 @@
+import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import type { Cycle, Edge, EdgeIds } from "../model/edge.ts";
+
+/** The most cycles reported for one strongly connected component. */
+const CYCLES_MAX = 10;
+
+/**
+ * Finds cycles that cover all members of a strongly connected component, up to `CYCLES_MAX`. Each
+ * is a shortest cycle through one member, and starts at its smallest key.
+ *
+ * @param members The component's keys, sorted.
+ * @param linksOf The links of a member, sorted by target.
+ */
+export function findCycles<L extends EdgeIds>(
+  members: readonly ObjectKey[],
+  linksOf: (member: ObjectKey) => readonly L[],
+): readonly (readonly L[])[] {
+  const within = new Set(members);
+  const covered = new Set<ObjectKey>();
+  const cycles: (readonly L[])[] = [];
+  for (const member of members) {
+    if (covered.has(member) || cycles.length === CYCLES_MAX) continue;
+    const links = shortestCycle(member, (key) =>
+      linksOf(key).filter(({ target }) => within.has(objectKey(target))),
+    );
+    for (const { dependent } of links) covered.add(objectKey(dependent));
+    cycles.push(rotateToSmallestKey(links));
+  }
+  return cycles;
+}
+
+/** Finds a shortest path from `start` back to itself by breadth-first search. */
+function shortestCycle<L extends EdgeIds>(
+  start: ObjectKey,
+  linksOf: (member: ObjectKey) => readonly L[],
+): readonly L[] {
+  const arrivals = new Map<ObjectKey, L>();
+  const queue = [start];
+  // The queue grows while it is walked; each member enters it once.
+  for (const current of queue) {
+    for (const link of linksOf(current)) {
+      const target = objectKey(link.target);
+      if (arrivals.has(target)) continue;
+      arrivals.set(target, link);
+      if (target === start) return pathBack(start, arrivals);
+      queue.push(target);
+    }
+  }
+  return [];
+}
+
+function pathBack<L extends EdgeIds>(
+  start: ObjectKey,
+  arrivals: ReadonlyMap<ObjectKey, L>,
+): readonly L[] {
+  const backwards: L[] = [];
+  let link = arrivals.get(start);
+  while (link !== undefined) {
+    backwards.push(link);
+    const from = objectKey(link.dependent);
+    link = from === start ? undefined : arrivals.get(from);
+  }
+  return backwards.toReversed();
+}
+
+function rotateToSmallestKey<L extends EdgeIds>(links: readonly L[]): readonly L[] {
+  const keys = links.map(({ dependent }) => objectKey(dependent));
+  const first = keys.reduce((best, key, index) => (key < (keys[best] ?? key) ? index : best), 0);
+  return [...links.slice(first), ...links.slice(0, first)];
+}
+
+/**
+ * Like `findCycles`, with a description that gives each edge's origin.
+ *
+ * @param members The component's keys, sorted.
+ * @param edgesOf The gated edges of a member, sorted by target.
+ */
+export function describeCycles(
+  members: readonly ObjectKey[],
+  edgesOf: (member: ObjectKey) => readonly Edge[],
+): readonly Cycle[] {
+  return findCycles(members, edgesOf).map((edges) => ({
+    ids: edges.map(({ dependent }) => dependent),
+    text: formatCycle(edges, ({ origin }) => origin),
+  }));
+}
+
+/** The most objects shown in a cycle's description. */
+const SHOWN_MAX = 12;
+
+/** Formats a cycle as `A → B (…) → A (…)`. `describe` supplies the text in parentheses. */
+export function formatCycle<L extends EdgeIds>(
+  links: readonly L[],
+  describe: (link: L) => string,
+): string {
+  const hops = links.map((link) => ` → ${objectKey(link.target)} (${describe(link)})`);
+  const start = links.slice(0, 1).map(({ dependent }) => objectKey(dependent));
+  if (hops.length <= SHOWN_MAX) return [...start, ...hops].join("");
+  const omitted = ` → … ${hops.length - SHOWN_MAX} more …`;
+  return [...start, ...hops.slice(0, SHOWN_MAX - 1), omitted, ...hops.slice(-1)].join("");
+}

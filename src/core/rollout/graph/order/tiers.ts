@@ -1,0 +1,65 @@
+import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import type { Cycle, Edge } from "../model/edge.ts";
+import { findComponents } from "./components.ts";
+import { describeCycles } from "./cycles.ts";
+
+/** A strongly connected component of more than one object. */
+export interface CyclicComponent {
+  /** Sorted by key. */
+  readonly members: readonly ObjectKey[];
+  /** Never empty. */
+  readonly cycles: readonly Cycle[];
+}
+
+/**
+ * Computes tiers and cyclic components from the gated edges.
+ *
+ * @param keys The objects, sorted.
+ * @param edges Sorted by dependent and target, without self-references.
+ * @returns Tiers in the order of `keys`, and components sorted by first member. A component's
+ * members share a tier.
+ */
+export function findOrder(
+  keys: readonly ObjectKey[],
+  edges: readonly Edge[],
+): {
+  readonly tiers: ReadonlyMap<ObjectKey, number>;
+  readonly cyclicComponents: readonly CyclicComponent[];
+} {
+  const waits = groupByDependent(keys, edges);
+  const successors = new Map(
+    [...waits].map(([key, own]) => [key, own.map(({ target }) => objectKey(target))]),
+  );
+  const tiers = new Map<ObjectKey, number>();
+  const cyclicComponents: CyclicComponent[] = [];
+  for (const component of findComponents(successors)) {
+    const targets = component.flatMap((member) => successors.get(member) ?? []);
+    // The component's own members have no tier yet, so only its outside targets count.
+    const tier = targets.reduce((top, target) => Math.max(top, (tiers.get(target) ?? -1) + 1), 0);
+    for (const member of component) tiers.set(member, tier);
+    if (component.length === 1) continue;
+    const members = component.toSorted();
+    cyclicComponents.push({
+      members,
+      cycles: describeCycles(members, (member) => waits.get(member) ?? []),
+    });
+  }
+  return {
+    tiers: new Map(keys.map((key) => [key, tiers.get(key) ?? 0])),
+    cyclicComponents: cyclicComponents.toSorted((a, b) =>
+      (a.members[0] ?? "") < (b.members[0] ?? "") ? -1 : 1,
+    ),
+  };
+}
+
+/** The gated edges by dependent; every key has a list. Their targets may be outside the set. */
+function groupByDependent(
+  keys: readonly ObjectKey[],
+  edges: readonly Edge[],
+): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  const waits = new Map<ObjectKey, Edge[]>(keys.map((key) => [key, []]));
+  for (const edge of edges) {
+    if (!edge.informational) waits.get(objectKey(edge.dependent))?.push(edge);
+  }
+  return waits;
+}

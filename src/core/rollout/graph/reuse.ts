@@ -1,0 +1,53 @@
+import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
+import { valueAt } from "../../model/object/json.ts";
+import { podTemplateOf } from "../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { type AssociationIndex, indexAssociations } from "./associations/association-index.ts";
+import { declaredVersion } from "./declared-version.ts";
+import type { GraphInput } from "./input.ts";
+import type { Graph } from "./model/edge.ts";
+import { findPrerequisites } from "./structure/prerequisites.ts";
+
+/** Whether the graph built from the manifests `before` is certain to equal `buildGraph(input)`. Both lists are sorted by key. */
+export function isGraphReusable(
+  graph: Graph,
+  before: readonly Manifest[],
+  input: GraphInput,
+): boolean {
+  if (before.length !== input.manifests.length) return false;
+  const catalogue = indexAssociations(input.associations);
+  const warned = new Set(graph.lints.map(({ where }) => where));
+  return input.manifests.every((manifest, index) => {
+    const old = before[index];
+    if (old === manifest) return true;
+    if (old === undefined) return false;
+    // Errors and warnings quote locations and values, which may have changed.
+    if (graph.refused.has(objectKey(old.id)) || warned.has(formatLocation(old.location)))
+      return false;
+    return graphInputsOf(old, catalogue, input) === graphInputsOf(manifest, catalogue, input);
+  });
+}
+
+/**
+ * Everything that `buildGraph` reads from an object. Extend this when you add a new kind of edge.
+ */
+function graphInputsOf(
+  { id, body, hook }: Manifest,
+  catalogue: AssociationIndex,
+  { templates = new Map(), versionPaths = new Map() }: GraphInput,
+): string {
+  if (id.kind === "CustomResourceDefinition" || catalogue.has(kindKey(id))) {
+    return JSON.stringify([id, hook, body]);
+  }
+  return JSON.stringify([
+    id,
+    hook,
+    body["apiVersion"],
+    body["metadata"],
+    podTemplateOf(body)?.["metadata"],
+    // kapp's change groups may contain the group and names, whatever the kind.
+    ["selector", "group", "names"].map((field) => valueAt(body, "spec", field)),
+    findPrerequisites({ id, body, where: "" }, templates),
+    declaredVersion(body, versionPaths) === undefined,
+  ]);
+}

@@ -1,0 +1,171 @@
+import { groupBy } from "../../../model/base/group-by.ts";
+import { type JsonObject, objectAt, valueAt } from "../../../model/object/json.ts";
+import { workloadFamilyOfKind } from "../../../model/object/kind-family.ts";
+import { indexLabels, type LabelIndex, selectByLabels } from "../../../model/object/label-index.ts";
+import { podTemplateOf } from "../../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../../model/object/object-id.ts";
+import { type Edge, makeEdge } from "../model/edge.ts";
+import { crdsByKind, type GraphObject, type ObjectSet } from "../model/object-set.ts";
+import { findPrerequisites, type Prerequisite } from "./prerequisites.ts";
+
+/**
+ * Finds the edges that Kubernetes itself implies, such as an object's Namespace or a pod's
+ * ConfigMaps. The gate is `exists`, except that these must be `ready`: a CRD, and the Service and
+ * workloads behind an aggregated API or a fail-closed admission webhook. Two objects may have
+ * several edges.
+ */
+export function findStructureEdges(set: ObjectSet): readonly Edge[] {
+  const crds = crdsByKind(set);
+  const pods = podsByNamespace(set);
+  return set.objects.flatMap((object) => {
+    const self = objectKey(object.id);
+    const needs = findPrerequisites(object, set.templates);
+    const crd = crds.get(kindKey(object.id));
+    const definition: readonly Prerequisite[] =
+      crd === undefined ? [] : [{ id: crd, gate: "ready" }];
+    return [
+      ...namespaceOf(object),
+      ...definition,
+      ...needs,
+      ...needs.flatMap((each) => findBackends(each, set, pods)),
+      ...findBudgetWorkloads(object, pods),
+    ]
+      .filter(
+        ({ id, countsOutsideGit = false }) =>
+          objectKey(id) !== self && (countsOutsideGit || set.byKey.has(objectKey(id))),
+      )
+      .map(({ id, gate }) => {
+        const origin = `structure:${id.kind}`;
+        return makeEdge({ dependent: object.id, target: id, gate: { kind: gate }, origin });
+      });
+  });
+}
+
+function namespaceOf({ id }: GraphObject): readonly Prerequisite[] {
+  if (id.namespace === "") return [];
+  const namespace = { group: "", kind: "Namespace", namespace: "", name: id.namespace };
+  return [{ id: namespace, gate: "exists" }];
+}
+
+type WorkloadIndex = ReadonlyMap<string, LabelIndex<GraphObject>>;
+
+/** Indexes workloads and Pods by namespace, and then by their pods' labels. */
+function podsByNamespace(set: ObjectSet): WorkloadIndex {
+  if (!POD_SELECTING_KINDS.some((kind) => set.byKind.has(kind))) return new Map();
+  const workloads = set.objects.filter((object) => podLabelsOf(object) !== undefined);
+  const byNamespace = groupBy(workloads, ({ id }) => id.namespace);
+  return new Map(
+    [...byNamespace].map(([namespace, own]) => [namespace, indexLabels(own, podLabelsOf)]),
+  );
+}
+
+function podLabelsOf({ id, body }: GraphObject): JsonObject | undefined {
+  return id.group === "" && id.kind === "Pod"
+    ? objectAt(body, "metadata", "labels")
+    : objectAt(podTemplateOf(body), "metadata", "labels");
+}
+
+const BUDGET = "PodDisruptionBudget.policy";
+
+/** Kinds whose edges are found by the labels of pods. */
+const POD_SELECTING_KINDS = [
+  BUDGET,
+  "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
+  "MutatingWebhookConfiguration.admissionregistration.k8s.io",
+  "APIService.apiregistration.k8s.io",
+];
+
+/** Kinds that those objects reference by name rather than by labels. */
+const NAMED_KINDS: ReadonlySet<string> = new Set(["Namespace", "Service"]);
+
+/**
+ * Whether the edge rests only on a label selector, so that any other matching object would do as
+ * well.
+ */
+export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
+  return (
+    origin === `structure:${target.kind}` &&
+    POD_SELECTING_KINDS.includes(kindKey(dependent)) &&
+    !NAMED_KINDS.has(kindKey(target))
+  );
+}
+
+/**
+ * API groups of the built-in workloads that keep running. Jobs are excluded because they finish.
+ */
+const SERVING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
+
+/** The workloads behind a Service that must be ready. A Service without a selector has none. */
+function findBackends(
+  { id, gate }: Prerequisite,
+  set: ObjectSet,
+  pods: WorkloadIndex,
+): readonly Prerequisite[] {
+  const service = gate === "ready" ? set.byKey.get(objectKey(id)) : undefined;
+  const matchLabels = objectAt(service?.body, "spec", "selector") ?? {};
+  const workloads = pods.get(id.namespace);
+  if (workloads === undefined || Object.keys(matchLabels).length === 0) return [];
+  return selectByLabels(workloads, { matchLabels })
+    .filter((workload) => SERVING_GROUPS.has(workload.id.group))
+    .map((workload) => ({ id: workload.id, gate }));
+}
+
+/** A PodDisruptionBudget comes after the workloads whose pods it selects; in `policy/v1` an empty selector means all. */
+function findBudgetWorkloads(
+  { id, body }: GraphObject,
+  pods: WorkloadIndex,
+): readonly Prerequisite[] {
+  const selector = valueAt(body, "spec", "selector");
+  const workloads = pods.get(id.namespace);
+  if (kindKey(id) !== BUDGET || selector === undefined || selector === null) return [];
+  if (workloads === undefined) return [];
+  return selectByLabels(workloads, selector).map((workload) => ({
+    id: workload.id,
+    gate: "exists",
+  }));
+}
+
+const SETUP_KINDS: readonly string[] = [
+  "LimitRange",
+  "RoleBinding.rbac.authorization.k8s.io",
+  "ClusterRoleBinding.rbac.authorization.k8s.io",
+];
+
+const ORIGIN = "structure:pod-setup";
+
+/**
+ * Orders workloads after what affects their pods without being named by them: the LimitRanges of their namespace, which
+ * only apply to new pods, and the bindings of their ServiceAccount.
+ */
+export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
+  const setup = SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap((object) => {
+    const { id } = object;
+    const scopes = id.kind === "LimitRange" ? [id.namespace] : accountsOf(object, set);
+    return scopes.map((scope) => ({ scope, target: id }));
+  });
+  if (setup.length === 0) return [];
+  const byScope = groupBy(setup, ({ scope }) => scope);
+  return set.objects
+    .filter(({ id }) => workloadFamilyOfKind(kindKey(id)) !== undefined)
+    .flatMap((object) =>
+      [object.id.namespace, ...accountsOf(object, set)]
+        .flatMap((scope) => byScope.get(scope) ?? [])
+        .map(({ target }) =>
+          makeEdge(
+            { dependent: object.id, target, gate: { kind: "exists" }, origin: ORIGIN },
+            { isOptional: true },
+          ),
+        ),
+    );
+}
+
+/** Such an edge only sets an order: the workload can run without its target. */
+export function isPodSetup({ origin }: Edge): boolean {
+  return origin === ORIGIN;
+}
+
+function accountsOf(object: GraphObject, { templates }: ObjectSet): readonly string[] {
+  return findPrerequisites(object, templates)
+    .filter(({ id }) => id.kind === "ServiceAccount")
+    .map(({ id }) => objectKey(id));
+}

@@ -1,0 +1,164 @@
+import { type Json, listAt, objectAt, textAt } from "../../../model/object/json.ts";
+import { groupOf, kindKey, type ObjectId } from "../../../model/object/object-id.ts";
+import {
+  findPodReferences,
+  findPodSpecs,
+  type PodReference,
+  type PodTemplates,
+  storageClass,
+} from "../../references/pod-references.ts";
+import type { Gate } from "../model/edge.ts";
+import type { GraphObject } from "../model/object-set.ts";
+
+/** An object that must exist, or be ready, before another one works. */
+export interface Prerequisite {
+  readonly id: ObjectId;
+  readonly gate: Extract<Gate["kind"], "exists" | "ready">;
+  /** Waited for even if something other than this stack creates it. */
+  readonly countsOutsideGit?: boolean;
+}
+
+/** The objects that an object names in the fields of Kubernetes' own kinds, and in the pod templates of any kind. */
+export function findPrerequisites(
+  object: GraphObject,
+  templates: PodTemplates,
+): readonly Prerequisite[] {
+  const ofKind = BY_KIND.get(kindKey(object.id));
+  return [
+    ...findPodSpecs(object, templates)
+      .flatMap(findPodReferences)
+      .flatMap((each) => ofPod(object, each)),
+    ...(ofKind === undefined ? [] : ofKind(object)),
+  ];
+}
+
+const RBAC = "rbac.authorization.k8s.io";
+
+const BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Prerequisite[]> = new Map([
+  [`RoleBinding.${RBAC}`, ofBinding],
+  [`ClusterRoleBinding.${RBAC}`, ofBinding],
+  ["HorizontalPodAutoscaler.autoscaling", ofAutoscaler],
+  ["Ingress.networking.k8s.io", ofIngress],
+  ["PersistentVolumeClaim", ofClaim],
+  ["Secret", ofToken],
+  ["Endpoints", ofEndpoints],
+  ["StatefulSet.apps", ofStatefulSet],
+  ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
+  ["MutatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
+  ["ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io", ofPolicyBinding],
+  ["MutatingAdmissionPolicyBinding.admissionregistration.k8s.io", ofPolicyBinding],
+  ["APIService.apiregistration.k8s.io", ofApiService],
+]);
+
+function ofBinding({ id, body }: GraphObject): readonly Prerequisite[] {
+  const role = textAt(body, "roleRef", "kind") ?? "";
+  const roleNamespace = role === "Role" ? id.namespace : "";
+  const accounts = listAt(body, "subjects").filter(
+    (subject) => textAt(subject, "kind") === "ServiceAccount",
+  );
+  return [
+    prerequisite(
+      { group: RBAC, kind: role, namespace: roleNamespace },
+      textAt(body, "roleRef", "name"),
+    ),
+    ...accounts.map((subject) => {
+      const namespace = textAt(subject, "namespace") ?? id.namespace;
+      return prerequisite(
+        { group: "", kind: "ServiceAccount", namespace },
+        textAt(subject, "name"),
+      );
+    }),
+  ].flat();
+}
+
+function ofAutoscaler({ id, body }: GraphObject): readonly Prerequisite[] {
+  const target = objectAt(body, "spec", "scaleTargetRef");
+  const group = groupOf(textAt(target, "apiVersion") ?? "");
+  const kind = textAt(target, "kind") ?? "";
+  return prerequisite({ group, kind, namespace: id.namespace }, textAt(target, "name"));
+}
+
+function ofIngress({ id, body }: GraphObject): readonly Prerequisite[] {
+  const backends = [
+    objectAt(body, "spec", "defaultBackend"),
+    ...listAt(body, "spec", "rules")
+      .flatMap((rule) => listAt(rule, "http", "paths"))
+      .map((path) => objectAt(path, "backend")),
+  ];
+  const ingressClass = { group: "networking.k8s.io", kind: "IngressClass", namespace: "" };
+  const service = { group: "", kind: "Service", namespace: id.namespace };
+  return [
+    ...prerequisite(ingressClass, textAt(body, "spec", "ingressClassName")),
+    ...backends.flatMap((backend) => prerequisite(service, textAt(backend, "service", "name"))),
+  ];
+}
+
+/**
+ * The token controller deletes a token Secret whose ServiceAccount does not exist.
+ *
+ * @see https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller
+ */
+function ofToken({ id, body }: GraphObject): readonly Prerequisite[] {
+  if (textAt(body, "type") !== "kubernetes.io/service-account-token") return [];
+  const name = textAt(body, "metadata", "annotations", "kubernetes.io/service-account.name");
+  return prerequisite({ ...id, kind: "ServiceAccount" }, name).map((each) => ({
+    ...each,
+    countsOutsideGit: true,
+  }));
+}
+
+/** The endpoints controller deletes Endpoints that have no Service of the same name. */
+function ofEndpoints({ id }: GraphObject): readonly Prerequisite[] {
+  return prerequisite({ ...id, kind: "Service" }, id.name);
+}
+
+function ofClaim(object: GraphObject): readonly Prerequisite[] {
+  return ofPod(object, storageClass(textAt(object.body, "spec", "storageClassName")));
+}
+
+function ofStatefulSet(object: GraphObject): readonly Prerequisite[] {
+  return listAt(object.body, "spec", "volumeClaimTemplates").flatMap((claim) =>
+    ofPod(object, storageClass(textAt(claim, "spec", "storageClassName"))),
+  );
+}
+
+/** A webhook that names no failurePolicy fails closed: `Fail` is the default of `admissionregistration.k8s.io/v1`. */
+function ofWebhooks({ body }: GraphObject): readonly Prerequisite[] {
+  return listAt(body, "webhooks")
+    .filter((webhook) => (textAt(webhook, "failurePolicy") ?? "Fail") === "Fail")
+    .flatMap((webhook) => readyService(objectAt(webhook, "clientConfig", "service")));
+}
+
+/**
+ * Until its policy exists, the API server accepts a binding with parameters only from a user who
+ * may read every kind.
+ */
+function ofPolicyBinding({ id, body }: GraphObject): readonly Prerequisite[] {
+  if (objectAt(body, "spec", "paramRef") === undefined) return [];
+  return prerequisite(
+    { ...id, kind: id.kind.replace(/Binding$/, "") },
+    textAt(body, "spec", "policyName"),
+  );
+}
+
+function ofApiService({ body }: GraphObject): readonly Prerequisite[] {
+  return readyService(objectAt(body, "spec", "service"));
+}
+
+function readyService(reference: Json | undefined): readonly Prerequisite[] {
+  const namespace = textAt(reference, "namespace") ?? "";
+  const service = { group: "", kind: "Service", namespace };
+  return prerequisite(service, textAt(reference, "name")).map(({ id }) => ({ id, gate: "ready" }));
+}
+
+function ofPod({ id }: GraphObject, reference: PodReference): readonly Prerequisite[] {
+  const { group, kind, name, isNamespaced } = reference;
+  return prerequisite({ group, kind, namespace: isNamespaced ? id.namespace : "" }, name);
+}
+
+function prerequisite(
+  kind: Omit<ObjectId, "name">,
+  name: string | undefined,
+): readonly Prerequisite[] {
+  return name === undefined || name === "" ? [] : [{ id: { ...kind, name }, gate: "exists" }];
+}

@@ -1,0 +1,43 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { declaredVersion, type VersionPaths } from "./declared-version.ts";
+import type { Edge } from "./model/edge.ts";
+import type { ObjectSet } from "./model/object-set.ts";
+
+/**
+ * Targets that declare no version although a gate needs one. For them, `rolled-out` means `ready`.
+ */
+export function findUnversioned(
+  set: ObjectSet,
+  edges: readonly Edge[],
+  paths: VersionPaths = new Map(),
+): ReadonlySet<ObjectKey> {
+  const needed = new Set(edges.filter(needsVersion).map((edge) => objectKey(edge.target)));
+  return new Set(
+    [...needed].filter((key) => {
+      const target = set.byKey.get(key);
+      return target !== undefined && declaredVersion(target.body, paths) === undefined;
+    }),
+  );
+}
+
+/**
+ * Whether the gate needs the target's declared version. The Secret of an external target has none.
+ */
+export function needsVersion({ gate, informational, external }: Edge): boolean {
+  return !informational && external === "" && gate.kind !== "exists" && gate.kind !== "ready";
+}
+
+/** The objects whose running version decides a gate. Sync waves and hooks only ask for an order. */
+export function findVersionGated(edges: readonly Edge[]): ReadonlySet<ObjectKey> {
+  const ends = edges
+    .filter(
+      (edge) =>
+        needsVersion(edge) &&
+        (edge.origin.includes("association:") || edge.origin.includes(CONTROL_KEYS.after)),
+    )
+    .flatMap(({ gate, dependent, target }) =>
+      gate.kind === "lockstep" ? [dependent, target] : [target],
+    );
+  return new Set(ends.map(objectKey));
+}

@@ -1,0 +1,16 @@
+import type { HealthConfig } from "../../config/agent-config.ts";
+import type { VersionPaths } from "../graph/declared-version.ts";
+import { type HealthRules, indexByKind } from "../health-rule.ts";
+
+/** Indexes the configured `health` entries. Validation has already rejected duplicate kinds. */
+export function compileHealth(written: readonly HealthConfig[]): {
+  readonly health: HealthRules;
+  readonly versionPaths: VersionPaths;
+} {
+  return {
+    health: indexByKind(written),
+    versionPaths: new Map(
+      written.flatMap(({ kind, version }) => (version === undefined ? [] : [[kind, version]])),
+    ),
+  };
+}

@@ -1,0 +1,86 @@
+import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { generationOf, idOf, podTemplateOf } from "../../model/object/live-object.ts";
+import { groupOf, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { OK, type Verdict, waiting } from "../verdict.ts";
+
+/** The workload from which a custom resource takes its pod template. */
+export function findTemplateWorkload(object: JsonObject): ObjectKey | undefined {
+  const reference = objectAt(object, "spec", rolloutFactsOf(object).templateRef ?? "workloadRef");
+  const [kind, name] = [textAt(reference, "kind"), textAt(reference, "name")];
+  if (kind === undefined || name === undefined) return undefined;
+  const group = groupOf(textAt(reference, "apiVersion") ?? "apps/v1");
+  return objectKey({ group, kind, namespace: idOf(object).namespace, name });
+}
+
+/**
+ * Waits until the operator has observed the referenced workload's current template, and every copy
+ * of it is up to date.
+ */
+export function assessTemplate(
+  { object, owned }: RolloutStatus,
+  workloads: readonly RolloutStatus[],
+): Verdict {
+  const original = owned?.templateWorkload;
+  if (original === undefined) return OK;
+  const name = `${idOf(original).kind} ${idOf(original).name}`;
+  const generation = generationOf(original);
+  const observed = Number(valueAt(object, "status", "workloadObservedGeneration") || Number.NaN);
+  if (generation !== undefined && Number.isInteger(observed) && observed !== generation) {
+    return waiting("NotObserved", `generation ${generation} of ${name}, observed ${observed}`);
+  }
+  const wanted = podSpecOf(original);
+  const { copySuffix = "" } = rolloutFactsOf(object);
+  const outdated = workloads.find((each) => {
+    const copy = podSpecOf(each.object);
+    return (
+      containersOf(copy).some((container) => containersOf(wanted).includes(container)) &&
+      COPIED_FIELDS.some((field) => !includes(copy?.[field], wanted?.[field], copySuffix))
+    );
+  });
+  if (outdated === undefined) return OK;
+  const id = idOf(outdated.object);
+  return waiting("RollingOut", `${id.kind} ${id.name} has an older template than ${name}`);
+}
+
+/**
+ * Only these fields are compared, because operators change the labels and scheduling rules of their
+ * copy.
+ */
+const COPIED_FIELDS = ["containers", "initContainers", "volumes"];
+
+/** A PodTemplate has its template at the top. */
+function podSpecOf(workload: JsonObject): JsonObject | undefined {
+  return objectAt(podTemplateOf(workload) ?? workload["template"], "spec");
+}
+
+function containersOf(podSpec: JsonObject | undefined): readonly (string | undefined)[] {
+  return listAt(podSpec, "containers").map((each) => textAt(each, "name"));
+}
+
+/** Whether a copy has all that the original has. An operator may add to it, for example a sidecar. */
+function includes(copy: Json | undefined, original: Json | undefined, suffix: string): boolean {
+  if (isJsonList(original)) {
+    return original.every((item) => listAt(copy).some((each) => includes(each, item, suffix)));
+  }
+  if (isJsonObject(original)) {
+    return Object.entries(original).every(([key, value]) =>
+      includes(valueAt(copy, key), value, suffix),
+    );
+  }
+  return (
+    original === undefined ||
+    copy === original ||
+    (typeof original === "string" && copy === original + suffix)
+  );
+}

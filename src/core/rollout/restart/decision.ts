@@ -1,0 +1,159 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import { uidOf } from "../../model/object/live-object.ts";
+import type { ConfigReference } from "../references/config-references.ts";
+import { ABSENT, NOT_WATCHED, type RestartMark, type RestartMarks } from "./marks.ts";
+import type { ContentKeys } from "./source-view.ts";
+
+/** The state of a Secret or ConfigMap that a workload uses. */
+export type ConfigSourceState =
+  | {
+      readonly kind: "present";
+      readonly object: JsonObject;
+      /** False if `object` is the predicted result of a write in this pass. */
+      readonly isLive: boolean;
+    }
+  | { readonly kind: "absent" }
+  /** Changes to it do not restart this workload. */
+  | { readonly kind: "unwatched" }
+  /** It is unreadable, so the workload's marks are kept. */
+  | { readonly kind: "unknown" };
+
+/** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
+export interface ConfigSource {
+  readonly kind: ConfigReference["kind"];
+  readonly name: string;
+  /** From `slotOf`. */
+  readonly slot: string;
+  /** All references to it are optional, so the pods can start without it. */
+  readonly isOptional: boolean;
+  readonly state: ConfigSourceState;
+}
+
+/** The marks that a workload should have, with and without a restart. */
+export interface MarkDecision {
+  /** The marks with new baselines recorded, but without changes to the pod template. */
+  readonly recorded: RestartMarks;
+  /** The marks with the changed digests on the pod template too, which restarts the pods. */
+  readonly restarted: RestartMarks;
+  /** The sources that differ from their baseline, in reference order. */
+  readonly changed: readonly ConfigSource[];
+}
+
+export interface MarkInputs {
+  /** The workload's current marks, or `undefined` if it is about to be created. */
+  readonly present: RestartMarks | undefined;
+  /** `undefined` if the digest keys are unavailable. The marks are then kept. */
+  readonly keys: ContentKeys | undefined;
+  /** This write changes the pod template anyway, so obsolete annotations can be removed from it. */
+  readonly isTemplateChanging: boolean;
+  /** Sources that get a uid label and never restart pods. */
+  readonly labelOnly?: readonly ConfigSource[];
+}
+
+/**
+ * Decides a workload's restart marks. The first time a source is seen, its digest is recorded as
+ * the baseline without touching the pod template. Only content that differs from the baseline
+ * restarts the pods.
+ *
+ * An unknown digest key or a lost baseline records a new baseline. Recreating a source with the
+ * same content is not a change.
+ */
+export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
+  const before = inputs.present?.bySlot ?? new Map<string, RestartMark>();
+  const decided = new Map(
+    sources.map(
+      (source) =>
+        [source.slot, { source, ...decideMark(source, before.get(source.slot), inputs) }] as const,
+    ),
+  );
+  // A source that Git no longer references keeps its template annotation until Git changes the
+  // template.
+  const unreferenced = [...before]
+    .filter(([slot]) => !decided.has(slot) && !inputs.isTemplateChanging)
+    .map(([slot, mark]) => [slot, unchanged(unwatched(mark))] as const);
+  const all = [...decided, ...unreferenced];
+  const uids = findUids(
+    [...sources, ...(inputs.labelOnly ?? [])],
+    inputs.present?.uids ?? new Set(),
+  );
+  return {
+    recorded: { bySlot: marksOf(all.map(([slot, { recorded }]) => [slot, recorded])), uids },
+    restarted: { bySlot: marksOf(all.map(([slot, { restarted }]) => [slot, restarted])), uids },
+    changed: [...decided.values()].flatMap(({ source, isChanged }) => (isChanged ? [source] : [])),
+  };
+}
+
+function marksOf(
+  marks: readonly (readonly [string, RestartMark | undefined])[],
+): ReadonlyMap<string, RestartMark> {
+  return new Map(
+    marks.flatMap(([slot, mark]) => (mark === undefined ? [] : [[slot, mark] as const])),
+  );
+}
+
+interface DecidedMark {
+  readonly recorded: RestartMark | undefined;
+  readonly restarted: RestartMark | undefined;
+  readonly isChanged: boolean;
+}
+
+function decideMark(
+  { state, isOptional }: ConfigSource,
+  mark: RestartMark | undefined,
+  inputs: MarkInputs,
+): DecidedMark {
+  switch (state.kind) {
+    case "unknown":
+      return unchanged(mark);
+    case "unwatched":
+      return unchanged(mark === undefined ? undefined : unwatched(mark));
+    case "absent":
+      // If the source is optional, pods start without it, so creating it is a change. Otherwise
+      // they wait and start with it.
+      return unchanged(mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined));
+    case "present":
+      return decidePresent(state.object, mark, inputs);
+  }
+}
+
+function unchanged(mark: RestartMark | undefined): DecidedMark {
+  return { recorded: mark, restarted: mark, isChanged: false };
+}
+
+function decidePresent(
+  object: JsonObject,
+  mark: RestartMark | undefined,
+  { keys, present }: MarkInputs,
+): DecidedMark {
+  if (keys === undefined) return unchanged(mark);
+  const baseline = keys.digest(object);
+  const updated = { baseline, content: baseline };
+  if (present === undefined) return unchanged(updated);
+  if (mark === undefined || mark.baseline === NOT_WATCHED) {
+    return unchanged({ baseline, content: mark?.content });
+  }
+  const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
+  // A digest under an unknown or rotated key is not a change.
+  if (isSame !== false) return unchanged({ baseline, content: mark.content });
+  return { recorded: mark, restarted: updated, isChanged: true };
+}
+
+/**
+ * Drops the baseline but keeps the template annotation, because removing that would restart the
+ * pods.
+ */
+function unwatched({ content }: RestartMark): RestartMark | undefined {
+  return content === undefined ? undefined : { baseline: NOT_WATCHED, content };
+}
+
+/** While any source is unreadable, all existing uid labels are kept. */
+function findUids(
+  sources: readonly ConfigSource[],
+  before: ReadonlySet<string>,
+): ReadonlySet<string> {
+  const present = sources.flatMap(({ state }) =>
+    state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],
+  );
+  const isUnknown = sources.some(({ state }) => state.kind === "unknown");
+  return new Set(isUnknown ? [...before, ...present] : present);
+}

@@ -1,0 +1,167 @@
+import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
+import { type FieldPath, fieldPath } from "../../drift/ownership/fields/path.ts";
+import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
+import type { Digest } from "../../model/base/digest.ts";
+import { type Json, type JsonObject, objectAt } from "../../model/object/json.ts";
+import { findOwners } from "../../plan/inventory/membership.ts";
+import type { ConfigReference } from "../references/config-references.ts";
+
+/** What a workload's annotations record about one Secret or ConfigMap. */
+export interface RestartMark {
+  /**
+   * The digest of the last known content. It is `absent` if the source did not exist, and `none` if
+   * it is not watched.
+   */
+  readonly baseline: string;
+  /**
+   * The digest on the pod template. `undefined` if the template has no annotation for this source.
+   */
+  readonly content: string | undefined;
+}
+
+/** What a workload's labels and annotations record about all its Secrets and ConfigMaps. */
+export interface RestartMarks {
+  /** Keyed by `slotOf`. */
+  readonly bySlot: ReadonlyMap<string, RestartMark>;
+  /**
+   * The uids of the sources. `kubectl get deploy -l source.lockstep.dev/<uid>` lists the users of
+   * one.
+   */
+  readonly uids: ReadonlySet<string>;
+}
+
+/**
+ * Stands for no baseline. The template annotation is still kept, because changing it would restart
+ * the pods.
+ */
+export const NOT_WATCHED = "none";
+export const ABSENT = "absent";
+
+const SLOT_LENGTH = 16;
+
+/**
+ * Drops the baselines of a released workload that is taken back, so that its pod template does not
+ * change.
+ */
+export function withoutBaselines({ bySlot, uids }: RestartMarks): RestartMarks {
+  const templateMarks = [...bySlot].flatMap(([slot, { content }]) =>
+    content === undefined ? [] : [[slot, { baseline: NOT_WATCHED, content }] as const],
+  );
+  return { bySlot: new Map(templateMarks), uids };
+}
+
+/**
+ * The suffix that identifies a source in annotation keys. It is a hash, so that its length is
+ * fixed.
+ */
+export function slotOf(
+  { kind, name }: Pick<ConfigReference, "kind" | "name">,
+  digest: Digest,
+): string {
+  return digest(`${kind}/${name}`).slice(0, SLOT_LENGTH);
+}
+
+const ANNOTATIONS_PATH = ["metadata", "annotations"] as const;
+const LABELS_PATH = ["metadata", "labels"] as const;
+
+function templateAnnotationsPath(template: readonly string[]): readonly string[] {
+  return [...template, "metadata", "annotations"];
+}
+
+/**
+ * Reads the restart marks of a live workload. A mark counts if Lockstep's Apply entry owns it, or
+ * if it is unowned after a reset of `managedFields`.
+ *
+ * If only the template annotation remains, it serves as the baseline. Removing the other annotation
+ * therefore cannot hide a change.
+ * @param names Lockstep's current and earlier field managers.
+ * @param template The path of the pod template.
+ */
+export function readMarks(
+  live: JsonObject,
+  { names, template }: { readonly names: readonly string[]; readonly template: readonly string[] },
+): RestartMarks {
+  const templateMarks = readOwned(
+    live,
+    names,
+    templateAnnotationsPath(template),
+    CONTROL_PREFIXES.content,
+  ).map(([slot, value]) => [slot, parseMark(`${textOf(value)} ${textOf(value)}`)] as const);
+  const seen = readOwned(live, names, ANNOTATIONS_PATH, CONTROL_PREFIXES.seen).map(
+    ([slot, value]) => [slot, parseMark(textOf(value))] as const,
+  );
+  return {
+    bySlot: new Map([...templateMarks, ...seen]),
+    uids: new Set(readOwned(live, names, LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid)),
+  };
+}
+
+/** Reads Lockstep's entries with a prefix from a map, and strips the prefix. */
+function readOwned(
+  live: JsonObject,
+  names: readonly string[],
+  mapPath: readonly string[],
+  prefix: string,
+): readonly (readonly [string, Json])[] {
+  return Object.entries(objectAt(live, ...mapPath) ?? {})
+    .filter(([key]) => key.startsWith(prefix) && isOurs(live, fieldPath([...mapPath, key]), names))
+    .map(([key, value]) => [key.slice(prefix.length), value] as const);
+}
+
+function isOurs(live: JsonObject, path: FieldPath, names: readonly string[]): boolean {
+  const owners = findOwners(live, path);
+  return (
+    owners.length === 0 || owners.some((owner) => names.some((name) => isOwnEntry(owner, name)))
+  );
+}
+
+function textOf(value: Json): string {
+  return typeof value === "string" ? value : "";
+}
+
+/** Parses `<baseline>` or `<baseline> <template digest>`, such as `k1.ab12 k1.00ff`. */
+function parseMark(text: string): RestartMark {
+  const [baseline = "", content] = text.split(" ");
+  return { baseline: baseline === "" ? NOT_WATCHED : baseline, content };
+}
+
+function markText({ baseline, content }: RestartMark): string {
+  return content === undefined ? baseline : `${baseline} ${content}`;
+}
+
+/** A canonical text for comparing marks. */
+export function marksText(marks: RestartMarks): string {
+  const slots = [...marks.bySlot].map(([slot, mark]) => `${slot} ${markText(mark)}`);
+  return [...slots.toSorted(), ...[...marks.uids].toSorted()].join("\n");
+}
+
+/** Adds the marks to a workload as labels and annotations. */
+export function withMarks(
+  body: JsonObject,
+  marks: RestartMarks,
+  template: readonly string[],
+): JsonObject {
+  const seen = [...marks.bySlot].map(
+    ([slot, mark]) => [`${CONTROL_PREFIXES.seen}${slot}`, markText(mark)] as const,
+  );
+  const templateMarks = [...marks.bySlot].flatMap(([slot, { content }]) =>
+    content === undefined ? [] : [[`${CONTROL_PREFIXES.content}${slot}`, content] as const],
+  );
+  const labels = [...marks.uids].map(
+    (uid) => [`${CONTROL_PREFIXES.source}${uid}`, "true"] as const,
+  );
+  const withBaselines = mergeAt(mergeAt(body, ANNOTATIONS_PATH, seen), LABELS_PATH, labels);
+  return mergeAt(withBaselines, templateAnnotationsPath(template), templateMarks);
+}
+
+/** Adds members to the map at `path`, and creates the map if it is missing. */
+function mergeAt(
+  body: JsonObject,
+  path: readonly string[],
+  members: readonly (readonly [string, string])[],
+): JsonObject {
+  if (members.length === 0) return body;
+  const [field, ...rest] = path;
+  if (field === undefined) return { ...body, ...Object.fromEntries(members) };
+  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, rest, members) };
+}

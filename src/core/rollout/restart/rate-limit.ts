@@ -1,0 +1,93 @@
+import {
+  chooseRevertTime,
+  type Fight,
+  type FightClock,
+  type FightRules,
+  type ForeignChange,
+  isContested,
+  isQuiet,
+  NO_FIGHTS,
+  type ObjectFights,
+} from "../../drift/fights/fight.ts";
+import { recordForeignChanges, recordReverts } from "../../drift/fights/history.ts";
+import type { ObjectKey } from "../../model/object/object-id.ts";
+import type { RestartRules } from "./rules.ts";
+
+/**
+ * The restart history of one workload. It reuses the fight budget, with source keys instead of
+ * paths. A source that keeps changing slows its restarts down but never stops them, so the last
+ * content always reaches the pods.
+ */
+export type RestartRateLimit = ObjectFights;
+
+/** The restart budget uses the same window as fights. */
+export function rateLimitRules(
+  { budget }: Pick<RestartRules, "budget">,
+  { windowMs }: Pick<FightRules, "windowMs">,
+): FightRules {
+  return { budget, windowMs, onBudget: "slow" };
+}
+
+/**
+ * Records which sources currently differ from their baseline. The history is dropped after a quiet
+ * window.
+ */
+export function recordChangedSources(
+  limit: RestartRateLimit,
+  changed: readonly ObjectKey[],
+  at: FightClock,
+): RestartRateLimit {
+  const updated = recordForeignChanges(limit, changed.map(asForeignChange), at);
+  const isOver = updated.whole === undefined || isQuiet(updated.whole, at);
+  return isOver ? NO_FIGHTS : updated;
+}
+
+/** Records a restart for these sources. */
+export function recordRestart(
+  limit: RestartRateLimit,
+  sources: readonly ObjectKey[],
+  at: FightClock,
+): RestartRateLimit {
+  return recordReverts(limit, sources.map(asForeignChange), at);
+}
+
+/**
+ * The time until which a restart is deferred, in epoch milliseconds. Returns `undefined` if it may
+ * happen now.
+ */
+export function findDeferredUntil(
+  limit: RestartRateLimit,
+  changed: readonly ObjectKey[],
+  at: FightClock,
+): number | undefined {
+  const { atMs } = chooseRevertTime(limit, changed.map(asForeignChange), at);
+  return atMs === undefined || atMs <= at.nowMs ? undefined : atMs;
+}
+
+/** A source that has restarted a workload too often. */
+export interface SlowedSource extends Pick<Fight, "count" | "firstMs"> {
+  /** It is empty if all sources together used up the workload's budget. */
+  readonly source: string;
+  /**
+   * When the slowdown ends if the source stops changing. `undefined` if it has already changed
+   * again.
+   */
+  readonly endsMs: number | undefined;
+}
+
+/** The sources whose restarts of a workload are currently rate limited. */
+export function listSlowed(
+  { paths, whole }: RestartRateLimit,
+  { rules, nowMs }: FightClock,
+): readonly SlowedSource[] {
+  const all = [...paths, ...(whole === undefined ? [] : [["", whole] as const])];
+  return all.flatMap(([source, bucket]) => {
+    if (!isContested(bucket, { rules, nowMs })) return [];
+    const { count, firstMs, isTaken, seenMs } = bucket;
+    return [{ source, count, firstMs, endsMs: isTaken ? undefined : seenMs + rules.windowMs }];
+  });
+}
+
+function asForeignChange(source: ObjectKey): ForeignChange {
+  return { path: source, managers: [], isNeverStopped: true };
+}

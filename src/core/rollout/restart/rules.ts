@@ -1,0 +1,69 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
+import { annotationOf, labelOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import type { PodTemplates } from "../references/pod-references.ts";
+
+/** The `secrets` section of the configuration. */
+export interface RestartRules {
+  /**
+   * `labelled` watches the sources with the `watched-by` label, `all` every referenced source, and
+   * `off` none.
+   */
+  readonly watch: "labelled" | "all" | "off";
+  /** Changes within this time are combined into one rollout. */
+  readonly windowMs: number;
+  /** Whether changes to image pull secrets restart pods. */
+  readonly imagePullSecrets: boolean;
+  /** The most workloads that restart at the same time. */
+  readonly rollAtOnce: number;
+  /** The restarts of a workload per source and fight window that run without delay. */
+  readonly budget: number;
+  /**
+   * Whether a change during a rollout restarts the pods at once, or waits for the rollout to
+   * finish.
+   */
+  readonly duringRollout: "restart" | "wait";
+  /** The pod template paths of custom kinds, by `Kind.group`. */
+  readonly templates: ReadonlyMap<string, readonly string[]>;
+}
+
+/** The restart rules as parsed from the configuration, with `templates` as a list. */
+export interface RestartSettings extends Omit<RestartRules, "templates"> {
+  readonly templates: readonly { readonly kind: string; readonly path: readonly string[] }[];
+}
+
+const TEMPLATE = ["spec", "template"] as const;
+
+/**
+ * The path of a kind's pod template, or `undefined` if Lockstep does not restart that kind.
+ * Operators such as ECK restart their own pods, a Job is immutable, and a CronJob's next run reads
+ * the new content.
+ */
+export function templateOf(
+  id: Pick<ObjectId, "group" | "kind">,
+  { templates }: Pick<RestartRules, "templates">,
+): readonly string[] | undefined {
+  const kind = kindKey(id);
+  return templates.get(kind) ?? (ROLLING_KINDS.has(kind) ? TEMPLATE : undefined);
+}
+
+/**
+ * The value of the `restart` annotation in Git. An invalid value is reported elsewhere, and counts
+ * as unset.
+ */
+export function restartChoice(manifest: JsonObject): "on" | "off" | undefined {
+  const text = annotationOf(manifest, CONTROL_KEYS.restart);
+  return text === "on" || text === "off" ? text : undefined;
+}
+
+/** Whether a Secret or ConfigMap has the `watched-by` label for this agent. */
+export function isLabelled(source: JsonObject, agent: string): boolean {
+  return labelOf(source, CONTROL_KEYS.watchedBy) === agent;
+}
+
+/** Indexes the configured pod template paths by kind. */
+export function compileTemplates({ templates }: Pick<RestartSettings, "templates">): PodTemplates {
+  return new Map(templates.map(({ kind, path }) => [kind, path]));
+}

@@ -1,0 +1,56 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
+import type { ConfigReference } from "../references/config-references.ts";
+
+/** The result of one GET of a Secret or ConfigMap. */
+export interface ConfigSourceRead {
+  /**
+   * Whether the read was made for this decision. A result from an earlier pass only shows that the
+   * object was absent, or present without the `watched-by` label.
+   */
+  readonly isFresh: boolean;
+  readonly observation:
+    | { readonly kind: "present"; readonly object: JsonObject | undefined }
+    | { readonly kind: "absent" }
+    | { readonly kind: "unreadable"; readonly reason: string };
+}
+
+/** The observed state of the Secrets and ConfigMaps that the stack's workloads use. */
+export interface ConfigSourceView {
+  /** `undefined` if the digest keys are unavailable, so that changes cannot be detected. */
+  readonly keys: ContentKeys | undefined;
+  /** Why `keys` is unavailable. It is empty otherwise. */
+  readonly reason: string;
+  /** The watched objects. */
+  readonly followed: ReadonlyMap<ObjectKey, JsonObject>;
+  /** The error of each list by `listKey`. It is empty for a list that succeeded. */
+  readonly lists: ReadonlyMap<string, string>;
+  /** The objects that were read individually. */
+  readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;
+  /** The number of objects beyond the limit of individual watches. */
+  readonly leftOut: number;
+}
+
+export function listKey({ kind, namespace }: Pick<ObjectId, "kind" | "namespace">): string {
+  return `${kind}/${namespace}`;
+}
+
+export function configSourceId(
+  { kind, name }: Pick<ConfigReference, "kind" | "name">,
+  namespace: string,
+): ObjectId {
+  return { group: "", kind, namespace, name };
+}
+
+/**
+ * Computes keyed digests of Secrets and ConfigMaps, so that a digest cannot be used to guess their
+ * content. A digest names its key (`k1.9f86…`), so rotating the key is not a change.
+ */
+export interface ContentKeys {
+  /** The digest of an object's content under the newest key. */
+  digest(source: JsonObject): string;
+  /**
+   * Whether a digest matches the object's content. Returns `undefined` if its key no longer exists.
+   */
+  isSame(source: JsonObject, digest: string): boolean | undefined;
+}

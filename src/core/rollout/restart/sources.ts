@@ -1,0 +1,97 @@
+import type { Manifest } from "../../manifests/manifest.ts";
+import { uniqueBy } from "../../model/base/collections.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import type { Association, AssociationIndex } from "../graph/associations/association-index.ts";
+import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
+import { findFieldReferences } from "../references/field-references.ts";
+
+/** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
+export interface UsedConfigSource {
+  readonly kind: ConfigReference["kind"];
+  readonly name: string;
+  /** All references to it are optional. */
+  readonly isOptional: boolean;
+  readonly places: readonly string[];
+  /** Its operator handles changes, so only its uid is recorded. */
+  readonly isLabelOnly?: boolean;
+}
+
+/** The most sources tracked for one workload. Each needs an annotation. */
+const SOURCES_MAX = 200;
+
+interface Found {
+  readonly used: readonly UsedConfigSource[];
+  /** The number of sources beyond the limit. */
+  readonly leftOut: number;
+}
+
+const NOTHING_FOUND: Found = { used: [], leftOut: 0 };
+
+interface FindOptions {
+  /** Whether image pull secrets count. */
+  readonly imagePullSecrets: boolean;
+}
+
+/** The Secrets and ConfigMaps that a pod template uses, up to the limit. */
+export function findConfigSources(
+  body: JsonObject,
+  template: readonly string[],
+  options: FindOptions,
+): readonly UsedConfigSource[] {
+  return searchConfigSources(body, template, options).used;
+}
+
+/** Like `findConfigSources`, but also counts the sources beyond the limit. */
+export function searchConfigSources(
+  body: JsonObject,
+  template: readonly string[],
+  { imagePullSecrets }: FindOptions,
+): Found {
+  const spec = objectAt(body, ...template, "spec");
+  if (spec === undefined) return NOTHING_FOUND;
+  const references = findConfigReferences(spec).filter(
+    ({ pullsImages }) => imagePullSecrets || !pullsImages,
+  );
+  const all = [...groupBy(references, ({ kind, name }) => `${kind}/${name}`).values()].flatMap(
+    (group) => describe(group),
+  );
+  const used = all.slice(0, SOURCES_MAX);
+  return { used, leftOut: all.length - used.length };
+}
+
+function describe(group: readonly ConfigReference[]): readonly UsedConfigSource[] {
+  const [first] = group;
+  if (first === undefined) return [];
+  return [
+    {
+      kind: first.kind,
+      name: first.name,
+      isOptional: group.every(({ isOptional }) => isOptional),
+      places: [...new Set(group.map(({ location: place }) => place))],
+    },
+  ];
+}
+
+/** The fields of a kind that name Secrets and ConfigMaps for its operator. Lockstep never restarts pods for them. */
+export function sourceFieldsOf(id: ObjectId, catalogue: AssociationIndex): readonly Association[] {
+  return catalogue.get(kindKey(id)).filter(({ selector }) => selector === "source");
+}
+
+/** The Secrets and ConfigMaps in a custom resource's namespace for which it gets a uid label. */
+export function findOperatorSources(
+  manifest: Manifest,
+  catalogue: AssociationIndex,
+): readonly UsedConfigSource[] {
+  const found = sourceFieldsOf(manifest.id, catalogue)
+    .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
+    .flatMap((entry) => findFieldReferences(manifest, entry))
+    .filter(({ id }) => id.namespace === manifest.id.namespace);
+  return uniqueBy(
+    found.map(({ id }) => id),
+    objectKey,
+  )
+    .slice(0, SOURCES_MAX)
+    .map(({ kind, name }) => ({ kind, name, isOptional: false, places: [], isLabelOnly: true }));
+}

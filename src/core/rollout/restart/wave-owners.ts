@@ -1,0 +1,54 @@
+import type { Operation } from "fast-json-patch";
+import { isJsonObject, type Json, type JsonObject, listAt } from "../../model/object/json.ts";
+import { resourceVersionOf } from "../../model/object/live-object.ts";
+
+/** An ownerReference that Wave put on a Secret or ConfigMap, for a workload that uses it. */
+export interface WaveOwner {
+  readonly kind: string;
+  readonly name: string;
+  readonly uid: string;
+}
+
+/**
+ * Wave uses this finalizer to remove its references before a workload is deleted. Without Wave, it
+ * blocks the deletion forever.
+ */
+export const WAVE_FINALIZER = "wave.pusher.com/finalizer";
+
+const KINDS: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
+
+/**
+ * The ownerReferences of a Secret or ConfigMap that have exactly the form that Wave writes. They
+ * make the garbage collector delete the object with its last owner.
+ * @see https://github.com/wave-k8s/wave/blob/master/pkg/core/owner_references.go
+ */
+export function findWaveOwners(source: JsonObject): readonly WaveOwner[] {
+  return listAt(source, "metadata", "ownerReferences").flatMap((each) => asWaveOwner(each) ?? []);
+}
+
+function asWaveOwner(reference: Json): WaveOwner | undefined {
+  if (!isJsonObject(reference)) return undefined;
+  const { apiVersion, kind, name, uid, controller, blockOwnerDeletion, ...more } = reference;
+  const hasWaveShape =
+    apiVersion === "apps/v1" &&
+    controller === false &&
+    blockOwnerDeletion === true &&
+    Object.keys(more).length === 0;
+  const isNamed = typeof kind === "string" && typeof name === "string" && typeof uid === "string";
+  return hasWaveShape && isNamed && KINDS.has(kind) ? { kind, name, uid } : undefined;
+}
+
+/**
+ * A JSON patch that removes Wave's references to these uids and keeps all others in order. It is
+ * guarded by the resourceVersion.
+ */
+export function planDisown(source: JsonObject, uids: ReadonlySet<string>): readonly Operation[] {
+  const remaining = listAt(source, "metadata", "ownerReferences").filter(
+    (each) => !uids.has(asWaveOwner(each)?.uid ?? ""),
+  );
+  const path = "/metadata/ownerReferences";
+  return [
+    remaining.length === 0 ? { op: "remove", path } : { op: "replace", path, value: remaining },
+    { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(source) },
+  ];
+}

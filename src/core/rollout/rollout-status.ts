@@ -1,0 +1,55 @@
+import type { JsonObject } from "../model/object/json.ts";
+import type { HealthRule } from "./health-rule.ts";
+
+/** What the API server serves for a kind, as far as health rules need it. */
+export interface KindFacts {
+  /** The kind serves a `status` subresource. Without one its own status writes bump `generation`. */
+  readonly hasStatusSubresource: boolean;
+  /** Its schema declares `status.observedGeneration`: then an absent one means "not observed". */
+  readonly declaresObservedGeneration: boolean;
+  /** The `specReplicasPath` of its CRD, as a pointer. */
+  readonly replicasPath?: string;
+  /**
+   * The `status` fields in its CRD, and whether unknown fields are preserved. Absent if there is no
+   * readable CRD.
+   */
+  readonly statusSchema?:
+    | { readonly fields: readonly string[]; readonly isOpen: boolean }
+    | undefined;
+}
+
+/** What a custom resource runs. */
+export interface OwnedResources {
+  /** The workloads and pods that it owns at any depth, and the custom resources in between. */
+  readonly objects: readonly JsonObject[];
+  /** The workload from which it takes its pod template. */
+  readonly templateWorkload: JsonObject | undefined;
+  /** Some kind of workload could not be listed. */
+  readonly isPartial: boolean;
+  /**
+   * Why the list failed. Unset for a missing permission, which waiting would not fix, so it holds
+   * nothing.
+   */
+  readonly unreadable: string | undefined;
+}
+
+/** The live object and the related objects from which its rollout is assessed, from one read. */
+export interface RolloutStatus {
+  /** The live object, with status. */
+  readonly object: JsonObject;
+  /** For a workload, the pods that match its selector, of any owner. Otherwise empty. */
+  readonly pods: readonly JsonObject[];
+  /** For a Deployment, the ReplicaSets that match its selector. Otherwise empty. */
+  readonly replicaSets: readonly JsonObject[];
+  /** The result of `findRelated`: the pods that a custom resource owns, or the StorageClass of a pending claim. */
+  readonly related?: readonly JsonObject[] | undefined;
+  /** Absent for a built-in kind, and for a custom resource that runs nothing. */
+  readonly owned?: OwnedResources | undefined;
+  readonly facts: KindFacts;
+  /** The configured health rule for the kind. */
+  readonly rule?: HealthRule | undefined;
+  /** When the read began, in epoch milliseconds. For the cache, the time of its newest event. */
+  readonly readAtMs: number;
+  /** `fresh` means read from the server for this decision. Only a fresh status can open a gate. */
+  readonly source: "cache" | "fresh";
+}

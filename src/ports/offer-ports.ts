@@ -1,8 +1,0 @@
-import type { ForgePort } from "./forge-port.ts";
-import type { ProposalBranchPort } from "./offer-branch-port.ts";
-
-/** The ports for a stack that has a pull request configured. */
-export interface ProposalPorts {
-  readonly forge: ForgePort;
-  readonly branch: ProposalBranchPort;
-}

@@ -1,0 +1,155 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { request } from "undici";
+import { expect, test } from "vitest";
+import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
+import { generationOf } from "../../../src/core/model/object/live-object.ts";
+import { type QuickStart, runQuickStart } from "../../support/cli/quick-start.ts";
+import { git } from "../../support/git/git-repository.ts";
+import { kubectl } from "../../support/kubectl/kubectl.ts";
+import { watchVersions } from "../../support/rollout/version-watch.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const WEB = { apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name: "web" };
+const ELASTIC = [
+  "/apis/elasticsearch.k8s.elastic.co/v1/elasticsearches",
+  "/apis/kibana.k8s.elastic.co/v1/kibanas",
+  "/apis/apm.k8s.elastic.co/v1/apmservers",
+];
+const REPORT_BRANCH = "lockstep/demo/example";
+const REPORT = `${REPORT_BRANCH}:drift-reports/demo/example`;
+
+/** The subjects of the report branch's commits, oldest first. */
+async function reportBranchOf({ repository }: QuickStart): Promise<readonly string[]> {
+  const found = await git(repository, ["for-each-ref", `refs/heads/${REPORT_BRANCH}`]);
+  if (found === "") return [];
+  const subjects = await git(repository, ["log", "--reverse", "--format=%s", REPORT_BRANCH]);
+  return subjects.trim().split("\n");
+}
+
+async function imageOf({ cluster }: QuickStart): Promise<string> {
+  const web = await cluster.get(WEB);
+  return textAt(web, "spec", "template", "spec", "containers", 0, "image") ?? "";
+}
+
+test("the first start serves the page and syncs; a kubectl edit is reverted and reported", async () => {
+  const newcomer = await runQuickStart();
+  const page = await request(newcomer.page);
+  expect(page.statusCode).toBe(200);
+  expect(await page.body.text()).toContain("in sync");
+  const before = await imageOf(newcomer);
+
+  const edited = await kubectl(["edit", "-n", "shop", "deployment/web"], {
+    kubeconfig: newcomer.kubeconfig,
+    editor: "sed -i s/shop-web:1.4.0/shop-web:6.6.6/",
+  });
+
+  expect(edited).toMatchObject({ code: 0, stdout: "deployment.apps/web edited\n" });
+  await eventually("the edit is reverted", async () => (await imageOf(newcomer)) === before);
+  await eventually("the report names it", async () => {
+    const report = await git(newcomer.repository, ["show", `${REPORT}.md`]);
+    return report.includes("kubectl-edit") && report.includes("6.6.6");
+  });
+  expect(newcomer.agent.said()).toContain("kubectl-edit changed");
+
+  newcomer.agent.signal("SIGINT");
+  expect(await newcomer.agent.ended).toMatchObject({ code: 0 });
+});
+
+test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch, Kibana, then APM Server", async () => {
+  const newcomer = await runQuickStart();
+  const versions = await watchVersions(newcomer.cluster.address, ELASTIC);
+
+  await raiseElastic(newcomer);
+
+  await eventually("all run 9.1.0", () => versions.seen().includes("ApmServer runs 9.1.0"));
+  await versions.stop();
+  const steps = ["Elasticsearch", "Kibana", "ApmServer"].flatMap((kind) => [
+    `${kind} wants 9.1.0`,
+    `${kind} runs 9.1.0`,
+  ]);
+  expect(versions.seen().filter((each) => each.endsWith("9.1.0"))).toEqual(steps);
+});
+
+test("on the embedded cluster, fields added by three other managers are removed, and nothing else changes", async () => {
+  const newcomer = await runQuickStart();
+  const { cluster } = newcomer;
+  const before = await cluster.get(WEB);
+
+  await cluster.patch(
+    WEB,
+    {
+      strategic: {
+        spec: {
+          template: {
+            spec: {
+              volumes: [{ name: "extra", emptyDir: {} }],
+              containers: [{ name: "web", volumeMounts: [{ name: "extra", mountPath: "/x" }] }],
+            },
+          },
+        },
+      },
+    },
+    { as: "somebody" },
+  );
+  const named = { apiVersion: "apps/v1", kind: "Deployment" };
+  const metadata = { name: "web", namespace: "shop" };
+  await cluster.apply(
+    { ...named, metadata: { ...metadata, labels: { team: "x" } } },
+    { as: "labeller" },
+  );
+  await kubectl(["annotate", "-n", "shop", "deployment/web", "note=1"], newcomer);
+
+  await eventually("all three are gone", async () => {
+    expect(essenceOf(await cluster.get(WEB))).toEqual(essenceOf(before));
+    return true;
+  });
+  expect(generationOf(await cluster.get(WEB))).toBeGreaterThan(generationOf(before) ?? 0);
+});
+
+test("on the embedded cluster, drift causes one report commit, and its end another", async () => {
+  const newcomer = await runQuickStart();
+  const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
+  const data = objectAt(await newcomer.cluster.get(settings), "data") ?? {};
+  const [key = ""] = Object.keys(data);
+  expect(await reportBranchOf(newcomer)).toEqual([]);
+
+  await newcomer.cluster.patch(settings, { merge: { data: { [key]: "odd" } } }, { as: "painter" });
+
+  await eventually(
+    "a report and its end",
+    async () => (await reportBranchOf(newcomer)).length === 2,
+  );
+  expect(await reportBranchOf(newcomer)).toEqual([
+    `Drift of example on demo: ConfigMap/shop/settings data.${key} by painter`,
+    expect.stringContaining("No drift of example on demo"),
+  ]);
+  const first: unknown = JSON.parse(
+    await git(newcomer.repository, ["show", `${REPORT_BRANCH}~1:drift-reports/demo/example.json`]),
+  );
+  expect(first).toMatchObject({
+    entries: [{ path: `/data/${key}`, live: "odd", manager: "painter" }],
+  });
+});
+
+/** The object without the fields that change with every write. */
+function essenceOf(object: JsonObject): JsonObject {
+  const { status: _status, ...rest } = object;
+  const {
+    resourceVersion: _version,
+    generation: _generation,
+    managedFields: _fields,
+    ...metadata
+  } = objectAt(object, "metadata") ?? {};
+  const { "deployment.kubernetes.io/revision": _revision, ...annotations } =
+    objectAt(metadata, "annotations") ?? {};
+  return { ...rest, metadata: { ...metadata, annotations } };
+}
+
+async function raiseElastic({ repository }: QuickStart): Promise<void> {
+  for (const file of ["elasticsearch", "kibana", "apm-server"]) {
+    const path = join(repository, "elastic", `${file}.yaml`);
+    await writeFile(path, (await readFile(path, "utf8")).replace("8.19.2", "9.1.0"));
+  }
+  await git(repository, ["commit", "-qam", "Elastic 9.1.0"]);
+}

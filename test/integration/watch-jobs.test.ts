@@ -1,0 +1,72 @@
+import { expect, onTestFinished, test } from "vitest";
+import { Informer } from "../../src/adapters/kubernetes/watch/informer.ts";
+import type { JsonObject } from "../../src/core/model/object/json.ts";
+import { idOf } from "../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../src/core/model/object/object-id.ts";
+import { type ScriptedApi, sendJson, startScriptedApi } from "../support/network/scripted-api.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { SILENT_LOG } from "../support/time/system-ports.ts";
+
+const [JOB, CONFIG_MAP] = [
+  { apiVersion: "batch/v1", kind: "Job" },
+  { apiVersion: "v1", kind: "ConfigMap" },
+];
+
+type Kind = typeof JOB;
+
+function objectOf(kind: Kind, name: string, more: JsonObject = {}): JsonObject {
+  const metadata = { name, namespace: "shop", uid: `uid-${name}`, resourceVersion: "11" };
+  return { ...kind, metadata, ...more };
+}
+
+function event(type: string, object: JsonObject): string {
+  return `${JSON.stringify({ type, object })}\n`;
+}
+
+/** A server that creates and deletes `count` objects in turn, but keeps the last one. */
+async function serve(kind: Kind, count: number): Promise<ScriptedApi> {
+  return startScriptedApi((request, response) => {
+    if (request.url?.includes("watch=true") !== true) {
+      const body = { kind: `${kind.kind}List`, metadata: { resourceVersion: "10" }, items: [] };
+      sendJson(response, { body });
+      return;
+    }
+    for (let index = 0; index < count; index += 1) {
+      response.write(event("ADDED", objectOf(kind, `j${index}`)));
+      response.write(event("DELETED", objectOf(kind, `j${index}`, { status: "ended" })));
+    }
+    response.write(event("ADDED", objectOf(kind, "last")));
+  });
+}
+
+test.each([
+  { title: "Jobs: the newest hundred", kind: JOB, gone: 100 },
+  { title: "other kinds: none", kind: CONFIG_MAP, gone: 0 },
+])("remembers the last state of deleted objects, $title", async ({ kind, gone }) => {
+  const { client } = await serve(kind, 101);
+  const following = new Informer({
+    client,
+    selection: { ...kind, namespace: "shop", labelSelector: "", name: "" },
+    findKind: async () => ({
+      group: kind === JOB ? "batch" : "",
+      version: "v1",
+      kind: kind.kind,
+      plural: `${kind.kind.toLowerCase()}s`,
+      isNamespaced: true,
+      mayHoldMembers: true,
+      hasStatusSubresource: true,
+    }),
+    onChange: () => undefined,
+    log: SILENT_LOG,
+  });
+  onTestFinished(() => following.stop());
+  await eventually("all events came", () => following.state().objects.size === 1);
+  const state = following.state();
+  const newest = state.gone.get(objectKey(idOf(objectOf(kind, "j100"))));
+  const oldest = state.gone.get(objectKey(idOf(objectOf(kind, "j0"))));
+  expect([state.gone.size, newest?.["status"], oldest]).toEqual([
+    gone,
+    gone === 0 ? undefined : "ended",
+    undefined,
+  ]);
+});

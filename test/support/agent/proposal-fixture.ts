@@ -1,0 +1,77 @@
+import type { ProposedDrift } from "../../../src/core/drift/proposals/proposal.ts";
+import { objectKey } from "../../../src/core/model/object/object-id.ts";
+import { found, proposed } from "../documents/proposal-builder.ts";
+import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";
+
+/** `reports.every` by default, in milliseconds. */
+export const EVERY_MS = 300_000;
+
+/** Of a stack with a pull request at a forge. */
+export const PROPOSAL_CONFIG: readonly string[] = [
+  "mode: observe",
+  "reports:",
+  "  pullRequest:",
+  "    forge: gitea",
+  "    api: https://git.example/api/v1",
+  "    repository: team/stack",
+  "    tokenFile: /token",
+  "    labels: [drift]",
+];
+
+/** A stack in force with ConfigMap `a`, whose `/data/x` is `1` in Git. `keys`: more lines of `reports.pullRequest`. */
+export async function openProposalStack(...keys: readonly string[]): Promise<FakeStack> {
+  const context = openFakeStack({
+    config: [...PROPOSAL_CONFIG, ...keys.map((key) => `    ${key}`)],
+  });
+  context.source.commit({ "a.yaml": configMapText("a", "1") });
+  await pass(context);
+  await context.stack.pullRequests.settle();
+  context.forge.changes.splice(0);
+  return context;
+}
+
+/** Asks the repository, then exactly one pass. */
+export async function pass({ stack }: FakeStack): Promise<void> {
+  await stack.source.fetch();
+  await stack.pass();
+}
+
+/** A person's change of `/data/x` to this, which was taken back, and the delivery that it begins. */
+export async function revert(context: FakeStack, live: string): Promise<void> {
+  await revertAll(context, [proposed("x", { live })]);
+}
+
+/** The same of several changes. */
+export async function revertAll(
+  { stack }: FakeStack,
+  drifts: readonly ProposedDrift[],
+): Promise<void> {
+  const reverted = drifts.map((drift) => found(drift, "reverted"));
+  stack.pullRequests.publish({ found: reverted, judged: new Set() });
+  await stack.pullRequests.settle();
+}
+
+/** What the agent is after a restart: the outside is as it was left. */
+export async function restartAgent(context: FakeStack): Promise<FakeStack> {
+  const { stack } = context;
+  for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder]) {
+    part.stop();
+  }
+  context.forge.onRequest = () => undefined;
+  const again = openFakeStack({ config: PROPOSAL_CONFIG, like: context });
+  await pass(again);
+  await again.stack.pullRequests.settle();
+  return again;
+}
+
+/** A look that finds these observed, and the delivery that it begins. */
+export async function snapshot(
+  { stack }: FakeStack,
+  ...drifts: readonly ProposedDrift[]
+): Promise<void> {
+  stack.pullRequests.publish({
+    found: drifts.map((drift) => found(drift, "observed")),
+    judged: new Set<string>([objectKey(proposed("x").id)]),
+  });
+  await stack.pullRequests.settle();
+}

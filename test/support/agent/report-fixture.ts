@@ -1,0 +1,23 @@
+import { redactStored } from "../../../src/core/report/documents/redaction.ts";
+import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
+import { parseReport } from "../../../src/core/report/json-report.ts";
+import { driftStatus } from "../documents/status-builder.ts";
+import type { FakeReportBranch } from "./fake-report-branch.ts";
+
+/** The report for programs of the fake stack. */
+export const JSON_FILE = "drift-reports/demo/shop.json";
+
+/** Drifts `a`, `b` … of ConfigMaps of these names, reverted. */
+export function drifts(...names: readonly string[]): readonly DriftStatus[] {
+  return names.map((name) =>
+    driftStatus(`ConfigMap/shop/${name}`, { path: "/data/x", live: redactStored(name) }),
+  );
+}
+
+/** What the report on the ledger says: `found: a reverted, b gone`. */
+export function stored(reportBranch: FakeReportBranch): string {
+  const report = parseReport(JSON.parse(reportBranch.files.get(JSON_FILE) ?? "null"));
+  if (report === undefined) return "no report";
+  const entries = report.entries.map(({ id, state }) => `${id.split("/").at(-1)} ${state}`);
+  return `${report.drift}: ${entries.join(", ")}`;
+}

@@ -1,0 +1,87 @@
+import { canonicalText } from "../../../src/core/model/object/json.ts";
+import type { DriftReport } from "../../../src/core/report/documents/drift-report.ts";
+import { redactStored } from "../../../src/core/report/documents/redaction.ts";
+import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
+import { parseReport } from "../../../src/core/report/json-report.ts";
+import { planReport, type ReportDecision } from "../../../src/core/report/plan.ts";
+import { EMPTY_QUEUE, forgetCommitted, type ReportQueue } from "../../../src/core/report/queue.ts";
+import { graphOf } from "./report-builder.ts";
+import { driftStatus } from "./status-builder.ts";
+
+const MINUTE_MS = 60_000;
+export const EVERY_MS = 5 * MINUTE_MS;
+
+/** A ledger and an agent that asks at given minutes. It keeps what a real one keeps. */
+export class ReportHistory {
+  readonly commits: string[] = [];
+  #tip: DriftReport | undefined;
+  #queue: ReportQueue = EMPTY_QUEUE;
+  #lastCommitAtMs: number | undefined;
+  isDown = false;
+  isSuspended = false;
+
+  /** Looks at that minute, or only asks again when no drifts are given. Drifts are written `name=value action`. */
+  at(minute: number, ...written: readonly [(readonly string[])?]): string {
+    const decision = this.#decide(minute, written[0]);
+    this.#queue = decision.queue;
+    if (decision.kind === "commit" && !this.isDown) this.#commit(decision, minute);
+    return brief(decision);
+  }
+
+  restart(): void {
+    this.#queue = EMPTY_QUEUE;
+    this.#lastCommitAtMs = undefined;
+  }
+
+  #decide(minute: number, written: readonly string[] | undefined): ReportDecision {
+    return planReport({
+      location: { path: "drift-reports", cluster: "demo", stack: "shop" },
+      previous: this.#tip,
+      drifts: written?.map((text) => driftAt(text, minute)),
+      queue: this.#queue,
+      nowMs: minute * MINUTE_MS,
+      lastCommitAtMs: this.#lastCommitAtMs,
+      everyMs: EVERY_MS,
+      status: {
+        revision: "c0ffee",
+        objects: [],
+        fights: [],
+        orphans: [],
+        ...(this.isSuspended && { suspended: { reason: "", since: "", until: "" } }),
+      },
+      graph: graphOf("ConfigMap/shop/a"),
+    });
+  }
+
+  #commit(decision: Extract<ReportDecision, { kind: "commit" }>, minute: number): void {
+    this.#queue = forgetCommitted(decision.queue, decision.queue);
+    this.#tip = parseReport(
+      JSON.parse(decision.files.get("drift-reports/demo/shop.json") ?? "null"),
+    );
+    this.#lastCommitAtMs = minute * MINUTE_MS;
+    this.commits.push(brief(decision));
+  }
+}
+
+/** `name=value action` as what was found at that minute. */
+export function driftAt(text: string, minute: number): DriftStatus {
+  const [name = "", value = "", action = "reverted"] = text.split(/[= ]/);
+  return driftStatus(`ConfigMap/shop/${name}`, {
+    path: "/data/x",
+    live: redactStored(value),
+    at: `2026-01-01T00:${String(minute).padStart(2, "0")}:00Z`,
+    action,
+  });
+}
+
+/** `commit found: a=1 reverted, b=2 open` */
+function brief(decision: ReportDecision): string {
+  if (decision.kind === "keep") return "keep";
+  if (decision.kind === "wait") return `wait until ${decision.untilMs / MINUTE_MS}`;
+  const { drift: found, entries, dropped } = decision.report;
+  const shown = entries.map(
+    ({ id, live, state }) =>
+      `${id.split("/")[2]}=${canonicalText(live).replaceAll('"', "")} ${state}`,
+  );
+  return `commit ${found}: ${[...shown, ...(dropped > 0 ? [`${dropped} dropped`] : [])].join(", ")}`;
+}

@@ -1,0 +1,157 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openProposalBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
+import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
+import { type GitLimits } from "../../../src/adapters/git/remote/limits.ts";
+import { openSource } from "../../../src/adapters/git/source.ts";
+import type { SourcePool } from "../../../src/adapters/git/source-pool.ts";
+import type { SourceConfig } from "../../../src/core/config/agent-config.ts";
+import type { ClockPort } from "../../../src/ports/clock-port.ts";
+import type { ProposalBranchPort } from "../../../src/ports/proposal-branch-port.ts";
+import type { ReportBranchPort } from "../../../src/ports/report-branch-port.ts";
+import type { SourcePort } from "../../../src/ports/source-port.ts";
+import { realClock } from "../time/real-clock.ts";
+import { makeRepository } from "./git-repository.ts";
+import { type GitServer, startGitServer } from "./git-server.ts";
+
+/** How to open a repository of this world, other than in the usual way. */
+interface OpenOptions {
+  readonly config?: Partial<SourceConfig>;
+  readonly pool?: SourcePool;
+  readonly workDir?: string;
+  readonly token?: string;
+  readonly httpsProxy?: string;
+  readonly noProxy?: string;
+  readonly extraCaFile?: string;
+  readonly searchPath?: string;
+  readonly clock?: ClockPort;
+  readonly limits?: Partial<GitLimits>;
+  readonly ledgerBranch?: string;
+}
+
+/** A place for repositories, and the adapters that reach them there. */
+export interface GitFixture {
+  readonly name: string;
+  readonly root: string;
+  /** Where repositories are served, for those that are. */
+  readonly server?: GitServer;
+  /** A new bare repository, and the `url` that names it. */
+  makeRepository(): Promise<{ readonly folder: string; readonly url: string }>;
+  openSource(url: string, options?: OpenOptions): SourcePort;
+  openLedger(url: string, options?: OpenOptions): ReportBranchPort;
+  openOfferBranch(url: string, options?: OpenOptions): ProposalBranchPort;
+  close(): Promise<void>;
+}
+
+export interface ServedFixture extends GitFixture {
+  readonly server: GitServer;
+}
+
+/** Repositories in folders, opened as folders. */
+export async function makeFolderFixture(): Promise<GitFixture> {
+  const root = await mkdtemp(join(tmpdir(), "folder-world-"));
+  return makeFixture({ name: "a folder", root, urlOf: (name) => name, config: {} });
+}
+
+/** The same repositories behind Git's HTTP server. */
+export async function makeServedFixture(
+  options: { readonly token?: string; readonly isReadOnly?: boolean } = {},
+): Promise<ServedFixture> {
+  const root = await mkdtemp(join(tmpdir(), "served-world-"));
+  const server = await startGitServer({ root, ...options });
+  const fixture = makeFixture({
+    name: "https",
+    root,
+    urlOf: (name) => `${server.url}/${name}`,
+    config: { caFile: server.caFile },
+  });
+  return {
+    ...fixture,
+    server,
+    async close() {
+      await fixture.close();
+      await server.close();
+    },
+  };
+}
+
+export function makeFixture(place: {
+  readonly name: string;
+  readonly root: string;
+  readonly urlOf: (name: string) => string;
+  readonly config: Partial<SourceConfig>;
+}): GitFixture {
+  const { name, root, urlOf } = place;
+  const opened: { close(): Promise<void> }[] = [];
+  const counts = { repositories: 0, workDirs: 0 };
+
+  function surroundings(options: OpenOptions): Parameters<typeof openSource>[1] {
+    counts.workDirs += 1;
+    const { workDir = join(root, `work-${counts.workDirs}`), limits } = options;
+    return {
+      workDir,
+      configFolder: root,
+      token: options.token,
+      httpsProxy: options.httpsProxy,
+      noProxy: options.noProxy,
+      extraCaFile: options.extraCaFile,
+      searchPath: options.searchPath ?? "/usr/local/bin:/usr/bin:/bin",
+      clock: options.clock ?? realClock,
+      ...(limits === undefined ? {} : { limits }),
+    };
+  }
+  function config(url: string, options: OpenOptions): SourceConfig {
+    return {
+      url,
+      branch: "main",
+      path: ".",
+      username: undefined,
+      tokenFile: undefined,
+      tokenEnv: undefined,
+      caFile: undefined,
+      ...place.config,
+      ...options.config,
+    };
+  }
+  return {
+    name,
+    root,
+    async makeRepository() {
+      counts.repositories += 1;
+      const repository = `shop-${counts.repositories}.git`;
+      return { folder: await makeRepository(join(root, repository)), url: urlOf(repository) };
+    },
+    openSource(url, options = {}) {
+      const open = options.pool?.open.bind(options.pool) ?? openSource;
+      const source = open(config(url, options), surroundings(options));
+      opened.push(source);
+      return source;
+    },
+    openLedger(url, options = {}) {
+      const branch = options.ledgerBranch ?? "lockstep/demo/shop";
+      const committer = { name: "Lockstep lockstep", email: "lockstep@demo" };
+      const reportBranch = openReportBranch(
+        config(url, options),
+        { branch, committer },
+        surroundings(options),
+      );
+      opened.push(reportBranch);
+      return reportBranch;
+    },
+    openOfferBranch(url, options = {}) {
+      const committer = { name: "Lockstep lockstep", email: "lockstep@demo" };
+      const branch = openProposalBranch(
+        config(url, options),
+        { branch: "lockstep/demo/shop-adopt", committer, sign: undefined },
+        surroundings(options),
+      );
+      opened.push(branch);
+      return branch;
+    },
+    async close() {
+      await Promise.all(opened.map(async (each) => await each.close()));
+      await rm(root, { recursive: true, force: true });
+    },
+  };
+}

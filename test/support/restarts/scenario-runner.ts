@@ -1,0 +1,247 @@
+import { randomBytes } from "node:crypto";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import { auditMark } from "../cluster/audit-log.ts";
+import type { Target } from "../cluster/kube-client.ts";
+import { admin } from "../cluster/real-cluster.ts";
+import { manifestFiles } from "../manifests/kube-manifests.ts";
+import { create } from "../plan/restart-fixture.ts";
+import { type WatchedTemplates, watchTemplates } from "../rollout/template-watch.ts";
+import { eventually } from "../runner/eventually.ts";
+import { hasCaughtUp } from "../stack/has-caught-up.ts";
+import { strayWrites } from "../stack/stray-writes.ts";
+import { openTestStack, type TestStack, type WhenDone } from "../stack/test-stack.ts";
+import { contentOf, gitManifests, sourceObject } from "./manifests.ts";
+import {
+  type AgentAction,
+  type Burst,
+  briefEvent,
+  changeState,
+  isOfGit,
+  type Scenario,
+  type ScenarioEvent,
+  type ScenarioSource,
+  type ScenarioState,
+} from "./scenario.ts";
+import { type Expected, expectAfter, expectStart } from "./template-model.ts";
+
+const QUIET_MS = 60_000;
+
+/** No story draws it. */
+const FOREIGN_CONTENT = 2_000_000;
+
+interface Run {
+  readonly story: Scenario;
+  readonly whenDone: WhenDone;
+  readonly templates: WatchedTemplates;
+  stack: TestStack;
+  state: ScenarioState;
+  /** Names of the ring's keys, the newest last. */
+  keys: readonly number[];
+  readonly trace: string[];
+}
+
+/** What a story came to. */
+export interface ScenarioResult {
+  /** One line for each workload that had other pod templates than it should have had, and for each write that nobody asked for. */
+  readonly faults: readonly string[];
+  readonly trace: readonly string[];
+}
+
+/** Plays a story in a namespace of its own and judges each quiet point. */
+export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promise<ScenarioResult> {
+  const config = configOf(scenario);
+  const mark = await auditMark();
+  const stack = await openTestStack({ whenDone, config });
+  const templates = await watchTemplates(stack.namespace, whenDone);
+  const { start: state } = scenario;
+  const run: Run = { story: scenario, whenDone, templates, stack, state, keys: [1], trace: [] };
+  for (const source of state.sources.values()) {
+    if (source.isInGit || source.content === undefined) continue;
+    await create(stack, sourceObject(source));
+  }
+  await stack.commit(manifestFiles(...gitManifests(state)));
+  let expected = expectStart(scenario);
+  if (scenario.isRunning) stack.start();
+  await settle(run);
+  const faults = [...(await compare(run, expected, "at the start"))];
+  for (const burst of scenario.bursts) {
+    if (faults.length > 0) break;
+    await runBurst(run, burst);
+    expected = expectAfter(expected, burst, { story: scenario, state: run.state });
+    await settle(run);
+    const where = `after ${burst.act}; ${burst.events.map(briefEvent).join("; ")}`;
+    run.trace.push(where);
+    faults.push(...(await compare(run, expected, where)));
+  }
+  return { faults: [...faults, ...(await findStray(run, mark))], trace: run.trace };
+}
+
+/** The agent writes what is in Git, and nothing else that pods use. */
+async function findStray({ stack, state }: Run, mark: number): Promise<readonly string[]> {
+  const ofGit = [...state.sources.values()].filter(({ isInGit }) => isInGit);
+  const names = ofGit.map(({ kind, name }) => `${kind.toLowerCase()}s/${name}`);
+  return strayWrites(stack, mark, names);
+}
+
+function configOf({ isRunning, isWatchingAll, rollAtOnce }: Scenario): readonly string[] {
+  const watch = isWatchingAll ? "all" : "labelled";
+  const window = isRunning ? "400ms" : "100ms";
+  return [`secrets: { watch: ${watch}, window: ${window}, rollAtOnce: ${rollAtOnce} }`];
+}
+
+async function runBurst(run: Run, { act, events }: Burst): Promise<void> {
+  const { isRunning } = run.story;
+  if (act === "restart") await run.stack.stack.close();
+  else if (isRunning) run.stack.start();
+  await changeKeys(run, act);
+  const before = run.state;
+  for (const event of events) {
+    run.state = changeState(run.state, event);
+    if (!isOfGit(before, event)) await perform(run, event);
+  }
+  if (events.some((event) => isOfGit(before, event))) {
+    await run.stack.commit(manifestFiles(...gitManifests(run.state)));
+  }
+  if (act !== "restart") return;
+  const { stack: like, story: scenario, whenDone } = run;
+  run.stack = await openTestStack({ like, whenDone, config: configOf(scenario) });
+  if (isRunning) run.stack.start();
+}
+
+/** Passes until nothing is to be done, and what was decided on is what the server stores. */
+async function settle(run: Run): Promise<void> {
+  const { stack } = run;
+  if (run.story.isRunning) await untilInSync(run);
+  await stack.stop();
+  // What is not followed before a first pass is listed by it.
+  if (stack.stack.status.revision !== "") {
+    await eventually("the watches have caught up", async () => hasCaughtUp(stack));
+  }
+  try {
+    await eventually("it is quiet", async () => isQuiet(stack), { timeoutMs: QUIET_MS });
+  } catch (error) {
+    const { objects, refusals } = stack.stack.status;
+    const open = objects.filter(({ phase }) => phase !== "Ready");
+    throw new Error(JSON.stringify({ trace: run.trace, open, refusals }), { cause: error });
+  }
+}
+
+/** The loop itself brings it there. */
+async function untilInSync({ stack }: Run): Promise<void> {
+  await eventually(
+    "the loop has done it",
+    async () => isAtRest(stack.stack.status) && (await hasCaughtUp(stack)),
+    { timeoutMs: QUIET_MS },
+  );
+}
+
+async function isQuiet(stack: TestStack): Promise<boolean> {
+  const { writes } = await stack.pass();
+  if (!isAtRest(stack.stack.status) || !(await hasCaughtUp(stack))) return false;
+  const again = await stack.pass();
+  return isAtRest(again) && again.writes === writes;
+}
+
+function isAtRest({ inSync, objects }: StackStatus): boolean {
+  const isDue = objects.some(({ conditions }) =>
+    conditions.some(({ type }) => type === "RestartDue"),
+  );
+  return inSync && !isDue;
+}
+
+async function compare(
+  { stack, state, templates }: Run,
+  expected: Expected,
+  where: string,
+): Promise<readonly string[]> {
+  const all = await Promise.all(
+    [...state.workloads.values()].map(async ({ kind, name }) => {
+      const { namespace } = stack;
+      await templates.until(await admin().get({ apiVersion: "apps/v1", kind, namespace, name }));
+      const [wanted, had] = [expected.templates.get(name), templates.count(name)];
+      return wanted === had ? [] : [`${name}: ${had} pod templates, not ${wanted}, ${where}`];
+    }),
+  );
+  return all.flat();
+}
+
+async function changeKeys(run: Run, act: AgentAction): Promise<void> {
+  const { agentNamespace: namespace } = run.stack;
+  const target = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
+  const newest = run.keys.at(-1) ?? 1;
+  // Where no workload uses anything, nothing needs them yet.
+  if (act === "nothing" || (await admin().find(target)) === undefined) return;
+  if (act === "rotate") {
+    const data = { [`k${newest + 1}`]: randomBytes(32).toString("base64") };
+    await admin().patch(target, { merge: { data } }, { as: "person" });
+    run.keys = [...run.keys, newest + 1];
+  }
+  if (act === "forget") {
+    const older = run.keys.filter((key) => key !== newest);
+    const data = Object.fromEntries(older.map((key) => [`k${key}`, null]));
+    await admin().patch(target, { merge: { data } }, { as: "person" });
+    run.keys = [newest];
+  }
+  if (act !== "lose-keys") return;
+  await admin().delete(target);
+  run.keys = [1];
+}
+
+/** What somebody does who is not Git. */
+async function perform({ stack, state }: Run, event: ScenarioEvent): Promise<void> {
+  const { namespace } = stack;
+  const source = state.sources.get(event.name);
+  if (source === undefined) {
+    const kind = state.workloads.get(event.name)?.kind ?? "";
+    return changeLiveWorkload({ apiVersion: "apps/v1", kind, namespace, name: event.name }, event);
+  }
+  return SOURCE_ACTIONS.get(event.what)?.(stack, source);
+}
+
+type SourceAction = (stack: TestStack, source: ScenarioSource) => Promise<void>;
+
+const SOURCE_ACTIONS: ReadonlyMap<ScenarioEvent["what"], SourceAction> = new Map<
+  ScenarioEvent["what"],
+  SourceAction
+>([
+  ["content", async (stack, source) => fill(stack, source)],
+  ["drift", async (stack, source) => fill(stack, { ...source, content: FOREIGN_CONTENT })],
+  ["metadata", editMetadata],
+  ["label", editMetadata],
+  ["delete", async (stack, source) => admin().delete(targetOf(stack, source))],
+  [
+    "recreate",
+    async (stack, source) => {
+      await admin().delete(targetOf(stack, source));
+      await create(stack, sourceObject(source));
+    },
+  ],
+]);
+
+function targetOf({ namespace }: TestStack, { kind, name }: ScenarioSource): Target {
+  return { apiVersion: "v1", kind, namespace, name };
+}
+
+async function fill(stack: TestStack, source: ScenarioSource): Promise<void> {
+  const { data: _, binaryData: __, ...rest } = await admin().get(targetOf(stack, source));
+  const content = contentOf(source.kind, source.content ?? 0);
+  await admin().update({ ...rest, ...content }, { as: "person" });
+}
+
+async function editMetadata(stack: TestStack, source: ScenarioSource): Promise<void> {
+  const labels = { "lockstep.dev/watched-by": source.isLabelled ? "lockstep" : null };
+  const metadata = { labels, annotations: { note: `n${source.note}` } };
+  await admin().patch(targetOf(stack, source), { merge: { metadata } }, { as: "person" });
+}
+
+async function changeLiveWorkload(target: Target, { what }: ScenarioEvent): Promise<void> {
+  if (what === "lose") return admin().delete(target);
+  if (what === "reset") {
+    const json = [{ op: "replace", path: "/metadata/managedFields", value: [{}] }];
+    await admin().patch(target, { json }, { as: "person" });
+    return;
+  }
+  const annotations = { "kubectl.kubernetes.io/restartedAt": randomBytes(6).toString("hex") };
+  const merge = { spec: { template: { metadata: { annotations } } } };
+  await admin().patch(target, { merge }, { as: "kubectl-rollout" });
+}

@@ -1,0 +1,124 @@
+import type {
+  AgentAction,
+  Burst,
+  Scenario,
+  ScenarioState,
+  ScenarioUse,
+  ScenarioWorkload,
+} from "./scenario.ts";
+
+/** What the pods of a workload know of a source, by the rules for people. */
+type Baseline =
+  | { readonly kind: "absent" }
+  | { readonly kind: "content"; readonly content: number; readonly key: number };
+
+/** What has to be true at a quiet point. */
+export interface Expected {
+  /** By workload: how many pod templates it has had. */
+  readonly templates: ReadonlyMap<string, number>;
+  /** By workload and source: what a change is measured by. */
+  readonly known: ReadonlyMap<string, Baseline>;
+  /** Numbers of the keys of the ring, the newest last. */
+  readonly keys: readonly number[];
+}
+
+/** Of workloads that were all just made. */
+export function expectStart(scenario: Scenario): Expected {
+  const workloads = [...scenario.start.workloads.values()];
+  const first = {
+    templates: new Map(workloads.map(({ name }) => [name, 1])),
+    known: new Map<string, Baseline>(),
+    keys: [1],
+  };
+  const known = workloads.flatMap((workload) => [
+    ...updateBaselines(workload, { story: scenario, state: scenario.start, before: first }).known,
+  ]);
+  return { ...first, known: new Map(known) };
+}
+
+/**
+ * The rules in the words of the documentation: another content of a source that is watched makes one new pod template, and so
+ * does Git's own change of it, together one. First sight, metadata, an identical recreation, an unknown key, a label that comes or goes
+ * make none. A source that is gone changes nothing; one that pods could start without makes one when it appears.
+ */
+export function expectAfter(
+  before: Expected,
+  burst: Burst,
+  { story: scenario, state }: { readonly story: Scenario; readonly state: ScenarioState },
+): Expected {
+  const keys = changeKeys(before.keys, burst.act);
+  const judged = [...state.workloads.values()].map((workload) => {
+    const events = burst.events.filter(({ name }) => name === workload.name);
+    const isRecreated = events.some(({ what }) => what === "lose");
+    const isOfGit = events.some(({ what }) => what === "image" || what === "use");
+    const isRolled = events.some(({ what }) => what === "roll");
+    const known = isRecreated ? new Map<string, Baseline>() : before.known;
+    const learned = updateBaselines(workload, {
+      story: scenario,
+      state,
+      before: { ...before, known, keys },
+    });
+    const isOurs = isRecreated || isOfGit || learned.isChanged;
+    const count = (before.templates.get(workload.name) ?? 0) + (isOurs ? 1 : 0);
+    return { name: workload.name, count: count + (isRolled ? 1 : 0), known: learned.known };
+  });
+  return {
+    templates: new Map(judged.map(({ name, count }) => [name, count])),
+    known: new Map(judged.flatMap(({ known }) => [...known])),
+    keys,
+  };
+}
+
+interface ModelInput {
+  readonly story: Scenario;
+  readonly state: ScenarioState;
+  readonly before: Expected;
+}
+
+function updateBaselines(
+  workload: ScenarioWorkload,
+  input: ModelInput,
+): { readonly known: ReadonlyMap<string, Baseline>; readonly isChanged: boolean } {
+  const all = workload.uses.map((use) => {
+    const place = `${workload.name} ${use.source}`;
+    return { location: place, ...updateBaseline(workload, use, input) };
+  });
+  return {
+    known: new Map(
+      all.flatMap(({ location: place, now }) => (now === undefined ? [] : [[place, now]])),
+    ),
+    isChanged: all.some(({ isChanged }) => isChanged),
+  };
+}
+
+function updateBaseline(
+  { name, choice }: ScenarioWorkload,
+  { source: used, isOptional }: ScenarioUse,
+  { story: scenario, state, before }: ModelInput,
+): { readonly now: Baseline | undefined; readonly isChanged: boolean } {
+  const source = state.sources.get(used);
+  const last = before.known.get(`${name} ${used}`);
+  if (source === undefined || choice === "off") return { now: undefined, isChanged: false };
+  const { content, isLabelled } = source;
+  if (content === undefined) {
+    return { now: last ?? (isOptional ? { kind: "absent" } : undefined), isChanged: false };
+  }
+  const isWatched = scenario.isWatchingAll || choice === "on" || isLabelled;
+  if (!isWatched) return { now: undefined, isChanged: false };
+  const key = before.keys.at(-1) ?? 0;
+  return { now: { kind: "content", content, key }, isChanged: isOther(last, content, before.keys) };
+}
+
+function isOther(last: Baseline | undefined, content: number, keys: readonly number[]): boolean {
+  if (last === undefined) return false;
+  if (last.kind === "absent") return true;
+  return keys.includes(last.key) && last.content !== content;
+}
+
+/** No key has the number of an earlier one, also after a ring was lost. */
+function changeKeys(keys: readonly number[], act: AgentAction): readonly number[] {
+  const newest = keys.at(-1) ?? 0;
+  if (act === "rotate") return [...keys, newest + 1];
+  if (act === "forget") return [newest];
+  return act === "lose-keys" ? [newest + 1] : keys;
+}

@@ -1,0 +1,86 @@
+import { expect, test } from "vitest";
+import { acknowledgeRevertRequests, type Outcome } from "../../../../src/agent/apply/steps.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
+import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { manifest } from "../../../support/plan/graph-builders.ts";
+import { objectPlan, planOf, writeStep } from "../../../support/plan/plan-builder.ts";
+import { appliedAt, NEW } from "../../../support/plan/snapshot-builder.ts";
+
+const ID = "ConfigMap/shop/a";
+
+function asking(): JsonObject {
+  const applied = appliedAt(manifest(ID), NEW);
+  const annotations = { "lockstep.dev/revert": "all" };
+  return editObject(applied, "kubectl-annotate", { metadata: { annotations } });
+}
+
+interface Setting {
+  readonly outcome?: (live: JsonObject) => Outcome;
+  readonly mayWrite?: boolean;
+  readonly refusal?: ClusterError["code"];
+}
+
+async function answer({ outcome, mayWrite = true, refusal }: Setting = {}): Promise<string> {
+  const cluster = new FakeCluster();
+  const live = asking();
+  cluster.put(live);
+  const sent: string[] = [];
+  cluster.onRequest = (line) => {
+    sent.push(line);
+    if (refusal !== undefined) throw new ClusterError(refusal, "no");
+  };
+  const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
+  const step = outcome === undefined ? {} : { step: writeStep(ID) };
+  const plan = planOf(objectPlan(ID, { ...step, answer: { ref, live } }));
+  const writes = outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
+  const options = { cluster, concurrency: 1, mayWrite: () => mayWrite };
+  const done = [...(await acknowledgeRevertRequests(plan.objects, writes, options)).values()];
+  return [...done.map(({ kind }) => kind), ...sent].join(", ");
+}
+
+function written(live: JsonObject): Outcome {
+  return { kind: "written", object: live };
+}
+
+test.each<[string, Setting, string]>([
+  ["alone", {}, "written, patch ConfigMap/shop/a"],
+  [
+    "the annotation is removed after the object's step",
+    { outcome: written },
+    "written, patch ConfigMap/shop/a",
+  ],
+  [
+    "the annotation stays after a conflict, so the revert is repeated",
+    { outcome: () => ({ kind: "conflict", isHalfDone: false }) },
+    "",
+  ],
+  ["the annotation stays once writes are no longer allowed", { mayWrite: false }, "skipped"],
+  ["a race", { refusal: "conflict" }, "conflict, patch ConfigMap/shop/a"],
+  [
+    "an admission denial is an error, not a conflict",
+    { refusal: "invalid" },
+    "refused, patch ConfigMap/shop/a",
+  ],
+  ["not allowed", { refusal: "forbidden" }, "refused, patch ConfigMap/shop/a"],
+])("%s", async (_, setting, line) => {
+  expect(await answer(setting)).toBe(line);
+});
+
+test("removes only the annotation, and only from the version that was read", async () => {
+  const cluster = new FakeCluster();
+  const live = asking();
+  cluster.put(live);
+  const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
+  const plan = planOf(objectPlan(ID, { answer: { ref, live } }));
+  const options = { cluster, concurrency: 1, mayWrite: () => true };
+  const [done] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
+  const object = done?.object ?? {};
+  expect(annotationOf(object, "lockstep.dev/revert")).toBeUndefined();
+  expect(annotationOf(object, "lockstep.dev/revision")).toBe(NEW);
+  const [again] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
+  expect(again?.kind).toBe("conflict");
+});

@@ -1,0 +1,231 @@
+import { describe, expect, test } from "vitest";
+import { countWrites, executeSteps, type Outcome } from "../../../../src/agent/apply/steps.ts";
+import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
+import type { WriteStep } from "../../../../src/core/plan/model/plan.ts";
+import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
+import { writeStep } from "../../../support/plan/plan-builder.ts";
+import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
+
+/** A create of a ConfigMap after others. */
+function create(name: string, ...after: readonly string[]): WriteStep {
+  return writeStep(`ConfigMap/shop/${name}`, {
+    why: "create",
+    live: undefined,
+    after: after.map((each) => keyFrom(`ConfigMap/shop/${each}`)),
+  });
+}
+
+interface Setting {
+  readonly cluster?: FakeCluster;
+  readonly concurrency?: number;
+  readonly mayWrite?: () => boolean;
+}
+
+async function execute(
+  steps: readonly WriteStep[],
+  { cluster = new FakeCluster(), concurrency = 4, mayWrite = () => true }: Setting = {},
+): Promise<readonly string[]> {
+  const outcomes = await executeSteps(steps, { cluster, concurrency, mayWrite });
+  return steps.map((step) => brief(step, outcomes.get(objectKey(step.ref.id))));
+}
+
+/** `a written`, `b refused forbidden`, `c written in 2`. */
+function brief(step: WriteStep, outcome: Outcome | undefined): string {
+  if (outcome === undefined) return "no outcome";
+  const { name } = step.ref.id;
+  const isHalfDone = "isHalfDone" in outcome && outcome.isHalfDone;
+  const half = isHalfDone ? ", half done" : "";
+  if (outcome.kind === "refused") return `${name} refused ${outcome.refusal.code}${half}`;
+  if (outcome.kind === "conflict") return `${name} conflict${half}`;
+  const isTwo = outcome.kind === "written" && countWrites(step, outcome) > 1;
+  return `${name} ${outcome.kind}${isTwo ? ` in ${countWrites(step, outcome)}` : ""}`;
+}
+
+/** A cluster that rejects this request with the error code. */
+function refusing(line: string, code: ConstructorParameters<typeof ClusterError>[0]): FakeCluster {
+  const cluster = new FakeCluster();
+  cluster.onRequest = (request) => {
+    if (request === line) throw new ClusterError(code, `${line}: ${code}`);
+  };
+  return cluster;
+}
+
+describe("executeSteps, order", () => {
+  test("a step starts only after its predecessors are written, at any concurrency", async () => {
+    const cluster = new FakeCluster();
+    const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
+    expect(await execute(steps, { cluster, concurrency: 1 })).toEqual([
+      "a written",
+      "b written",
+      "c written",
+      "d written",
+    ]);
+    const order = cluster.requests.filter((line) => !line.endsWith("/d"));
+    expect(order).toEqual(["a", "b", "c"].map((name) => `apply ConfigMap/shop/${name}`));
+  });
+
+  test("independent steps do not wait for each other", async () => {
+    const cluster = new FakeCluster();
+    const gate = new Trigger();
+    cluster.onRequest = async (line) => {
+      if (line.endsWith("/a")) await gate.wait();
+      if (line.endsWith("/c")) gate.fire();
+    };
+    expect(await execute([create("a"), create("b", "a"), create("c")], { cluster })).toEqual([
+      "a written",
+      "b written",
+      "c written",
+    ]);
+    expect(cluster.requests.at(-1)).toBe("apply ConfigMap/shop/b");
+  });
+
+  test("concurrent requests stay within the limit", async () => {
+    const cluster = new FakeCluster();
+    let running = 0;
+    let most = 0;
+    cluster.onRequest = async () => {
+      running += 1;
+      most = Math.max(most, running);
+      await new Promise<void>((resolve) => {
+        setImmediate(resolve);
+      });
+      running -= 1;
+    };
+    await execute(
+      ["a", "b", "c", "d", "e"].map((name) => create(name)),
+      { cluster, concurrency: 2 },
+    );
+    expect(most).toBe(2);
+  });
+
+  test("a step does not wait for an object that the plan does not write", async () => {
+    expect(await execute([create("b", "elsewhere")])).toEqual(["b written"]);
+  });
+});
+
+describe("executeSteps, API errors", () => {
+  const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
+
+  test.each([
+    { code: "forbidden", a: "a refused forbidden" },
+    { code: "unreachable", a: "a refused unreachable" },
+    { code: "conflict", a: "a conflict" },
+  ] as const)(
+    "$code: dependent steps are skipped, and the others continue",
+    async ({ code, a }) => {
+      const cluster = refusing("apply ConfigMap/shop/a", code);
+      expect(await execute(steps, { cluster })).toEqual([a, "b skipped", "c skipped", "d written"]);
+      expect(cluster.requests).not.toContain("apply ConfigMap/shop/b");
+    },
+  );
+
+  test("an internal error is not caught", async () => {
+    const cluster = new FakeCluster();
+    cluster.onRequest = () => {
+      throw new TypeError("a bug");
+    };
+    await expect(execute([create("a")], { cluster })).rejects.toThrow("a bug");
+  });
+});
+
+describe("executeSteps, mayWrite", () => {
+  test("no step starts while mayWrite is false", async () => {
+    const cluster = new FakeCluster();
+    const outcomes = await execute([create("a"), create("b")], { cluster, mayWrite: () => false });
+    expect([outcomes, cluster.requests]).toEqual([["a skipped", "b skipped"], []]);
+  });
+
+  test("the second step does not start if mayWrite turns false after the first", async () => {
+    const cluster = new FakeCluster();
+    const steps = [create("a"), create("b", "a")];
+    const outcomes = await execute(steps, { cluster, mayWrite: () => cluster.objects.size === 0 });
+    expect(outcomes).toEqual(["a written", "b skipped"]);
+  });
+});
+
+describe("executeSteps, existing objects", () => {
+  const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
+  const live = appliedAt(a, NEW);
+
+  /** The step that reverts an edit of `a`. */
+  function reverting(edited: typeof live): WriteStep {
+    const { plan } = decide(snapshotOf({ git: [a], live: [edited] }));
+    const [step] = plan.objects.flatMap((each) => each.step ?? []);
+    if (step === undefined) throw new Error("nothing to revert");
+    return step;
+  }
+
+  test("a foreign field is removed by an ownership transfer, then an apply with the transfer's resource version", async () => {
+    const cluster = new FakeCluster();
+    const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
+    cluster.put(edited);
+    expect(await execute([reverting(edited)], { cluster })).toEqual(["a written in 2"]);
+    expect(cluster.requests).toEqual(["patch ConfigMap/shop/a", "apply ConfigMap/shop/a"]);
+    expect(cluster.objects.get(keyFrom("ConfigMap/shop/a"))?.["data"]).toEqual({ x: "1" });
+  });
+
+  test.each([
+    {
+      title: "between the read and the apply",
+      line: "apply ConfigMap/shop/a",
+      patch: "data: {x: '9'}",
+    },
+    {
+      title: "between the read and the transfer",
+      line: "patch ConfigMap/shop/a",
+      patch: "data: {y: '2'}",
+    },
+    {
+      title: "between the transfer and the apply",
+      line: "apply ConfigMap/shop/a",
+      patch: "data: {y: '2'}",
+      outcome: "a conflict, half done",
+    },
+  ])(
+    "another client writes $title: the step ends in a conflict and overwrites nothing",
+    async ({ line, patch, outcome = "a conflict" }) => {
+      const cluster = new FakeCluster();
+      const edited = editObject(live, "kubectl-edit", yaml(patch));
+      cluster.put(edited);
+      cluster.onRequest = (request) => {
+        const present = cluster.objects.get(keyFrom("ConfigMap/shop/a"));
+        if (request !== line || present === undefined) return;
+        cluster.put(editObject(present, "kubectl-edit", yaml("data: {z: '3'}")));
+      };
+      expect(await execute([reverting(edited)], { cluster })).toEqual([outcome]);
+      expect(textAt(cluster.objects.get(keyFrom("ConfigMap/shop/a")), "data", "z")).toBe("3");
+    },
+  );
+
+  test("an apply that fails after the transfer is reported as half done", async () => {
+    const cluster = refusing("apply ConfigMap/shop/a", "webhook-failed");
+    const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
+    cluster.put(edited);
+    expect(await execute([reverting(edited)], { cluster })).toEqual([
+      "a refused webhook-failed, half done",
+    ]);
+  });
+
+  test("an apply does not recreate an object that was deleted meanwhile", async () => {
+    const cluster = new FakeCluster();
+    const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
+    expect(await execute([reverting(edited)], { cluster })).toEqual(["a conflict"]);
+    expect(cluster.objects.size).toBe(0);
+  });
+
+  test("the applied body is the desired object, never the live one", async () => {
+    const cluster = new FakeCluster();
+    const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
+    cluster.put(edited);
+    const step = reverting(edited);
+    await execute([step], { cluster });
+    expect(step.desired["metadata"]).not.toHaveProperty("managedFields");
+    expect(step.desired["metadata"]).not.toHaveProperty("resourceVersion");
+  });
+});

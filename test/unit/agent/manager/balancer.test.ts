@@ -1,0 +1,125 @@
+import { expect, test } from "vitest";
+import { StackBalancer } from "../../../../src/agent/manager/balancer.ts";
+import { Membership } from "../../../../src/agent/manager/membership.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import type { Heartbeat, LeasePort } from "../../../../src/ports/lease-port.ts";
+import { FakeClock } from "../../../support/time/fake-clock.ts";
+
+/** Replicas on Leases in memory that never expire. */
+function openGroup(stacks: number) {
+  const clock = new FakeClock();
+  const names = Array.from({ length: stacks }, (_, index) => `stack-${index}`);
+  const heartbeats = new Map<string, Heartbeat>();
+  const holders = new Map<string, string>();
+  const replicas: ReturnType<typeof add>[] = [];
+
+  function add(
+    id: string,
+    traits: { group?: string; readable?: number; isStuck?: boolean; isForbidden?: boolean } = {},
+  ) {
+    const events: string[] = [];
+    const lease: LeasePort = {
+      replicaId: id,
+      async hold(name, mayAcquire) {
+        if (!holders.has(name) && mayAcquire()) holders.set(name, id);
+        const holder = holders.get(name) ?? "";
+        return holder === id ? { kind: "held" } : { kind: "taken", holder };
+      },
+      async writeHeartbeats(changes) {
+        if (traits.isForbidden) throw new ClusterError("forbidden", "no");
+        for (const [key, value] of changes) {
+          if (value === undefined) heartbeats.delete(key);
+          else heartbeats.set(key, value);
+        }
+        return heartbeats;
+      },
+    };
+    const members = new Membership({
+      lease,
+      clock,
+      log: { warn: () => events.push("warning") },
+      group: traits.group ?? "shop",
+      countReadable: () => traits.readable ?? stacks,
+      onPeerWebhook: () => events.push("webhook"),
+    });
+    const balancer = new StackBalancer(members, stacks, clock);
+    async function tick(): Promise<void> {
+      await members.beat();
+      if (traits.isStuck) return;
+      await Promise.all(names.map(async (name) => balancer.hold(lease, name)));
+      for (const name of names.filter((each) => balancer.shed(each))) {
+        holders.delete(name);
+        events.push("hand-over");
+      }
+    }
+    const replica = { id, members, events, tick };
+    replicas.push(replica);
+    return replica;
+  }
+
+  /** Returns each replica's number of Leases afterwards. */
+  async function run(seconds: number): Promise<number[]> {
+    for (let passed = 0; passed < seconds; passed += 2) {
+      for (const replica of replicas) await replica.tick();
+      await clock.pass(2_000);
+    }
+    return replicas.map(({ id }) => [...holders.values()].filter((each) => each === id).length);
+  }
+  return { add, run, heartbeats };
+}
+
+test.each([
+  [9, [3, 3, 3]],
+  [4, [2, 1, 1]],
+  [2, [1, 1, 0]],
+])("%i stacks end as %j, and no stack moves twice", async (stacks, shares) => {
+  const { add, run } = openGroup(stacks);
+  const first = add("a");
+  expect(await run(2)).toEqual([stacks]);
+  const all = [first, add("b"), add("c")];
+  expect(await run(60)).toEqual(shares);
+  expect(all.flatMap(({ events }) => events)).toHaveLength(stacks - shares[0]);
+});
+
+test.each([{ readable: 3 }, { group: "other" }])(
+  "nothing is handed to a replica with %j",
+  async (traits) => {
+    const { add, run } = openGroup(4);
+    add("a");
+    add("b", traits);
+    expect(await run(60)).toEqual([4, 0]);
+  },
+);
+
+test("stacks that no other replica takes are reacquired, and kept for five minutes", async () => {
+  const { add, run } = openGroup(4);
+  const { events } = add("a");
+  add("b", { isStuck: true });
+  expect(await run(8)).toEqual([2, 0]);
+  expect(await run(12)).toEqual([4, 0]);
+  await run(280);
+  expect(events).toHaveLength(2);
+});
+
+test("a dead replica's heartbeat causes no hand-over, and is removed", async () => {
+  const { add, run, heartbeats } = openGroup(4);
+  const { events } = add("a");
+  await run(2);
+  heartbeats.set("dead", { group: "shop", sequence: 7, readable: 4, webhooks: 0 });
+  await run(12);
+  expect([events, [...heartbeats.keys()]]).toEqual([[], ["a"]]);
+});
+
+test("a replica that may not send heartbeats warns once and leads every stack", async () => {
+  const { add, run } = openGroup(4);
+  const { events } = add("a", { isForbidden: true });
+  expect([await run(10), events]).toEqual([[4], ["warning"]]);
+});
+
+test("a webhook reaches the other replicas once", async () => {
+  const { add, run } = openGroup(1);
+  const [first, second] = [add("a"), add("b")];
+  first.members.relayWebhook();
+  await run(10);
+  expect([first.events, second.events]).toEqual([[], ["webhook"]]);
+});

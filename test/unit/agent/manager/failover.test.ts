@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { KubernetesLease } from "../../../../src/adapters/kubernetes/lease.ts";
+import { LeaderElector } from "../../../../src/agent/state/leader-elector.ts";
+import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+
+/** Electors that share one stored Lease and a fake clock. */
+function openElection() {
+  const { clock, stack } = openFakeStack();
+  const server = {
+    lease: { metadata: {}, spec: {} },
+    async send({ body }) {
+      server.lease = body ?? server.lease;
+      return { status: 200, body: server.lease };
+    },
+  };
+  async function start(holder: string) {
+    const lease = new KubernetesLease({
+      client: server,
+      namespace: "n",
+      manager: "m",
+      holder,
+      clock,
+    });
+    const elector = new LeaderElector({
+      ...stack.setup.ports,
+      stack: "shop",
+      onChange: () => undefined,
+    });
+    const killed = new AbortController();
+    await elector.acquire(lease);
+    void elector.repeat(async () => elector.tryAcquire(lease), killed.signal);
+    return { elector, kill: () => killed.abort() };
+  }
+  async function timeUntil(isDone: () => boolean): Promise<number> {
+    const startMs = clock.now();
+    while (!isDone() && clock.now() - startMs < 30_000) await clock.pass(100);
+    return clock.now() - startMs;
+  }
+  return { clock, server, start, timeUntil };
+}
+
+test.each([100, 1_500, 2_900, 3_900])(
+  "a standby that starts after %i ms takes over within the Lease's duration, and 5 s after the last write",
+  async (offsetMs) => {
+    for (const killAtMs of [4_000, 20_000, 21_500, 23_900]) {
+      const { clock, server, start, timeUntil } = openElection();
+      const leader = await start("leader");
+      await clock.pass(offsetMs);
+      const standby = await start("standby");
+      await clock.pass(killAtMs - offsetMs);
+      leader.kill();
+      const writingMs = await timeUntil(() => !leader.elector.isLeader);
+      const marginMs = await timeUntil(() => standby.elector.isLeader);
+      expect(marginMs).toBeGreaterThanOrEqual(5_000);
+      expect(writingMs + marginMs).toBeLessThan(server.lease.spec.leaseDurationSeconds * 1_000);
+    }
+  },
+);
+
+test("a holder of an older version gets the whole duration", async () => {
+  const { server, start, timeUntil } = openElection();
+  (await start("leader")).kill();
+  server.lease.spec.holderIdentity = "older";
+  const { elector } = await start("standby");
+  expect(await timeUntil(() => elector.isLeader)).toBe(15_000);
+});

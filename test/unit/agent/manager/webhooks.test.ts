@@ -1,0 +1,92 @@
+import { describe, expect, test } from "vitest";
+import { WebhookRouter } from "../../../../src/agent/manager/webhooks.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { settle } from "../../../support/time/fake-clock.ts";
+
+const URL = "https://git.example/team/stack";
+
+const PULL_REQUEST = [
+  "reports:",
+  "  pullRequest:",
+  "    { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: /token }",
+];
+
+/** A settled stack that is registered with a webhook router. */
+async function openRouted(
+  config: readonly string[] = [],
+): Promise<FakeStack & { readonly desk: WebhookRouter }> {
+  const fake = openFakeStack({ config });
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  const router = new WebhookRouter();
+  router.add(fake.stack);
+  runFakeStack(fake);
+  await fake.clock.pass(10_000);
+  fake.source.requests.length = 0;
+  return { ...fake, desk: router };
+}
+
+describe("a webhook", () => {
+  test.each([
+    ["the stack's repository", [URL], 1],
+    ["its SSH URL among others", ["https://x.example/y", "git@git.example:team/stack.git"], 1],
+    ["another repository", ["https://git.example/team/other"], 0],
+    ["none", [], 1],
+    ["something that is not a URL", ["team/stack"], 1],
+  ])("that names %s: %s triggers %s stacks", async (_, named, count) => {
+    const { desk: router, source } = await openRouted();
+    expect(router.trigger(named)).toBe(count);
+    await settle();
+    expect(source.requests).toEqual(count === 0 ? [] : ["tip"]);
+  });
+
+  test("does not trigger a stack that was removed", async () => {
+    const { stack } = openFakeStack();
+    const router = new WebhookRouter();
+    router.add(stack)();
+    expect(router.trigger([])).toBe(0);
+  });
+
+  test("that is repeated causes four fetches a second, and a final one", async () => {
+    const { desk: router, source, clock } = await openRouted();
+    for (let count = 0; count < 200; count += 1) {
+      router.trigger([URL]);
+      await clock.pass(5);
+    }
+    await clock.pass(10_000);
+    expect(source.requests).toEqual(["tip", "tip", "tip", "tip", "tip"]);
+  });
+
+  test("that arrives during a fetch causes one more fetch after it", async () => {
+    const { desk: router, source, clock } = await openRouted();
+    const waiting: (() => void)[] = [];
+    source.onRequest = async () =>
+      new Promise((resolve) => {
+        waiting.push(resolve);
+      });
+    router.trigger([URL]);
+    await clock.pass(1_000);
+    router.trigger([URL]);
+    await clock.pass(1_000);
+    expect(source.requests).toEqual(["tip"]);
+    waiting[0]?.();
+    await settle();
+    expect(source.requests).toEqual(["tip", "tip"]);
+    waiting[1]?.();
+  });
+
+  test("reads the forge at once, and then at most every ten seconds", async () => {
+    const { desk: router, clock, forge } = await openRouted(PULL_REQUEST);
+    const asked: number[] = [];
+    const began = clock.now();
+    forge.onRequest = (name) => {
+      if (name === "find") asked.push(clock.now() - began);
+    };
+    for (let count = 0; count < 50; count += 1) {
+      router.trigger([URL]);
+      await clock.pass(200);
+    }
+    await clock.pass(60_000);
+    expect(asked.map((ms) => Math.floor(ms / 1000))).toEqual([0, 10]);
+  });
+});

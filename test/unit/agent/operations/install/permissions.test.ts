@@ -1,0 +1,132 @@
+import { expect, test } from "vitest";
+import { permissionsOf } from "../../../../../src/agent/operations/install/permissions.ts";
+import { minimalPermissions } from "../../../../../src/core/config/install/rbac.ts";
+import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
+import { parseKind, parseObjectId } from "../../../../../src/core/model/object/object-id.ts";
+
+const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
+const KIBANA = "Kibana.kibana.k8s.elastic.co";
+const LOGS = ["Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs"];
+const KINDS =
+  "ConfigMap Secret Pod PersistentVolumeClaim Namespace Deployment.apps ReplicaSet.apps Pod.* " +
+  `${CRD} ${KIBANA}`;
+const RESOURCES = new Map(
+  KINDS.split(" ").map((key) => [
+    key,
+    {
+      plural: `${parseKind(key).kind.toLowerCase()}s`,
+      isNamespaced: !["Namespace", CRD].includes(key),
+    },
+  ]),
+);
+
+/** As `verb namespace/resource/name`, with `?` after an optional one. */
+function granted({ settings = {}, inGit = [], targets = [], leaving = [], ...more }) {
+  const stacks = [{ name: "shop", namespace: "shop", source: { url: "." }, ...settings }];
+  const text = JSON.stringify({
+    cluster: { name: "a", connect: "in-cluster" },
+    agent: { namespace: "own" },
+    stacks,
+  });
+  const { config } = parseConfig(text, "config").value;
+  const desired = {
+    manifests: inGit.map((each) => ({
+      id: typeof each === "string" ? parseObjectId(each) : each,
+      body: {},
+    })),
+    graph: { edges: targets.map((each) => ({ target: parseObjectId(each) })) },
+  };
+  const content = {
+    stack: config.stacks[0],
+    desired,
+    leaving: leaving.map((each) => ({ ...parseObjectId(each), ownMode: more.ownMode })),
+    recordedKinds: more.recordedKinds,
+  };
+  const edges = (more.tenantEdges ?? []).map(([dependent, target]) => ({
+    dependent: parseObjectId(dependent),
+    target: parseObjectId(target),
+  }));
+  const tenant = {
+    stack: { name: "bank", serviceAccount: { namespace: "bank", name: "deployer" } },
+    desired: { graph: { edges } },
+  };
+  return minimalPermissions(permissionsOf(content, config.agent, RESOURCES, [tenant]).agent).map(
+    ({ verb, namespace, resource, name, isOptional }) =>
+      `${verb} ${namespace}/${resource}/${name}${isOptional ? "?" : ""}`,
+  );
+}
+
+const CLAIM = ["PersistentVolumeClaim/shop/data"];
+
+test.each([
+  [
+    { inGit: ["Secret/shop/db", "ConfigMap/kube-system/a"] },
+    "list shop/secrets/",
+    "list kube-system/secrets/",
+  ],
+  [{ inGit: ["Secret/shop/db"] }, "delete shop/secrets/", "list /secrets/"],
+  [{ inGit: CLAIM }, "patch shop/persistentvolumeclaims/", "delete shop/persistentvolumeclaims/"],
+  [
+    { inGit: CLAIM, settings: { prune: { protected: ["PersistentVolumeClaim"] } } },
+    "delete shop/persistentvolumeclaims/",
+    "create own/secrets/",
+  ],
+  [
+    { inGit: ["Secret/shop/db"], settings: { mode: "observe" } },
+    "patch shop/secrets/",
+    "delete shop/secrets/",
+  ],
+  [
+    { inGit: ["Secret/shop/db"], settings: { mode: "off" } },
+    "get shop/secrets/",
+    "patch shop/secrets/",
+  ],
+  [{ inGit: ["Namespace/shop"] }, "patch /namespaces/shop", "patch /namespaces/"],
+  [{ leaving: ["Secret/old/db"] }, "delete old/secrets/db", "delete old/secrets/"],
+  [{ targets: ["Deployment.apps/data/db"] }, "list data/pods/", "get data/deployments/"],
+  [
+    { settings: { substitute: { from: [{ kind: "Secret", name: "vars" }] } } },
+    "watch shop/secrets/vars",
+    "get shop/secrets/",
+  ],
+  [{ settings: { substitute: {} } }, "patch own/secrets/lockstep-shop-inputs", "get own/secrets/"],
+  [
+    { settings: { renamedFrom: ["store"] } },
+    "delete own/configmaps/lockstep-store",
+    "delete own/configmaps/lockstep-shop",
+  ],
+  [
+    { inGit: [{ group: "*", kind: "Pod", namespace: "shop", name: "a" }] },
+    "patch own/configmaps/lockstep-shop",
+    "get shop/pods/",
+  ],
+  [
+    { leaving: ["Secret/old/db"], ownMode: "enforce", settings: { mode: "observe" } },
+    "delete old/secrets/db",
+    "delete old/secrets/",
+  ],
+  [{ inGit: LOGS }, "get shop/kibanas/", "delete shop/kibanas/"],
+  [{ inGit: LOGS }, "watch /kibanas/?", "patch shop/kibanas/"],
+  [
+    { inGit: LOGS, settings: { allow: { namespaces: ["shop", "ui"] } } },
+    "list ui/kibanas/?",
+    "list /kibanas/",
+  ],
+  [{ leaving: LOGS }, "list /customresourcedefinitions/", "get /customresourcedefinitions/"],
+  [{ recordedKinds: [KIBANA] }, "list /customresourcedefinitions/", "list shop/kibanas/"],
+  [
+    {
+      inGit: ["Secret/shop/db"],
+      tenantEdges: [
+        ["Deployment.apps/bank/api", "Secret/shop/db"],
+        ["Deployment.apps/bank/other", "Secret/bank/db"],
+      ],
+    },
+    "get bank/deployments/api",
+    "get bank/deployments/other",
+  ],
+])("%j may %s, but not %s", (stack, allowed, denied) => {
+  expect(granted(stack)).toContain(allowed);
+  expect(granted(stack)).not.toContain(denied);
+  expect(granted(stack)).not.toContain(`${denied}?`);
+});

@@ -1,0 +1,69 @@
+import { expect, test } from "vitest";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const A = "ConfigMap/shop/a";
+
+async function pass(fake: FakeStack): Promise<void> {
+  await fake.clock.pass(10_000);
+  await fake.stack.source.fetch();
+  await fake.stack.pass();
+}
+
+/** The Events of the next pass, each on one line. */
+async function eventsOf(fake: FakeStack): Promise<readonly string[]> {
+  const before = fake.cluster.events.length;
+  await pass(fake);
+  return fake.cluster.events
+    .slice(before)
+    .map(({ regarding, reason, note }) => `${regarding.id.name}: ${reason}: ${note}`);
+}
+
+function objectOf({ cluster }: FakeStack): Parameters<typeof editObject>[0] {
+  return cluster.objects.get(keyFrom(A)) ?? {};
+}
+
+test("Events describe in sentences what a held object waits for, and who changed or deleted an object", async () => {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  await pass(fake);
+  fake.cluster.put(editObject(objectOf(fake), "kubectl-edit", yaml("data: {x: '9', y: '2'}")));
+  const edited = await eventsOf(fake);
+  fake.cluster.remove(A);
+  const deleted = await eventsOf(fake);
+  const after = "{ lockstep.dev/after: ConfigMap/shop/gone@exists }";
+  fake.source.commit({ "a.yaml": configMapText("a", "2", after) });
+  const held = await eventsOf(fake);
+  expect([edited, deleted, held]).toEqual([
+    ["a: DriftReverted: kubectl-edit changed data.x; kubectl-edit added data.y: reverted"],
+    ["a: DriftReverted: somebody deleted it: reverted"],
+    [
+      "a: Held: waits for ConfigMap/shop/gone: it is neither in the cluster nor in Git (TargetNotFound)",
+    ],
+  ]);
+  // Events contain neither field values nor fragments of data structures.
+  expect(JSON.stringify(fake.cluster.events)).not.toMatch(/"9"|\(wants|unknown|by kubectl/);
+});
+
+test("one Event records who skipped an object, and another that it was resumed", async () => {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  await pass(fake);
+  function mark(labels: Parameters<typeof yaml>[0]): void {
+    const patch = yaml(`metadata: { labels: ${labels} }`);
+    fake.cluster.put(editObject(objectOf(fake), "kubectl-label", patch));
+  }
+  mark("{ lockstep.dev/skip-reconciliation: 'true' }");
+  const skipped = await eventsOf(fake);
+  const still = await eventsOf(fake);
+  mark("{ lockstep.dev/skip-reconciliation: null }");
+  expect([skipped, still, await eventsOf(fake)]).toEqual([
+    [
+      "a: Skipped: no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
+    ],
+    [],
+    ["a: Resumed: it is no longer skipped"],
+  ]);
+});

@@ -1,0 +1,127 @@
+import { expect, test } from "vitest";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
+import { fakeLease } from "../../../support/agent/fake-lease.ts";
+import { FakeSource } from "../../../support/agent/fake-source.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+
+function open({ config = [], ...more }: NonNullable<Parameters<typeof openFakeStack>[0]> = {}) {
+  const pushed: string[] = [];
+  const promotion = {
+    contains: async () => false,
+    fastForward: async (_branch: string, commit: string, mayPush: () => boolean) =>
+      mayPush() && pushed.push(commit) > 0,
+    close: async () => undefined,
+  };
+  const fake = openFakeStack({
+    ...more,
+    promotion,
+    config: ["promote: { branch: production, after: 1m }", ...config],
+  });
+  return {
+    ...fake,
+    pushed,
+    promotion,
+    commit: fake.source.commit({ "a.yaml": configMapText("a", "1") }),
+  };
+}
+
+test("a commit is promoted after the healthy time, and not again after a restart", async () => {
+  const fake = open();
+  const running = runFakeStack(fake);
+  await fake.clock.pass(59_000);
+  expect([fake.pushed, fake.stack.status.promotion?.state]).toEqual([[], "waiting"]);
+  await fake.clock.pass(10_000);
+  expect(fake.pushed).toEqual([fake.commit]);
+  await running.stop();
+  const next = open({ like: fake });
+  runFakeStack(next);
+  await fake.clock.pass(120_000);
+  expect([next.pushed, next.stack.status.promotion?.state]).toEqual([[], "promoted"]);
+});
+
+test.each(["a new commit", "a missing object", "a restart"])(
+  "%s starts the healthy time again",
+  async (event) => {
+    let fake = open();
+    const running = runFakeStack(fake);
+    await fake.clock.pass(50_100);
+    if (event === "a new commit") fake.source.commit({ "b.yaml": configMapText("a", "1") });
+    if (event === "a missing object") fake.cluster.remove("ConfigMap/shop/a");
+    if (event === "a restart") {
+      await running.stop();
+      fake = open({ like: fake });
+      runFakeStack(fake);
+    }
+    await fake.clock.pass(59_000);
+    expect(fake.pushed).toEqual([]);
+    await fake.clock.pass(5_000);
+    expect(fake.pushed).toEqual([fake.source.tip]);
+  },
+);
+
+test.each(["mode: observe", "mode: off", "prune: { limit: { objects: 0, percent: 0 } }"])(
+  "a commit that %s keeps from rolling out is not promoted",
+  async (line) => {
+    const fake = open({ config: [line] });
+    runFakeStack(fake);
+    await fake.clock.pass(5_000);
+    fake.source.commit({ "b.yaml": configMapText("b", "1") });
+    await fake.clock.pass(120_000);
+    expect([fake.pushed, fake.stack.status.promotion?.state]).toEqual([[], "held"]);
+  },
+);
+
+test("a standby does not promote", async () => {
+  const leader = open();
+  const standby = open({ like: leader });
+  runFakeStack(leader);
+  runFakeStack(
+    standby,
+    fakeLease({ now: { kind: "taken", holder: "other", expiresAtMs: Infinity } }),
+  );
+  await leader.clock.pass(120_000);
+  expect([leader.pushed, standby.pushed]).toEqual([[leader.commit], []]);
+});
+
+test("a dependency that fails holds the promotion of a stack that is in sync", async () => {
+  const [registry, source] = [new StackRegistry(), new FakeSource()];
+  const fake = open({
+    family: registry,
+    config: ["dependsOn: [infra]"],
+    sibling: { name: "infra", source },
+  });
+  source.commit({ "db.yaml": configMapText("db", "1") });
+  runFakeStack(openFakeStack({ name: "infra", family: registry, like: { ...fake, source } }));
+  runFakeStack(fake);
+  await fake.clock.pass(20_000);
+  fake.cluster.onRequest = (line) => {
+    if (line === "dry-run ConfigMap/shop/db") throw new ClusterError("invalid", "no");
+  };
+  source.commit({ "db.yaml": configMapText("db", "2") });
+  await fake.clock.pass(120_000);
+  expect(fake.pushed).toEqual([]);
+  expect(fake.stack.status).toMatchObject({
+    inSync: true,
+    promotion: { reason: "stack infra is not rolled out and healthy" },
+  });
+});
+
+test("a rejected push is reported, and tried again after a minute", async () => {
+  const fake = open();
+  const { fastForward } = fake.promotion;
+  fake.promotion.fastForward = async () => {
+    fake.promotion.fastForward = fastForward;
+    throw new SourceError("push-refused", "protected");
+  };
+  runFakeStack(fake);
+  await fake.clock.pass(110_000);
+  expect(fake.stack.status).toMatchObject({
+    inSync: true,
+    promotion: { state: "failed", reason: "protected" },
+  });
+  expect(fake.warnings).toHaveLength(1);
+  await fake.clock.pass(20_000);
+  expect(fake.pushed).toEqual([fake.commit]);
+});

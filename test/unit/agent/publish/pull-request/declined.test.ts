@@ -1,0 +1,79 @@
+import { describe, expect, test } from "vitest";
+import { renderStatus } from "../../../../../src/cli/status/report.ts";
+import { PLAIN } from "../../../../../src/cli/terminal/palette.ts";
+import {
+  type DeclinedStatus,
+  statusDocumentSchema,
+} from "../../../../../src/core/report/documents/status-document.ts";
+import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
+import {
+  EVERY_MS,
+  openProposalStack,
+  pass,
+  revert,
+} from "../../../../support/agent/proposal-fixture.ts";
+import { NOW_MS, stackStatus } from "../../../../support/documents/status-builder.ts";
+
+/** A stack with a reverted change that a user declined by closing its pull request. */
+async function openDeclined(): Promise<FakeStack> {
+  const fake = await openProposalStack();
+  await revert(fake, "2");
+  await answer(fake, "closed");
+  return fake;
+}
+
+async function answer(fake: FakeStack, state: "open" | "closed"): Promise<void> {
+  fake.forge.change(1, { state });
+  await fake.clock.pass(EVERY_MS);
+  await fake.stack.pullRequests.settle();
+  await pass(fake);
+}
+
+const DECLINED: DeclinedStatus = {
+  id: "ConfigMap/shop/a",
+  path: "/data/x",
+  live: null,
+  manager: "kubectl-edit",
+  pullRequest: 1,
+};
+
+describe("a declined proposal", () => {
+  test("appears in the status with its pull request and expiry", async () => {
+    const { stack } = await openDeclined();
+    const until = "1970-01-08T00:16:40.000Z";
+    expect(stack.status.declined).toEqual([{ ...DECLINED, live: "2", until }]);
+    const parsed = statusDocumentSchema.parse(
+      JSON.parse(stack.state.current?.content.status ?? ""),
+    );
+    expect(parsed.stacks[0]?.declined).toEqual(stack.status.declined);
+    expect(renderStatus({ stacks: [stack.status] }, { nowMs: NOW_MS, palette: PLAIN })).toContain(
+      `  declined: ConfigMap/shop/a: data.x ("2" by kubectl-edit) was declined in pull request 1: it is proposed again if the pull request is reopened, or the value changes, or the same change is made after ${until}\n`,
+    );
+  });
+
+  test("ends when the pull request is reopened, or the value changes", async () => {
+    const fake = await openDeclined();
+    await answer(fake, "open");
+    expect(fake.stack.status.declined).toBeUndefined();
+    await answer(fake, "closed");
+    expect(fake.stack.status.declined).toHaveLength(1);
+    await revert(fake, "3");
+    await pass(fake);
+    expect(fake.stack.status.declined).toBeUndefined();
+  });
+
+  test("the text output lists at most ten, and describes a removed field as removed", () => {
+    const declined = Array.from({ length: 12 }, (_, index) => ({
+      ...DECLINED,
+      path: `/data/k${index}`,
+    }));
+    const text = renderStatus(
+      { stacks: [stackStatus({ declined })] },
+      { nowMs: NOW_MS, palette: PLAIN },
+    );
+    const lines = text.split("\n").filter((line) => line.startsWith("  declined: "));
+    expect(lines).toHaveLength(11);
+    expect(lines[0]).toMatch(/data\.k0 \(removed by kubectl-edit\) .* or the value changes$/);
+    expect(lines[10]).toBe("  declined: and 2 more (use --output json to see all)");
+  });
+});

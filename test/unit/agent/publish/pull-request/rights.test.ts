@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { openProposalStack, pass, snapshot } from "../../../../support/agent/proposal-fixture.ts";
+import { proposed } from "../../../../support/documents/proposal-builder.ts";
+
+const ROLE = `apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: reader, labels: { team: red } }
+rules: []
+`;
+const DRIFT = proposed("x", {
+  id: { group: "rbac.authorization.k8s.io", kind: "Role", namespace: "shop", name: "reader" },
+  path: "/metadata/labels/team",
+  desired: "red",
+  live: "blue",
+});
+
+test.each([
+  { keys: [], files: [] },
+  { keys: ["includeRights: true"], files: ["role.yaml"] },
+])(
+  "RBAC changes are proposed only with includeRights: $keys gives $files",
+  async ({ keys, files }) => {
+    const fake = await openProposalStack(...keys);
+    fake.source.commit({ "role.yaml": ROLE });
+    await pass(fake);
+    await snapshot(fake, DRIFT);
+    expect([...(fake.forge.offer?.files.keys() ?? [])]).toEqual(files);
+  },
+);

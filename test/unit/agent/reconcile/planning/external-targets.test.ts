@@ -1,0 +1,175 @@
+import { describe, expect, test } from "vitest";
+import { previewStack } from "../../../../../src/agent/operations/preview.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
+import type { ExternalResult } from "../../../../../src/core/rollout/versions/external.ts";
+import { type FakeStack, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../../support/agent/run-fake-stack.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
+
+const POLL_MS = 30_000;
+
+describe("polling of external targets", () => {
+  test("a target that holds a write is polled once per interval, and releases it within one", async () => {
+    const fake = openHeld(["cloud"]);
+    runFakeStack(fake);
+    await fake.clock.pass(10 * POLL_MS + 1_000);
+    expect(fake.external.asked).toHaveLength(11);
+    expect(kibanas(fake)).toEqual([]);
+    fake.external.says("9.1.0");
+    await fake.clock.pass(POLL_MS);
+    expect(kibanas(fake)).toEqual(["kb-cloud"]);
+  });
+
+  test("a pass runs only when a result changes", async () => {
+    const fake = openHeld(["cloud"]);
+    const running = runFakeStack(fake);
+    await fake.clock.pass(1_000);
+    const before = running.passes();
+    await fake.clock.pass(5 * POLL_MS);
+    expect(running.passes()).toBe(before);
+    fake.external.says("8.19.2");
+    await fake.clock.pass(POLL_MS);
+    expect(running.passes()).toBeGreaterThan(before);
+  });
+
+  test("a target that holds nothing is no longer polled", async () => {
+    const fake = openHeld(["cloud"]);
+    runFakeStack(fake);
+    fake.external.says("9.1.0");
+    await fake.clock.pass(10_000);
+    const reads = fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud")).length;
+    await fake.clock.pass(100 * POLL_MS);
+    expect(fake.external.asked).toHaveLength(1);
+    expect(fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud"))).toHaveLength(
+      reads,
+    );
+  });
+
+  test("nothing is polled if external.allow is empty", async () => {
+    const fake = openHeld(["cloud"], []);
+    runFakeStack(fake);
+    await fake.clock.pass(10_000);
+    const before = fake.external.asked.length;
+    await fake.clock.pass(10 * POLL_MS);
+    expect(fake.external.asked).toHaveLength(before);
+  });
+
+  test("a polled result opens the gate without a second request", async () => {
+    const fake = openHeld(["cloud"]);
+    fake.external.answer = answersIn(["8.19.2", "9.1.0", "8.19.2"]);
+    runFakeStack(fake);
+    await fake.clock.pass(1_000);
+    expect(fake.external.asked).toHaveLength(1);
+    await fake.clock.pass(POLL_MS);
+    expect([fake.external.asked.length, kibanas(fake)]).toEqual([2, ["kb-cloud"]]);
+  });
+
+  test("polls at most 100 targets, 16 at a time, and reports the others as too many", async () => {
+    const names = Array.from({ length: 103 }, (_, index) => `cloud-${index}`);
+    const fake = openHeld(names);
+    let busy = 0;
+    let busiest = 0;
+    fake.external.answer = async () => {
+      busy += 1;
+      busiest = Math.max(busiest, busy);
+      await new Promise(setImmediate);
+      busy -= 1;
+      return version("8.19.2");
+    };
+    const { objects } = await previewStack(fake.stack);
+    expect([new Set(fake.external.asked).size, busiest]).toEqual([100, 16]);
+    const tooMany = objects.filter(({ blockers }) => blockers[0]?.have.includes("more than 100"));
+    expect(tooMany).toHaveLength(3);
+  });
+
+  test("a target is not polled while its Secret is unreadable, and is polled at the next interval afterwards", async () => {
+    const fake = openHeld(["cloud"]);
+    fake.external.says("9.1.0");
+    fake.cluster.onRequest = (line) => {
+      if (line === "read Secret/shop/cloud") throw new ClusterError("forbidden", "no");
+    };
+    runFakeStack(fake);
+    await fake.clock.pass(10_000);
+    expect([fake.external.asked, kibanas(fake)]).toEqual([[], []]);
+    fake.cluster.onRequest = () => undefined;
+    await fake.clock.pass(POLL_MS);
+    expect(kibanas(fake)).toEqual(["kb-cloud"]);
+  });
+
+  test("the last result stays valid while a poll is running", async () => {
+    const fake = openHeld(["cloud"]);
+    fake.external.says("8.19.2");
+    const running = runFakeStack(fake);
+    await fake.clock.pass(1_000);
+    const waiting: ((answer: ExternalResult) => void)[] = [];
+    fake.external.answer = async () =>
+      new Promise((resolve) => {
+        waiting.push(resolve);
+      });
+    await fake.clock.pass(POLL_MS);
+    const before = running.passes();
+    running.tick();
+    await fake.clock.pass(1_000);
+    expect(running.passes()).toBeGreaterThan(before);
+    expect(running.statuses.at(-1)?.objects[0]?.blockers[0]?.have).toBe("8.19.2");
+    for (const answer of waiting) answer(version("9.1.0"));
+    await fake.clock.pass(1_000);
+    expect(kibanas(fake)).toEqual(["kb-cloud"]);
+  });
+
+  test("stopping the agent aborts a running poll", async () => {
+    const fake = openHeld(["cloud"]);
+    const running = runFakeStack(fake);
+    await fake.clock.pass(1_000);
+    fake.external.answer = async ({ signal }) =>
+      new Promise((resolve) => {
+        signal?.addEventListener("abort", () => {
+          resolve({ kind: "unreachable", fault: "timed-out" });
+        });
+      });
+    await fake.clock.pass(POLL_MS);
+    const asked = fake.external.asked.length;
+    await running.stop();
+    expect([asked, fake.external.asked.length]).toEqual([2, 2]);
+  });
+});
+
+/** One Kibana at 9.1.0 for each Secret. The external targets do not respond yet. */
+function openHeld(names: readonly string[], allow: readonly string[] = ["es.example"]): FakeStack {
+  const fake = openFakeStack({ config: [`external: { allow: [${allow.join(", ")}], poll: 30s }`] });
+  for (const [index, name] of names.entries()) {
+    const metadata = `{name: ${name}, namespace: shop, uid: u-${index}, resourceVersion: "${index + 1}"}`;
+    fake.cluster.put(yaml(`{apiVersion: v1, kind: Secret, metadata: ${metadata}}`));
+  }
+  fake.source.commit(Object.fromEntries(names.map((name) => [`${name}.yaml`, kibanaText(name)])));
+  return fake;
+}
+
+function kibanaText(secretName: string): string {
+  return `apiVersion: kibana.k8s.elastic.co/v1
+kind: Kibana
+metadata: { name: kb-${secretName} }
+spec: { version: 9.1.0, elasticsearchRef: { secretName: ${secretName} } }
+`;
+}
+
+/** The names of the Kibanas in the cluster. */
+function kibanas({ cluster }: FakeStack): readonly string[] {
+  return [...cluster.objects.keys()]
+    .filter((key) => key.startsWith("Kibana."))
+    .map((key) => key.split("/").at(-1) ?? "");
+}
+
+function version(text: string): ExternalResult {
+  return { kind: "version", version: text };
+}
+
+/** Returns the versions in turn, and then repeats the last one. */
+function answersIn(versions: readonly string[]): () => ExternalResult {
+  let next = 0;
+  return () => {
+    const text = versions[Math.min(next, versions.length - 1)] ?? "";
+    next += 1;
+    return version(text);
+  };
+}

@@ -1,0 +1,101 @@
+import { describe, expect, test } from "vitest";
+import {
+  configMapText,
+  type FakeStack,
+  openFakeStack,
+} from "../../../../support/agent/fake-stack.ts";
+import { runFakeStack as run } from "../../../../support/agent/run-fake-stack.ts";
+import { deletes } from "../../../../support/manifests/dropped-kinds.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+
+const A = "ConfigMap/shop/a";
+const SECRET = "Secret/shop/s";
+const OLD_STATE = "ConfigMap/agents/lockstep-store";
+
+const C_ONLY = { "c.yaml": configMapText("c", "1") };
+const SECRET_TEXT =
+  "apiVersion: v1\nkind: Secret\nmetadata: { name: s, annotations: { lockstep.dev/after: ConfigMap/shop/a@exists } }\n";
+const ALL = { ...C_ONLY, "a.yaml": configMapText("a", "1"), "s.yaml": SECRET_TEXT };
+const KEPT = { ...ALL, "a.yaml": configMapText("a", "1", "{ lockstep.dev/prune: disabled }") };
+
+function kinds({ stack }: FakeStack): readonly string[] {
+  return stack.state.current?.content.scope.kinds ?? [];
+}
+
+/** Syncs these files as the stack `store`, and then stops it. */
+async function installStore(files: Readonly<Record<string, string>>): Promise<FakeStack> {
+  const store = openFakeStack({ name: "store" });
+  store.source.commit(files);
+  const running = run(store);
+  await store.clock.pass(10_000);
+  await running.stop();
+  return store;
+}
+
+/** Runs the stack as `shop`, renamed from `store`. */
+async function rename(store: FakeStack): Promise<FakeStack> {
+  const shop = openFakeStack({ like: store, config: ["renamedFrom: [store]"] });
+  run(shop);
+  await shop.clock.pass(30_000);
+  return shop;
+}
+
+describe("a stack that is renamed", () => {
+  test("prunes orphans with the old name in order, and then deletes the old state ConfigMap", async () => {
+    const store = await installStore(ALL);
+    store.source.commit(C_ONLY);
+    const shop = await rename(store);
+    expect(deletes(shop)).toEqual([`delete ${SECRET}`, `delete ${A}`, `delete ${OLD_STATE}`]);
+    expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
+    expect(kinds(shop)).toEqual(["ConfigMap"]);
+  });
+
+  test("prunes them even if it ran under the new name before renamedFrom was set", async () => {
+    const store = await installStore(ALL);
+    store.source.commit(C_ONLY);
+    const unaware = openFakeStack({ like: store });
+    const running = run(unaware);
+    await unaware.clock.pass(10_000);
+    await running.stop();
+    expect(deletes(unaware)).toEqual([]);
+    expect(deletes(await rename(store))).toEqual([
+      `delete ${SECRET}`,
+      `delete ${A}`,
+      `delete ${OLD_STATE}`,
+    ]);
+  });
+
+  test("prunes them even if the old state ConfigMap was lost", async () => {
+    const store = await installStore(ALL);
+    store.cluster.remove(OLD_STATE);
+    store.source.commit(C_ONLY);
+    expect(deletes(await rename(store))).toEqual([`delete ${SECRET}`, `delete ${A}`]);
+  });
+
+  test("keeps the old state ConfigMap while any member has the old name", async () => {
+    const store = await installStore(KEPT);
+    store.source.commit(C_ONLY);
+    const shop = await rename(store);
+    expect(deletes(shop)).toEqual([`delete ${SECRET}`]);
+    expect(shop.stack.status.orphans).toMatchObject([{ id: A, action: "keep" }]);
+    expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(true);
+    shop.cluster.remove(A);
+    await shop.clock.pass(10_000);
+    expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(false);
+    expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
+  });
+
+  test("applies the prune limit to orphans with the old name", async () => {
+    const many = Array.from({ length: 12 }, (_, index) => `m${index + 10}`);
+    const store = await installStore({
+      ...C_ONLY,
+      ...Object.fromEntries(many.map((name) => [`${name}.yaml`, configMapText(name, "1")])),
+    });
+    store.source.commit(C_ONLY);
+    const shop = await rename(store);
+    expect(deletes(shop)).toEqual([]);
+    expect(shop.stack.status.orphans[0]?.reason).toContain(
+      "prune limit exceeded (12 objects of 13)",
+    );
+  });
+});

@@ -1,0 +1,128 @@
+import { describe, expect, test } from "vitest";
+import { confirmPrune } from "../../../../../src/agent/operations/controls.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
+import {
+  configMapText,
+  type FakeStack,
+  openFakeStack,
+} from "../../../../support/agent/fake-stack.ts";
+import { type Running, runFakeStack as run } from "../../../../support/agent/run-fake-stack.ts";
+import { deletes } from "../../../../support/manifests/dropped-kinds.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+
+const A = "ConfigMap/shop/a";
+const B = "ConfigMap/shop/b";
+
+/** `b` after `a`, and `c` by itself. */
+const ALL = {
+  "a.yaml": configMapText("a", "1"),
+  "b.yaml": configMapText("b", "1", "{ lockstep.dev/after: ConfigMap/shop/a@exists }"),
+  "c.yaml": configMapText("c", "1"),
+};
+const { "c.yaml": C_ONLY } = ALL;
+
+function orphans({ statuses }: Running): readonly string[] {
+  return (statuses.at(-1)?.orphans ?? []).map(({ id, action }) => `${action} ${id}`);
+}
+
+async function install(
+  files: Record<string, string> = ALL,
+): Promise<FakeStack & { running: Running }> {
+  const fake = openFakeStack();
+  fake.source.commit(files);
+  const running = run(fake);
+  await fake.clock.pass(10_000);
+  return { ...fake, running };
+}
+
+describe("an object that was removed from Git", () => {
+  test("is deleted after its dependents, and stays in the inventory until then", async () => {
+    const fake = await install();
+    fake.source.commit({ "c.yaml": C_ONLY });
+    await fake.clock.pass(60_000);
+    expect(deletes(fake)).toEqual([`delete ${B}`, `delete ${A}`]);
+    expect(fake.running.statuses.at(-1)).toMatchObject({ inSync: true, orphans: [] });
+  });
+
+  test("is deleted once, and later passes send nothing", async () => {
+    const fake = await install();
+    fake.source.commit({ "c.yaml": C_ONLY });
+    await fake.clock.pass(60_000);
+    const before = fake.cluster.requests.length;
+    await fake.clock.pass(600_000);
+    expect(fake.cluster.requests.length).toBe(before);
+  });
+
+  test("is planned again after a conflict, and waits after a rejected delete", async () => {
+    const fake = await install();
+    const codes: ("conflict" | "forbidden")[] = ["conflict", "forbidden"];
+    fake.cluster.onRequest = (line) => {
+      const code = line === `delete ${B}` ? codes.shift() : undefined;
+      if (code !== undefined) throw new ClusterError(code, `${code}!`);
+    };
+    fake.source.commit({ "c.yaml": C_ONLY });
+    await fake.clock.pass(10_000);
+    expect(deletes(fake)).toEqual([`delete ${B}`, `delete ${B}`]);
+    expect(fake.running.statuses.at(-1)?.orphans).toContainEqual({
+      id: B,
+      action: "hold",
+      reason: "forbidden!",
+    });
+    await fake.clock.pass(120_000);
+    expect(deletes(fake)).toEqual([`delete ${B}`, `delete ${B}`, `delete ${B}`, `delete ${A}`]);
+  });
+
+  test("is not deleted while a kind cannot be listed", async () => {
+    const fake = await install();
+    fake.cluster.listForbidden.add("ConfigMap");
+    fake.cluster.catchUp();
+    fake.source.commit({ "c.yaml": C_ONLY });
+    await fake.clock.pass(60_000);
+    expect(deletes(fake)).toEqual([]);
+  });
+});
+
+describe("the prune limit", () => {
+  test("an empty source deletes nothing until the user confirms that commit", async () => {
+    const fake = await install();
+    fake.source.commit({ "readme.md": "nothing" });
+    await fake.clock.pass(60_000);
+    expect(deletes(fake)).toEqual([]);
+    expect(orphans(fake.running)).toEqual([`hold ${A}`, `hold ${B}`, "hold ConfigMap/shop/c"]);
+    expect(await confirmPrune(fake.stack, "0".repeat(10))).toBe(false);
+    expect(await confirmPrune(fake.stack, fake.stack.source.tip.slice(0, 10))).toBe(true);
+    await fake.clock.pass(60_000);
+    expect(deletes(fake)).toEqual([`delete ${B}`, "delete ConfigMap/shop/c", `delete ${A}`]);
+    expect(fake.cluster.objects.has(keyFrom(A))).toBe(false);
+  });
+
+  test("a confirmation applies to one commit only", async () => {
+    const fake = await install();
+    fake.source.commit({ "readme.md": "nothing" });
+    await fake.clock.pass(10_000);
+    expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
+    fake.source.commit({ "readme.md": "nothing at all" });
+    await fake.clock.pass(60_000);
+    expect(deletes(fake)).toEqual([]);
+  });
+});
+
+test("a sync waits for the retry of a write that was rejected just after a prune", async () => {
+  const { clock, cluster, source, stack } = openFakeStack();
+  async function syncTo(name: string) {
+    source.commit({ "k.yaml": configMapText("keep", "1"), "a.yaml": configMapText(name, "1") });
+    await stack.source.fetch();
+    for (let count = 0; count < 5; count += 1) await stack.pass();
+  }
+  await syncTo("old");
+  cluster.onRequest = (line) => {
+    if (line === "apply ConfigMap/shop/new") {
+      throw new ClusterError("invalid", "provided port is already allocated");
+    }
+  };
+  await syncTo("new");
+  expect([stack.status.orphans, stack.hasFinished]).toEqual([[], false]);
+  await clock.pass(2_000);
+  await stack.pass();
+  expect(stack.hasFinished).toBe(true);
+});

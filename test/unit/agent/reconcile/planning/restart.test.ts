@@ -1,0 +1,142 @@
+import { expect, test } from "vitest";
+import { textAt } from "../../../../../src/core/model/object/json.ts";
+import type { ObjectKey } from "../../../../../src/core/model/object/object-id.ts";
+import {
+  EMPTY_STORED_STATE,
+  readStoredState,
+  renderStateConfigMap,
+  stateConfigMapId,
+} from "../../../../../src/core/plan/inventory/state-config-map.ts";
+import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+
+const A = keyFrom("ConfigMap/shop/a");
+const STATE = keyFrom("ConfigMap/agents/lockstep-shop");
+const SECRET = "{ apiVersion: v1, kind: Secret, metadata: { name: db }, data: { pin: MTIzNA== } }";
+const ALLOW = ['ownership: { allow: [{ manager: tuner, paths: ["/data/x"] }] }'];
+
+async function settle(fake: FakeStack): Promise<void> {
+  for (let pass = 0; pass < 3; pass += 1) {
+    await fake.clock.pass(10_000);
+    await fake.stack.source.fetch();
+    await fake.stack.pass();
+  }
+}
+
+async function install(
+  files: Record<string, string> = {},
+  config: string[] = [],
+): Promise<FakeStack> {
+  const fake = openFakeStack({ config });
+  fake.source.commit({
+    "a.yaml": configMapText("a", "1"),
+    "b.yaml": configMapText("b", "1"),
+    ...files,
+  });
+  await settle(fake);
+  return fake;
+}
+
+/** The names of the objects that a new process dry-runs. */
+async function restart(
+  like: FakeStack,
+  config: string[] = [],
+): Promise<readonly (string | undefined)[]> {
+  like.cluster.requests.length = 0;
+  await settle(openFakeStack({ like, config }));
+  return like.cluster.requests
+    .filter((line) => line.startsWith("dry-run"))
+    .map((line) => line.split("/").at(-1));
+}
+
+function edit(
+  { cluster }: FakeStack,
+  key: ObjectKey,
+  patch: string,
+  manager = "kubectl-edit",
+): void {
+  cluster.put(editObject(cluster.objects.get(key) ?? {}, manager, yaml(patch)));
+}
+
+test("restarts with nothing changed make no dry run and no write", async () => {
+  const fake = await install();
+  expect([await restart(fake), fake.cluster.writes(), await restart(fake)]).toEqual([[], [], []]);
+});
+
+test.each<[string, (fake: FakeStack) => void]>([
+  ["a changed value", (fake) => edit(fake, A, "data: { x: '9' }")],
+  ["a removed field", (fake) => edit(fake, A, "data: { x: null }")],
+  ["an added field", (fake) => edit(fake, A, "data: { y: '9' }")],
+  [
+    "an edit that left managedFields alone",
+    ({ cluster }) => cluster.put({ ...cluster.objects.get(A), data: { x: "9" } }),
+  ],
+  ["a deletion", ({ cluster }) => cluster.remove(A)],
+])("%s while the agent was down is reverted", async (_, change) => {
+  const fake = await install();
+  change(fake);
+  expect(await restart(fake)).not.toContain("b");
+  expect(fake.cluster.objects.get(A)?.["data"]).toEqual({ x: "1" });
+});
+
+test("the removal of a field that an allowed manager held is reverted", async () => {
+  const fake = await install({}, ALLOW);
+  edit(fake, A, "data: { x: '9' }", "tuner");
+  await settle(fake);
+  edit(fake, A, "data: { x: null }");
+  await restart(fake, ALLOW);
+  expect(fake.cluster.objects.get(A)?.["data"]).toEqual({ x: "1" });
+});
+
+test.each(["null", "not receipts"])(
+  "state whose receipts are %s costs one dry run for each object, once",
+  async (value) => {
+    const fake = await install();
+    edit(fake, STATE, `data: { receipts: ${value} }`);
+    expect([await restart(fake), await restart(fake)]).toEqual([["a", "b"], []]);
+  },
+);
+
+test("changed rules invalidate the receipts", async () => {
+  expect(await restart(await install(), ALLOW)).toEqual(["a", "b"]);
+});
+
+test("without a key, nothing derived from a Secret is stored", async () => {
+  const fake = await install({ "db.yaml": SECRET });
+  expect(textAt(fake.cluster.objects.get(STATE), "data", "receipts")).toHaveLength(20);
+  expect(await restart(fake)).toEqual(["db"]);
+});
+
+test("the receipt of a Secret matches only under its key", async () => {
+  const web = manifest("Deployment.apps/shop/web", {
+    spec: "template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } }",
+  });
+  const fake = await install({ "db.yaml": SECRET, "web.yaml": JSON.stringify(web.body) });
+  expect(await restart(fake)).toEqual([]);
+  fake.cluster.remove("Secret/agents/lockstep-digest-keys");
+  expect(await restart(fake)).toEqual(["db"]);
+});
+
+test.each([
+  [10_000, 400_000],
+  [700_005, 299_990],
+])(
+  "beside %i bytes of status, the receipts of 40,000 objects take %i bytes",
+  (statusBytes, expected) => {
+    const state = {
+      ...EMPTY_STORED_STATE,
+      status: "s".repeat(statusBytes),
+      receipts: "r".repeat(400_000),
+    };
+    const body = renderStateConfigMap(state, {
+      id: stateConfigMapId("shop", "agents"),
+      stack: "shop",
+      applySetId: "",
+      version: "",
+    });
+    expect(readStoredState(body).receipts).toHaveLength(expected);
+  },
+);

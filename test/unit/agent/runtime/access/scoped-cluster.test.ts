@@ -1,0 +1,123 @@
+import { expect, test } from "vitest";
+import { ScopedCluster } from "../../../../../src/agent/runtime/access/scoped-cluster.ts";
+import { hasCaughtUp } from "../../../../../src/agent/runtime/selections.ts";
+import { OtherStacks } from "../../../../../src/agent/stacks/other-stacks.ts";
+import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
+import { AccessPolicy, mayOverlap, maySee } from "../../../../../src/core/config/access/policy.ts";
+import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
+import { parseKind } from "../../../../../src/core/model/object/object-id.ts";
+import { FakeCluster } from "../../../../support/agent/fake-cluster.ts";
+import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import {
+  CONFIG_MAPS,
+  configMap,
+  configMapRef,
+  namesIn,
+} from "../../../../support/cluster/config-maps.ts";
+
+function configOf(...stacks: string[]) {
+  const entries = stacks.map(
+    (keys, index) => `{ name: s${index}, source: { url: s${index}.git }, ${keys} }`,
+  );
+  const parsed = parseConfig(
+    `{ cluster: { name: c, connect: kubeconfig }, agent: { namespace: agents }, stacks: [${entries.join()}] }`,
+    "config.yaml",
+  );
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return parsed.value.config;
+}
+
+function policyOf(keys: string): AccessPolicy {
+  const config = configOf(keys, "");
+  return new AccessPolicy(config, config.stacks[0]);
+}
+
+test.each([
+  ["allow: { namespaces: [shop] }", "Secret/shop/a", true],
+  ["allow: { namespaces: [shop] }", "Secret/bank/a", false],
+  ["allow: { namespaces: [shop] }", "Namespace//shop", true],
+  ["allow: { namespaces: [shop], kinds: [Namespace] }", "Namespace//bank", false],
+  ["allow: { namespaces: [shop] }", "PersistentVolume//a", false],
+  ["allow: { namespaces: [shop], kinds: [PersistentVolume] }", "PersistentVolume//a", true],
+  ["allow: { kinds: [ConfigMap] }", "Secret/shop/a", false],
+  ["serviceAccount: a", "Deployment.apps/agents/lockstep", false],
+  ["serviceAccount: a", "Secret/agents/lockstep-digest-keys", false],
+  ["allow: { namespaces: [], kinds: [] }", "Deployment.apps/agents/lockstep", true],
+  ["", "ConfigMap/agents/lockstep-s1", false],
+  ["", "Secret/agents/lockstep-s1-inputs", false],
+  ["", "Secret/agents/lockstep-s1", true],
+])("a stack with `%s` may write %s: %s", (keys, id, isAllowed) => {
+  const [kind, namespace, name] = id.split("/");
+  expect(policyOf(keys).denyWrite({ ...parseKind(kind), namespace, name }) === undefined).toBe(
+    isAllowed,
+  );
+});
+
+test.each([
+  ["", "serviceAccount: a", true],
+  ["serviceAccount: a", "", false],
+  ["serviceAccount: shop/a", "namespace: shop, serviceAccount: a", true],
+  ["serviceAccount: shop/a", "serviceAccount: bank/a", false],
+  ["allow: { namespaces: [shop] }", "allow: { namespaces: [bank] }", false],
+])("a stack with `%s` sees one with `%s`: %s", (own, other, isSeen) => {
+  const { stacks } = configOf(own, other);
+  expect(maySee(stacks[0], stacks[1])).toBe(isSeen);
+});
+
+test("a cluster-wide selection covers only the allowed namespaces", async () => {
+  const fake = new FakeCluster();
+  const cluster = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []);
+  const watch = cluster.watch(CONFIG_MAPS, () => {});
+  for (const name of ["a", "b", "c"]) fake.put(configMap(name, name));
+  expect([namesIn(watch), (await cluster.list(CONFIG_MAPS)).length]).toEqual([["a", "b"], 2]);
+  fake.remove("ConfigMap/a/a");
+  expect(namesIn(watch)).toEqual(["b"]);
+  await expect(
+    cluster.delete({ ref: configMapRef("c", "c"), uid: "", resourceVersion: "" }),
+  ).rejects.toMatchObject({ code: "forbidden" });
+});
+
+test("each namespace's watch catches up with a write by itself", () => {
+  const [fast, slow] = [new FakeCluster(), new FakeCluster()];
+  const fake = new FakeCluster();
+  fake.watch = (selection, onChange) =>
+    (selection.namespace === "a" ? fast : slow).watch(selection, onChange);
+  const watch = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []).watch(
+    CONFIG_MAPS,
+    () => {},
+  );
+  const [inA, inB] = ["a", "b"].map((namespace) => ({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { namespace, name: "x", resourceVersion: "7" },
+  }));
+  fast.put(inA);
+  expect([hasCaughtUp(watch.state(), inA), hasCaughtUp(watch.state(), inB)]).toEqual([true, false]);
+});
+
+test("a tenant learns only the keys of a stack with other rights", async () => {
+  const bank = openFakeStack({ name: "bank" });
+  bank.source.commit({ "a.yaml": configMapText("a", "1") });
+  await bank.stack.source.fetch();
+  await bank.stack.pass();
+  await bank.stack.pass();
+  const registry = new StackRegistry();
+  registry.add("bank", bank.stack);
+  const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).stack;
+  const seen = configOf("", "serviceAccount: a").stacks.map((config) => {
+    const others = new OtherStacks({ ...setup, config }, registry, async () => bank.stack.status);
+    const [{ keys, manifests, readings }] = others.describe(new Set());
+    return [keys?.size, manifests.length, readings?.size];
+  });
+  expect(seen).toEqual([
+    [1, 1, 1],
+    [1, 0, 0],
+  ]);
+});
+
+test("only stacks with disjoint namespaces are independent", () => {
+  const { stacks } = configOf(
+    ...["a", "a, b", "", "b"].map((each) => `allow: { namespaces: [${each}] }`),
+  );
+  expect(stacks.map((other) => mayOverlap(stacks[0], other))).toEqual([true, true, true, false]);
+});

@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { RenderCache } from "../../../../../src/agent/source/render/source-cache.ts";
+
+test.each([
+  ["keeps several small outputs", 100, "abc"],
+  ["keeps only the two large outputs that were used last", 5 * 2 ** 20, "abcb"],
+])("%s", async (_, length, expected) => {
+  const cache = new RenderCache();
+  let rendered = "";
+  for (const key of "abacab") {
+    await cache.get("Chart.yaml", key, async () => {
+      rendered += key;
+      return [{ path: "Chart.yaml", text: key.repeat(length) }];
+    });
+  }
+  expect(rendered).toBe(expected);
+});

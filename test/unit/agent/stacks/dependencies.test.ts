@@ -1,0 +1,188 @@
+import { describe, expect, test } from "vitest";
+import { previewStack } from "../../../../src/agent/operations/preview.ts";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { FakeSource } from "../../../support/agent/fake-source.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const WEB = keyFrom("ConfigMap/shop/web");
+
+/** `apps` depends on `infra`, which notices commits only on its schedule. */
+async function start(where: string) {
+  const registry = new StackRegistry();
+  const source = new FakeSource();
+  const infra = openFakeStack({
+    name: "infra",
+    family: registry,
+    sibling: { name: "apps", source },
+  });
+  const options = {
+    name: "apps",
+    config: ["dependsOn: [infra]"],
+    like: { ...infra, source },
+    sibling: { name: "infra", source: infra.source },
+  };
+  const apps = openFakeStack({ ...options, ...(where === "this process" && { family: registry }) });
+  const { cluster, clock } = infra;
+  infra.source.watch = () => () => undefined;
+  cluster.put({
+    apiVersion: "coordination.k8s.io/v1",
+    kind: "Lease",
+    metadata: { name: "lockstep-infra", namespace: "agents" },
+    spec: {
+      holderIdentity: "other",
+      renewTime: new Date(clock.now()).toISOString(),
+      leaseDurationSeconds: 3600,
+    },
+  });
+  function commit(value: string): void {
+    infra.source.commit({ "db.yaml": configMapText("db", value) });
+    source.commit({
+      "web.yaml": configMapText("web", value),
+      "more.yaml": configMapText(`only-${value}`, ""),
+    });
+  }
+  commit("1");
+  const loops = { apps: runFakeStack(apps), infra: runFakeStack(infra) };
+  await clock.pass(10_000);
+  expect(apps.stack.status.inSync).toBe(true);
+  cluster.requests.length = 0;
+  return {
+    apps,
+    infra,
+    cluster,
+    clock,
+    commit,
+    loops,
+    options,
+    writes: () => cluster.writes().filter((line) => line.includes("/shop/")),
+    reasons: () =>
+      apps.stack.status.objects
+        .find(({ id }) => id === WEB)
+        ?.blockers.map(({ to, reason }) => `${to} ${reason}`),
+  };
+}
+
+describe.each(["this process", "another replica"])("a dependency in %s", (where) => {
+  test("rolls out first, even if the dependent fetches the commit earlier", async () => {
+    const { apps, clock, commit, loops, writes } = await start(where);
+    commit("2");
+    await clock.pass(10_000);
+    loops.infra.tick();
+    await clock.pass(10_000);
+    expect(writes()[0]).toBe("apply ConfigMap/shop/db");
+    expect(writes()).toContain("delete ConfigMap/shop/only-1");
+    expect(apps.stack.status).toMatchObject({ inSync: true, revision: apps.source.tip });
+  });
+
+  test.each([
+    ["rejected", "Stalled"],
+    ["invalid", "Refused"],
+    ["unreachable", "Unreadable"],
+    ["slow", "NotObserved"],
+  ])("holds changes and prunes, but not reverts, while its commit is %s", async (fault, reason) => {
+    const { apps, infra, cluster, clock, commit, loops, reasons, writes } = await start(where);
+    commit("2");
+    if (fault === "invalid") {
+      infra.source.commit({ "db.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
+    }
+    if (fault === "unreachable") infra.source.refusal = new SourceError("unreachable", "down");
+    if (fault === "slow") {
+      infra.source.onRequest = async () => new Promise((resolve) => clock.after(30_000, resolve));
+    }
+    cluster.onRequest = (line) => {
+      if (line === "dry-run ConfigMap/shop/db") throw new ClusterError("invalid", "no");
+    };
+    loops.infra.tick();
+    await clock.pass(10_000);
+    expect(writes()).toEqual([]);
+    expect(reasons()).toEqual([`Stack/infra ${reason}`]);
+    expect(apps.stack.hasFinished).toBe(fault !== "slow");
+
+    cluster.put(editObject(cluster.objects.get(WEB) ?? {}, "person", { data: { x: "edit" } }));
+    await clock.pass(5_000);
+    expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("1");
+
+    infra.source.refusal = undefined;
+    infra.source.onRequest = () => undefined;
+    cluster.onRequest = () => undefined;
+    infra.source.commit({ "db.yaml": configMapText("db", "3") });
+    loops.infra.tick();
+    await clock.pass(30_000);
+    expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("2");
+  });
+
+  test("is not read while the dependent has nothing to write", async () => {
+    const { cluster, clock, infra, loops } = await start(where);
+    infra.source.requests.length = 0;
+    loops.apps.tick();
+    await clock.pass(120_000);
+    expect([...cluster.requests, ...infra.source.requests]).toEqual([]);
+  });
+});
+
+test("a dependency that waits for a held object is reported as a cycle", async () => {
+  const { infra, clock, commit, reasons } = await start("this process");
+  commit("2");
+  infra.source.commit({
+    "db.yaml": configMapText("db", "2", "{ lockstep.dev/after: ConfigMap/shop/only-2 }"),
+  });
+  await clock.pass(10_000);
+  expect(reasons()).toEqual(["Stack/infra Cycle"]);
+});
+
+test("a status that the dependency's new leader has not checked yet is not trusted", async () => {
+  const { apps, cluster, clock, loops, reasons } = await start("another replica");
+  await loops.infra.stop();
+  cluster.remove("ConfigMap/shop/db");
+  const time = "2100-01-01T00:00:00Z";
+  cluster.put({
+    ...cluster.objects.get(keyFrom("Lease.coordination.k8s.io/agents/lockstep-infra")),
+    spec: { holderIdentity: "next", acquireTime: time, renewTime: time },
+  });
+  apps.source.commit({ "web.yaml": configMapText("web", "2") });
+  await clock.pass(5_000);
+  expect(reasons()).toEqual(["Stack/infra RollingOut"]);
+});
+
+test("the stored status of a dependency without a leader is not trusted", async () => {
+  const { apps, cluster, clock, loops, reasons } = await start("another replica");
+  await loops.infra.stop();
+  cluster.remove("Lease.coordination.k8s.io/agents/lockstep-infra");
+  cluster.remove("ConfigMap/shop/db");
+  apps.source.commit({ "web.yaml": configMapText("web", "2") });
+  await clock.pass(5_000);
+  expect(reasons()).toEqual(["Stack/infra Stalled"]);
+});
+
+test.each([
+  ["1", "apply"],
+  ["2", "hold"],
+])("a plan of a commit that sets the dependency from 1 to %s says %s", async (value, action) => {
+  const { commit, infra, loops, options, cluster } = await start("another replica");
+  await Promise.all([loops.apps.stop(), loops.infra.stop()]);
+  commit("2");
+  infra.source.commit({ "renamed.yaml": configMapText("db", value) });
+  const { objects } = await previewStack(openFakeStack(options).stack);
+  expect(objects.map((each) => each.action)).toEqual([action, action]);
+  expect(cluster.writes()).toEqual([]);
+});
+
+test.each([
+  [10_000, true],
+  [20_000, false],
+])("%i ms after the rollout, a sync still waits for a kind: %s", async (delayMs, isWaiting) => {
+  const { apps, cluster, clock, reasons } = await start("this process");
+  cluster.notServed.add("Boat.sea.example");
+  apps.source.commit({
+    "web.yaml": configMapText("web", "1"),
+    "boat.yaml": "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }",
+  });
+  await clock.pass(delayMs);
+  expect(reasons()).toEqual([]);
+  expect(apps.stack.hasFinished).toBe(!isWaiting);
+});

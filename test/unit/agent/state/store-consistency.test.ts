@@ -1,0 +1,223 @@
+import { describe, expect, test } from "vitest";
+import { confirmPrune, suspendStack } from "../../../../src/agent/operations/controls.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const STATE = "ConfigMap/agents/lockstep-shop";
+const EARLIER = "ConfigMap/agents/lockstep-store";
+const A = { "a.yaml": configMapText("a", "1") };
+
+async function pass({ stack, clock }: FakeStack): Promise<void> {
+  await clock.pass(10_000);
+  await stack.source.fetch();
+  await stack.pass();
+}
+
+async function planOnce({ stack: { source, planning } }: FakeStack) {
+  await source.fetch();
+  await source.activate();
+  if (source.active === undefined) throw new Error("no revision is active");
+  return planning.plan(source.active, { mayWrite: true, isSinglePass: false });
+}
+
+describe("a prune confirmation", () => {
+  test("is kept by an agent that cannot fetch its commit", async () => {
+    const agent = openFakeStack();
+    agent.source.commit(A);
+    await pass(agent);
+    const person = openFakeStack({ like: agent });
+    const tip = agent.source.commit({ "readme.md": "nothing" });
+    expect(await confirmPrune(person.stack, tip)).toBe(true);
+    agent.stack.state.invalidate();
+    agent.source.refusal = new SourceError("unreachable", "the remote is down");
+    agent.cluster.remove("ConfigMap/shop/a");
+    await agent.stack.pass();
+    await agent.clock.pass(10_000);
+    await agent.stack.pass();
+    agent.stack.state.invalidate();
+    expect((await agent.stack.state.read()).content.confirmedPrune).toBe(tip);
+  });
+
+  test("for an unknown commit makes the agent fetch once", async () => {
+    const agent = openFakeStack();
+    agent.source.commit(A);
+    await pass(agent);
+    const person = openFakeStack({ like: agent });
+    const tip = agent.source.commit({ "readme.md": "nothing" });
+    await confirmPrune(person.stack, tip);
+    await agent.stack.pass();
+    expect(agent.stack.source.tip).toBe(tip);
+    agent.source.requests.length = 0;
+    await agent.stack.pass();
+    await agent.stack.pass();
+    expect(agent.source.requests).not.toContain("tip");
+  });
+
+  test("is cleared by the next commit", async () => {
+    const fake = openFakeStack();
+    fake.source.commit(A);
+    await pass(fake);
+    expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
+    await pass(fake);
+    expect(fake.stack.state.current?.content.confirmedPrune).toBe(fake.stack.source.tip);
+    fake.source.commit({ "a.yaml": configMapText("a", "2") });
+    await pass(fake);
+    expect(fake.stack.state.current?.content.confirmedPrune).toBe("");
+  });
+
+  test("in a commit message applies only to that commit", async () => {
+    const fake = openFakeStack();
+    const confirmed = fake.source.commit(A);
+    fake.source.readCommit = async (commit) => ({
+      author: "someone",
+      message: commit === confirmed ? "Drop\n\nLockstep-Confirm-Prune: shop" : "Change",
+    });
+    const own = await planOnce(fake);
+    fake.source.commit({ "a.yaml": configMapText("a", "2") });
+    const other = await planOnce(fake);
+    expect([other.snapshot.confirmedPrune, own.snapshot.confirmedPrune]).toEqual(["", confirmed]);
+  });
+});
+
+describe("a state ConfigMap that has not been read", () => {
+  test("allows no writes, because it may hold a suspension", async () => {
+    const fake = openFakeStack();
+    fake.source.commit(A);
+    const { plan, index } = await planOnce(fake);
+    await suspendStack(fake.stack, { reason: "look", until: "" });
+    // As after the Lease changed hands in the middle of a pass.
+    fake.stack.state.invalidate();
+    expect(fake.stack.state.allowsWrites).toBe(false);
+    await fake.stack.executor.execute(plan, index.scope, () => true);
+    expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
+    expect(fake.stack.state.current).toBeDefined();
+  });
+});
+
+describe("watch updates of the state ConfigMap", () => {
+  test.each([
+    ["9007199254740993", "9007199254740992", "seen"],
+    ["9007199254740992", "9007199254740993", "known"],
+    ["9007199254740993", "9007199254740993", "known"],
+    ["10", "9", "seen"],
+  ])(
+    "with watched version %s and known version %s, the %s content is used",
+    async (seen, known, counts) => {
+      const { stack, cluster } = openFakeStack();
+      await stack.state.write(() => ({ revision: "known" }));
+      const live = withVersion(stack.state.current?.live, known);
+      cluster.read = async () => ({ kind: "present", object: live });
+      stack.state.invalidate();
+      await stack.state.read();
+      stack.state.onWatchUpdate({ ...withVersion(live, seen), data: { revision: "seen" } });
+      expect(stack.state.current?.content.revision).toBe(counts);
+    },
+  );
+
+  test("a ConfigMap of another ApplySet is rejected", async () => {
+    const { stack, cluster } = openFakeStack();
+    await stack.state.write(() => ({ revision: "known" }));
+    const live = cluster.objects.get(keyFrom(STATE));
+    const labels = { "applyset.kubernetes.io/id": "applyset-other-v1" };
+    const foreign = {
+      ...live,
+      metadata: { ...metadataOf(live), labels, resourceVersion: "9007199254740993" },
+    };
+    cluster.put(foreign);
+    stack.state.onWatchUpdate(foreign);
+    expect(stack.state.allowsWrites).toBe(false);
+    await expect(stack.state.read()).rejects.toMatchObject({ code: "not-ours" });
+  });
+});
+
+describe("the state ConfigMap of an earlier name", () => {
+  test("is deleted after its content is taken over", async () => {
+    const fake = await rename((live) => live);
+    await fake.stack.state.deleteEarlier(() => true);
+    expect(fake.cluster.writes()).toEqual([`delete ${EARLIER}`]);
+    expect(fake.stack.state.current?.content.revision).toBe("c0ffee");
+  });
+
+  test.each(["labels", "annotations"])(
+    "is neither used nor deleted if it lacks our %s",
+    async (key) => {
+      const fake = await rename(without(key));
+      await fake.stack.state.deleteEarlier(() => true);
+      expect(fake.cluster.writes()).toEqual([]);
+      expect(fake.stack.state.current?.content.revision).toBe("");
+    },
+  );
+
+  test("stays while the stack is suspended", async () => {
+    const fake = await rename((live) => live);
+    await suspendStack(fake.stack, { reason: "look", until: "" });
+    await fake.stack.state.deleteEarlier(() => true);
+    expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
+  });
+});
+
+describe("SourceTracker.activate", () => {
+  test("concurrent calls run one at a time, so a commit message stays with its commit", async () => {
+    const fake = openFakeStack();
+    const first = fake.source.commit(A);
+    await fake.stack.source.fetch();
+    let running = 0;
+    let most = 0;
+    fake.source.onRequest = async (line) => {
+      if (!line.startsWith("tree")) return;
+      running += 1;
+      most = Math.max(most, running);
+      await Promise.resolve();
+      await Promise.resolve();
+      running -= 1;
+    };
+    const turns = [fake.stack.source.activate()];
+    const second = fake.source.commit({ "a.yaml": configMapText("a", "2") });
+    fake.stack.source.observeTip(second);
+    turns.push(fake.stack.source.activate());
+    await Promise.all(turns);
+    expect([most, first === second, fake.stack.source.desired?.revision]).toEqual([
+      1,
+      false,
+      second,
+    ]);
+  });
+});
+
+function metadataOf(object: JsonObject | undefined): JsonObject {
+  const metadata = object?.["metadata"];
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- made by this test
+  return (metadata ?? {}) as JsonObject;
+}
+
+function withVersion(live: JsonObject | undefined, resourceVersion: string): JsonObject {
+  return { ...live, metadata: { ...metadataOf(live), resourceVersion } };
+}
+
+async function rename(change: (live: JsonObject) => JsonObject): Promise<FakeStack> {
+  const fake = openFakeStack({ config: ["renamedFrom: [store]"] });
+  const [set = ""] = fake.stack.setup.rules.earlierSets;
+  fake.cluster.put(
+    change({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: {
+        name: "lockstep-store",
+        namespace: "agents",
+        uid: "u",
+        resourceVersion: "1",
+        labels: { "applyset.kubernetes.io/id": set },
+        annotations: { "applyset.kubernetes.io/tooling": "lockstep/1" },
+      },
+      data: { revision: "c0ffee" },
+    }),
+  );
+  await fake.stack.state.read();
+  return fake;
+}
+
+function without(key: string): (live: JsonObject) => JsonObject {
+  return (live) => ({ ...live, metadata: { ...metadataOf(live), [key]: {} } });
+}

@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { findPodProblems, podConfigOf } from "../../../../../src/core/config/install/pod-config.ts";
+import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
+
+function configOf(stacks, connect = "kubeconfig") {
+  const text = JSON.stringify({ cluster: { name: "prod", connect }, stacks });
+  return [text, parseConfig(text, "config").value.config];
+}
+
+const url = "https://git.example/shop.git";
+
+test("each file and variable gets its own key, and chart values stay as they are", () => {
+  const helm = { values: { logFile: "a.log", nodeEnv: "production" } };
+  const { config, credentials } = podConfigOf(
+    ...configOf([
+      { name: "a", source: { url, tokenFile: "a/token", caFile: "ca.pem" }, helm },
+      { name: "b", source: { url, tokenFile: "a-token", caFile: "ca.pem" } },
+      { name: "c", source: { url, tokenEnv: "GIT_TOKEN" } },
+    ]),
+  );
+  expect(credentials.map(({ key, from }) => `${key}=${from}`)).toEqual([
+    "a-token=a/token",
+    "ca-pem=ca.pem",
+    "a-token.2=a-token",
+    "GIT_TOKEN=GIT_TOKEN",
+  ]);
+  expect(config.stacks[0]).toMatchObject({
+    helm,
+    source: { tokenFile: "/var/run/secrets/lockstep/a-token" },
+  });
+  expect(parseConfig(JSON.stringify(config), "pod").value.config.cluster.connect).toBe(
+    "in-cluster",
+  );
+});
+
+test.each([
+  [{ url }, "embedded", ["the embedded cluster cannot run the agent"]],
+  [{ url: "../shop" }, "kubeconfig", ["a pod cannot read a local repository"]],
+  [
+    { url: "git@git.example:shop", sshKeyFile: "key" },
+    "kubeconfig",
+    ["a pod cannot use your SSH setup"],
+  ],
+  [{ url: "git@git.example:shop", sshKeyFile: "key", knownHostsFile: "hosts" }, "in-cluster", []],
+])("%j with connect: %s has the errors %j", (source, connect, problems) => {
+  const [, config] = configOf([{ name: "a", source }], connect);
+  expect(findPodProblems(config).map(({ what }) => what)).toEqual(problems);
+});

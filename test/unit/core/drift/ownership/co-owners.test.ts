@@ -1,0 +1,154 @@
+import { describe, expect, test } from "vitest";
+import { findCoOwners } from "../../../../../src/core/drift/ownership/co-owners.ts";
+import {
+  findEmptiedContainers,
+  findRemovedPaths,
+} from "../../../../../src/core/drift/ownership/dropped-paths.ts";
+import { EMPTY_SET, isEmptySet } from "../../../../../src/core/drift/ownership/fields/field-set.ts";
+import { formatFieldSet } from "../../../../../src/core/drift/ownership/fields/fields-v1.ts";
+import { readManagerEntries } from "../../../../../src/core/drift/ownership/fields/manager-entry.ts";
+import type { Move } from "../../../../../src/core/drift/ownership/transfer.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { entryOf, managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+
+describe("findRemovedPaths and findCoOwners", () => {
+  const item = 'k:{"name":"cfg"}';
+  const volumes = { [item]: { ".": {}, "f:name": {}, "f:emptyDir": {} } };
+  const applied = rawEntry("lockstep/Apply", {
+    "f:spec": { "f:volumes": volumes, "f:paused": {} },
+  });
+  const desired: JsonObject = { spec: { paused: true, volumes: [] } };
+  const rules = {
+    manager: "lockstep",
+    renamedFrom: [],
+    allow: [
+      {
+        manager: { kind: "exact" as const, text: "operator" },
+        operation: undefined,
+        kinds: [],
+        paths: [],
+      },
+    ],
+  };
+
+  test("transfers a removed item from foreign co-owners, and reports allowed ones as remaining", () => {
+    const live = managed({}, [
+      applied,
+      rawEntry("kubectl-edit", {
+        "f:spec": {
+          "f:volumes": { [item]: { "f:emptyDir": { "f:sizeLimit": {} } } },
+          "f:paused": {},
+        },
+      }),
+      rawEntry("operator", { "f:spec": { "f:volumes": { [item]: { ".": {} } } } }),
+      rawEntry(
+        "somebody",
+        { "f:spec": { "f:volumes": { [item]: { ".": {} } } } },
+        { subresource: "status" },
+      ),
+      rawEntry("bystander", { "f:spec": { "f:paused": {} } }),
+    ]);
+    const removed = findRemovedPaths(entryOf(live, "lockstep/Apply").fields, desired);
+    expect(formatFieldSet(removed)).toEqual({ "f:spec": { "f:volumes": volumes } });
+    const found = findCoOwners({
+      id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
+      entries: readManagerEntries(live).entries,
+      removed,
+      emptyContainers: EMPTY_SET,
+      rules,
+    });
+    expect(text(found.moves)).toEqual([
+      `kubectl-edit {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{"f:emptyDir":{"f:sizeLimit":{}}}}}}`,
+    ]);
+    expect(text(found.stays)).toEqual([
+      `operator {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
+      `somebody {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
+    ]);
+  });
+
+  test("removes an allowed manager's fields with their item if no allowed manager owns the item", () => {
+    const live = managed({}, [
+      applied,
+      rawEntry("operator", { "f:spec": { "f:volumes": { [item]: { "f:emptyDir": {} } } } }),
+      rawEntry("peer/Apply", { "f:spec": { "f:volumes": { [item]: { ".": {}, "f:name": {} } } } }),
+    ]);
+    const found = findCoOwners({
+      id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
+      entries: readManagerEntries(live).entries,
+      removed: findRemovedPaths(entryOf(live, "lockstep/Apply").fields, desired),
+      emptyContainers: EMPTY_SET,
+      rules,
+    });
+    expect([text(found.moves), text(found.stays)]).toEqual([
+      [`peer {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{".":{},"f:name":{}}}}}`],
+      [],
+    ]);
+  });
+
+  test.each([
+    {
+      what: "a map that would be left empty is taken from a foreign co-owner",
+      owned: { "f:spec": { "f:rules": { "f:a": {} } } },
+      other: rawEntry("kubectl-create", { "f:spec": { ".": {}, "f:rules": { ".": {} } } }),
+      moves: [`kubectl-create {"f:spec":{".":{},"f:rules":{}}}`],
+      releases: {},
+    },
+    {
+      what: "a map that would be left empty is taken from an allowed manager that owns nothing in it",
+      owned: { "f:spec": { "f:rules": { "f:a": {} } } },
+      other: rawEntry("operator", { "f:spec": { "f:rules": {}, "f:size": {} } }),
+      moves: [`operator {"f:spec":{"f:rules":{}}}`],
+      releases: {},
+    },
+    {
+      what: "a map with an allowed manager's field is disowned, so that the field remains",
+      owned: { "f:spec": { "f:rules": { ".": {}, "f:a": {} } } },
+      other: rawEntry("operator", { "f:spec": { "f:rules": { ".": {}, "f:tuned": {} } } }),
+      moves: [],
+      releases: { "f:spec": { "f:rules": {} } },
+    },
+    {
+      what: "replicas that a user scaled to the same number are taken over",
+      owned: { "f:spec": { "f:replicas": {} } },
+      other: rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
+      moves: [`kubectl {"f:spec":{"f:replicas":{}}}`],
+      releases: {},
+    },
+    {
+      what: "replicas that an autoscaler set are kept",
+      owned: { "f:spec": { "f:replicas": {} } },
+      other: rawEntry(
+        "kube-controller-manager",
+        { "f:spec": { "f:replicas": {} } },
+        { subresource: "scale" },
+      ),
+      moves: [],
+      releases: {},
+    },
+  ])("$what", ({ owned, other, moves, releases }) => {
+    const live = managed({}, [rawEntry("lockstep/Apply", owned), other]);
+    const { fields } = entryOf(live, "lockstep/Apply");
+    const found = findCoOwners({
+      id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
+      entries: readManagerEntries(live).entries,
+      removed: findRemovedPaths(fields, {}),
+      emptyContainers: findEmptiedContainers(fields, {}),
+      rules,
+    });
+    expect(text(found.moves)).toEqual(moves);
+    expect(formatFieldSet(found.releases)).toEqual(releases);
+  });
+
+  test("removes nothing if the desired object sets every owned path, or none is owned", () => {
+    const full: JsonObject = { spec: { paused: true, volumes: [{ name: "cfg", emptyDir: {} }] } };
+    const entry = entryOf(managed({}, [applied]), "lockstep/Apply");
+    expect(isEmptySet(findRemovedPaths(entry.fields, full))).toBe(true);
+    expect(isEmptySet(findRemovedPaths(EMPTY_SET, {}))).toBe(true);
+  });
+});
+
+function text(moves: readonly Move[]): readonly string[] {
+  return moves.map(
+    ({ entry, paths }) => `${entry.manager} ${JSON.stringify(formatFieldSet(paths))}`,
+  );
+}

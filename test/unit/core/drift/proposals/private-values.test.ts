@@ -1,0 +1,47 @@
+import { expect, test } from "vitest";
+import { PrivateValues } from "../../../../../src/core/drift/proposals/private-values.ts";
+import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import { proposed } from "../../../../support/documents/proposal-builder.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../../support/documents/status-builder.ts";
+
+const MANIFEST: Manifest = {
+  id: proposed("x").id,
+  apiVersion: "v1",
+  body: { data: { zone: "eu", key: "random", image: "prod/web:1" } },
+  location: { file: "kustomization.yaml", line: 1, column: 1 },
+  rendering: {
+    isSensitive: false,
+    substituted: [["data", "zone"]],
+    generated: [{ path: ["data", "key"] }],
+  },
+};
+const HIDDEN = new PrivateValues([MANIFEST], new SecretValues(["hunter2"]), [
+  "eu",
+  "prod",
+  "9.1.0",
+]);
+
+test.each([
+  ["/data/zone", "us", "rendered"],
+  ["/data", undefined, "rendered"],
+  ["/data/key", "mine", "generated"],
+  ["/data/new", "neutral", undefined],
+  ["/data/new", "db.prod", "rendered"],
+  ["/data/image", "prod/web:2", undefined],
+  ["/data/new", ["--password=hunter2"], "encrypted"],
+])("%s set to %j is private as %s", (path, live, reason) => {
+  expect(HIDDEN.find(proposed("x", { path, live }))).toBe(reason);
+});
+
+test("a blocker does not quote a version that comes from a variable", () => {
+  const held = objectStatus("ConfigMap/shop/a", {
+    blockers: [blockerStatus("Deployment.apps/shop/db")],
+  });
+  const { objects } = HIDDEN.hideInBlockers(stackStatus({ objects: [held] }));
+  expect(objects[0]?.blockers).toMatchObject([{ want: "(hidden)", have: "8.19.2" }]);
+});

@@ -1,0 +1,211 @@
+import { describe, expect, test } from "vitest";
+import type { Drift } from "../../../../src/core/drift/drift.ts";
+import {
+  attributeFromWatch,
+  recordEdits,
+  type WatchedEdit,
+} from "../../../../src/core/drift/watched-edits.ts";
+import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+
+const LATER = { time: "2026-01-02T00:00:00Z" };
+
+function fields(...keys: readonly string[]): JsonObject {
+  return { "f:data": Object.fromEntries(keys.map((key) => [`f:${key}`, {}])) };
+}
+
+function live(data: JsonObject, ...entries: readonly JsonObject[]): JsonObject {
+  return managed({ apiVersion: "v1", kind: "ConfigMap", data }, entries);
+}
+
+const ours = rawEntry("lockstep/Apply", fields("a", "b"));
+const oursWithoutA = rawEntry("lockstep/Apply", fields("b"));
+const marked = rawEntry(
+  "lockstep/Apply",
+  { ...fields("a", "b"), "f:metadata": { "f:labels": { "f:applyset.kubernetes.io/part-of": {} } } },
+  LATER,
+);
+const before = live({ a: "1", b: "1", c: "1" }, ours, rawEntry("k9s", fields("c")));
+
+function brief(edits: readonly WatchedEdit[]): readonly string[] {
+  return edits.map(
+    ({ path, before: value, after, writer }) =>
+      `${path} = ${JSON.stringify(value)}${after === undefined ? "" : ` → ${JSON.stringify(after)}`} by ${writer === undefined ? "?" : `${writer.manager}/${writer.operation}`}`,
+  );
+}
+
+describe("recording which write removed or set a field", () => {
+  test.each<{ what: string; after: JsonObject; seen: readonly string[] }>([
+    {
+      what: "the writer also set a field, and has a new entry",
+      after: live(
+        { b: "1", c: "1", d: "1" },
+        oursWithoutA,
+        rawEntry("k9s", fields("c")),
+        rawEntry("edit", fields("d")),
+      ),
+      seen: [`/data/a = "1" by edit/Update`],
+    },
+    {
+      what: "the writer's entry has a new time",
+      after: live({ b: "1", c: "2" }, oursWithoutA, rawEntry("k9s", fields("c"), LATER)),
+      seen: [`/data/a = "1" by k9s/Update`],
+    },
+    {
+      what: "the writer's entry gained fields within the same second",
+      after: live({ b: "1", c: "1", d: "1" }, oursWithoutA, rawEntry("k9s", fields("c", "d"))),
+      seen: [`/data/a = "1" by k9s/Update`],
+    },
+    {
+      what: "the write only removed a field, so the writer is unknown",
+      after: live({ b: "1", c: "1" }, oursWithoutA, rawEntry("k9s", fields("c"))),
+      seen: [`/data/a = "1" by ?`],
+    },
+    {
+      what: "an entry that only shrank does not identify the writer",
+      after: live({ b: "1" }, oursWithoutA),
+      seen: [`/data/a = "1" by ?`, `/data/c = "1" by ?`],
+    },
+    {
+      what: "two entries gained fields, because the server merged old ones",
+      after: live(
+        { b: "1", c: "1", d: "1" },
+        oursWithoutA,
+        rawEntry("ancient-changes", fields("c")),
+        rawEntry("edit", fields("d")),
+      ),
+      seen: [`/data/a = "1" by ?`],
+    },
+    { what: "ownership was reset", after: live({ b: "1", c: "1" }), seen: [`/data/a = "1" by ?`] },
+    {
+      what: "an apply set a value",
+      after: live(
+        { a: "2", b: "1", c: "1", d: "1" },
+        oursWithoutA,
+        rawEntry("k9s", fields("c")),
+        rawEntry("helm/Apply", fields("a", "d")),
+      ),
+      seen: [`/data/a = "1" → "2" by helm/Apply`, `/data/d = undefined → "1" by helm/Apply`],
+    },
+    {
+      what: "Lockstep's own apply is not recorded",
+      after: live({ a: "2", b: "1", c: "1" }, marked, rawEntry("k9s", fields("c"))),
+      seen: [],
+    },
+    {
+      what: "only the status changed",
+      after: { ...before, status: { a: 1 } },
+      seen: [],
+    },
+  ])("$what", ({ after, seen }) => {
+    expect(brief(recordEdits([], before, after))).toEqual(seen);
+  });
+
+  test("a later write to the same path replaces the earlier edit", () => {
+    const known: readonly WatchedEdit[] = [
+      {
+        path: "/data/a",
+        before: "1",
+        after: undefined,
+        writer: { manager: "k9s", operation: "Update", time: "" },
+      },
+      {
+        path: "/data/z",
+        before: "1",
+        after: undefined,
+        writer: { manager: "k9s", operation: "Update", time: "" },
+      },
+    ];
+    const without = live({ b: "1", c: "1" }, oursWithoutA);
+    expect(brief(recordEdits(known, without, before))).toEqual([`/data/z = "1" by k9s/Update`]);
+    expect(brief(recordEdits(known, before, without))).toEqual([
+      `/data/z = "1" by k9s/Update`,
+      `/data/a = "1" by ?`,
+    ]);
+  });
+
+  test("keeps at most 16 edits, and none with a large value", () => {
+    const many = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]));
+    expect(recordEdits([], live({ ...many, a: "1" }, ours), live({ a: "1" }, ours))).toHaveLength(
+      16,
+    );
+    const large = live({ a: "1", b: "x".repeat(5000) }, ours);
+    expect(recordEdits([], large, live({ a: "1" }, ours))).toEqual([]);
+  });
+});
+
+const REMOVED: Drift = {
+  id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
+  class: "removed",
+  path: "/data/a",
+  desired: { x: "1", list: [{ y: 1 }] },
+  live: undefined,
+  manager: "",
+  operation: "",
+  at: "",
+  attribution: "unknown",
+  sharedWith: [],
+};
+
+describe("attributing a removal", () => {
+  const held = { x: "1", list: [{ y: 1, isDefault: true }], more: "2" };
+  const k9s = { manager: "k9s", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
+  test.each<{
+    what: string;
+    seen?: Partial<WatchedEdit>;
+    value?: Json;
+    drift?: Partial<Drift>;
+    named: string;
+  }>([
+    { what: "the write removed the whole desired value", named: "k9s (recorded)" },
+    { what: "part of it was gone before", value: { x: "1" }, named: " (unknown)" },
+    { what: "it had another value before", value: { ...held, x: "2" }, named: " (unknown)" },
+    { what: "an edit of another path", seen: { path: "/data/b" }, named: " (unknown)" },
+    { what: "the writer is unknown", seen: { writer: undefined }, named: " (unknown)" },
+    {
+      what: "Lockstep's own apply",
+      seen: { writer: { ...k9s, manager: "lockstep", operation: "Apply" } },
+      named: " (unknown)",
+    },
+    {
+      what: "another drift class keeps its attribution",
+      drift: { class: "changed" },
+      named: " (unknown)",
+    },
+  ])("$what → $named", ({ seen = {}, value = held, drift = {}, named }) => {
+    const edits = [{ path: "/data/a", before: value, after: undefined, writer: k9s, ...seen }];
+    const { manager, attribution } = attributeFromWatch(
+      { ...REMOVED, ...drift },
+      { edits, ownManager: "lockstep" },
+    );
+    expect(`${manager} (${attribution})`).toBe(named);
+  });
+});
+
+describe("attributing a value that an apply set", () => {
+  const held: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
+  const helm = { manager: "helm", operation: "Apply", time: "2026-01-01T00:00:00Z" } as const;
+  test.each<{ what: string; seen?: Partial<WatchedEdit>; drift?: Partial<Drift>; named: string }>([
+    { what: "the watch saw a writer that no longer owns the value", named: "helm (recorded)" },
+    { what: "the live value has changed since", seen: { after: "3" }, named: "argocd (unknown)" },
+    { what: "an edit of another path", seen: { path: "/data/b" }, named: "argocd (unknown)" },
+    { what: "the writer is unknown", seen: { writer: undefined }, named: "argocd (unknown)" },
+    {
+      what: "an Update owner keeps its attribution",
+      drift: { operation: "Update", attribution: "recorded" },
+      named: "argocd (recorded)",
+    },
+    {
+      what: "ownership drift keeps its attribution",
+      drift: { class: "coowned", attribution: "recorded" },
+      named: "argocd (recorded)",
+    },
+  ])("$what → $named", ({ seen = {}, drift = {}, named }) => {
+    const edits = [{ path: "/data/a", before: "1", after: "2", writer: helm, ...seen }];
+    const { manager, attribution } = attributeFromWatch(
+      { ...REMOVED, class: "changed", ...held, ...drift },
+      { edits, ownManager: "lockstep" },
+    );
+    expect(`${manager} (${attribution})`).toBe(named);
+  });
+});

@@ -1,0 +1,34 @@
+import { expect, it } from "vitest";
+import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
+
+function parse(annotation: string): ReturnType<typeof parseFile> {
+  const text = `apiVersion: batch/v1\nkind: Job\nmetadata:\n  name: wipe\n  annotations:\n    ${annotation}\n`;
+  return parseFile({ path: "job.yaml", text });
+}
+
+it.each([
+  "helm.sh/hook: test",
+  "helm.sh/hook: test-success",
+  "helm.sh/hook: pre-delete,post-delete",
+  "helm.sh/hook: pre-rollback",
+  "argocd.argoproj.io/hook: SyncFail",
+  "argocd.argoproj.io/hook: PostDelete",
+])("leaves out and names an object with %s", (annotation) => {
+  const what = `Job wipe is not applied: "${annotation}" is not part of a sync`;
+  expect(parse(annotation)).toMatchObject({ value: { manifests: [], lints: [{ what }] } });
+});
+
+it.each([
+  "helm.sh/hook: pre-rollback, pre-upgrade",
+  "argocd.argoproj.io/hook: Sync",
+  "helm.sh/hook: crd-install",
+])("keeps an object with %s", (annotation) => {
+  expect(parse(annotation)).toMatchObject({ value: { manifests: [{ id: { name: "wipe" } }] } });
+});
+
+it("reports a test Pod without its random name", () => {
+  const text =
+    "apiVersion: v1\nkind: Pod\nmetadata: { name: x7f2a, annotations: { helm.sh/hook: test } }";
+  const what = 'A test Pod is not applied: "helm.sh/hook: test" is not part of a sync';
+  expect(parseFile({ path: "pod.yaml", text })).toMatchObject({ value: { lints: [{ what }] } });
+});

@@ -1,0 +1,101 @@
+import * as fc from "fast-check";
+import { assert, expect, it } from "vitest";
+import {
+  type Assembly,
+  assembleManifests,
+} from "../../../../../src/core/manifests/parsing/assembly.ts";
+import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { buildGraph } from "../../../../../src/core/rollout/graph/graph.ts";
+import type { Graph } from "../../../../../src/core/rollout/graph/model/edge.ts";
+import {
+  argoHook,
+  helmHook,
+  hookJob,
+  syncWave,
+} from "../../../../support/manifests/hook-manifests.ts";
+import { settings } from "../../../../support/manifests/kube-manifests.ts";
+
+const PRE = argoHook("PreSync");
+
+function assemble(items: readonly JsonObject[]): Assembly {
+  const parsed = parseFile({
+    path: "all.json",
+    text: JSON.stringify({ apiVersion: "v1", kind: "List", items }),
+  });
+  assert(parsed.ok);
+  return assembleManifests(parsed.value.manifests, {
+    defaultNamespace: "shop",
+    scopeOf: () => undefined,
+    ownObjects: new Set(),
+  });
+}
+
+function graphOf(items: readonly JsonObject[]): Graph {
+  const assembled = assemble(items);
+  assert(assembled.ok);
+  return buildGraph({ manifests: assembled.value.manifests, associations: [] });
+}
+
+it("generated names are unique and fit in a label value", () => {
+  const names = ["a-", "a-", "a-pre", `${"x".repeat(70)}-`];
+  const { tiers } = graphOf(names.map((name) => hookJob(name, PRE)));
+  expect([...tiers.keys()].map((key) => key.replace("Job.batch/shop/", "")).toSorted()).toEqual([
+    "a-pre",
+    "a-pre-2",
+    "a-pre-3",
+    `${"x".repeat(59)}-pre`,
+  ]);
+});
+
+it("rejects a misspelt hook instead of skipping the migration", () => {
+  expect(assemble([hookJob("a", helmHook("pre-upgarde"))])).toMatchObject({
+    problems: [{ what: 'Job.batch/shop/a: unknown hook "pre-upgarde"' }],
+  });
+});
+
+it("accepts 500 hooks with a linear number of edges, and rejects 501", () => {
+  const hooks = Array.from({ length: 500 }, (_, index) =>
+    hookJob(`h${index}`, argoHook(index % 2 === 0 ? "PreSync" : "PostSync")),
+  );
+  const mains = hooks.map((_, index) => settings(`c${index}`, {}));
+  expect(graphOf([...hooks, ...mains]).edges).toHaveLength(499 + 2 * 500);
+  expect(assemble([...hooks, hookJob("more", PRE)]).ok).toBe(false);
+});
+
+it("adds no cycle, and keeps unreferenced objects between pre and post hooks", () => {
+  const wave = fc.integer({ min: -2, max: 2 });
+  const hook = fc.record({
+    event: fc.constantFrom("PreSync", "Sync", "PostSync"),
+    wave,
+    uses: fc.nat(4),
+  });
+  fc.assert(
+    fc.property(
+      fc.array(hook, { maxLength: 5 }),
+      fc.array(wave, { maxLength: 4 }),
+      wave,
+      (hooks, waves, own) => {
+        const { cycles, tiers } = graphOf([
+          { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } },
+          settings("app", {}, { annotations: syncWave(own) }),
+          ...waves.map((each, index) => settings(`c${index}`, {}, { annotations: syncWave(each) })),
+          ...hooks.map((each, index) =>
+            hookJob(
+              `${each.event}${index}`,
+              { ...argoHook(each.event), ...syncWave(each.wave) },
+              { pod: { volumes: [{ name: "v", configMap: { name: `c${each.uses}` } }] } },
+            ),
+          ),
+        ]);
+        function tiersOf(prefix: string): number[] {
+          return [...tiers].filter(([key]) => key.includes(`/${prefix}`)).map(([, tier]) => tier);
+        }
+        expect(cycles).toEqual([]);
+        expect(tiersOf("app")[0]).toBeGreaterThan(Math.max(...tiersOf("PreSync")));
+        expect(tiersOf("app")[0]).toBeLessThan(Math.min(...tiersOf("PostSync")));
+      },
+    ),
+    { seed: 1 },
+  );
+});

@@ -1,0 +1,75 @@
+import { describe, expect, test } from "vitest";
+import { findIneffectiveKeys } from "../../../../src/core/manifests/parsing/normalization.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+
+const AFTER = "Deployment.apps/shop/db";
+const WATCHED = { "lockstep.dev/watched-by": "lockstep" };
+
+function reported(body: JsonObject): readonly string[] {
+  const found = findIneffectiveKeys({ apiVersion: "apps/v1", kind: "Deployment", ...body });
+  return found.map(({ path, what }) => `${path.slice(0, -1).join(".")}: ${what}`);
+}
+
+describe("findIneffectiveKeys", () => {
+  test("does not warn about valid keys, or those reported elsewhere", () => {
+    const annotations = {
+      "lockstep.dev/after": AFTER,
+      "lockstep.dev/mode": "observe",
+      "lockstep.dev/prune": "disabled",
+      "lockstep.dev/recreate": "allowed",
+      "lockstep.dev/restart": "off",
+      "lockstep.dev/take-over": "other",
+      "lockstep.dev/revision": "x",
+      "example.org/mdoe": "x",
+    };
+    const template = {
+      metadata: { annotations: { "lockstep.dev/version": "1", "lockstep.dev/after": AFTER } },
+    };
+    expect(reported({ metadata: { annotations, labels: WATCHED }, spec: { template } })).toEqual(
+      [],
+    );
+  });
+
+  test.each<[string, JsonObject, string]>([
+    [
+      "a misspelt Lockstep key",
+      { metadata: { annotations: { "lockstep.dev/mdoe": "observe" } } },
+      'metadata.annotations: annotation "lockstep.dev/mdoe" has no effect here; did you mean lockstep.dev/mode?',
+    ],
+    [
+      "an unknown Lockstep key",
+      { metadata: { labels: { "lockstep.dev/team": "a" } } },
+      'metadata.labels: label "lockstep.dev/team" has no effect here',
+    ],
+    [
+      "an annotation that was made a label",
+      { metadata: { labels: { "lockstep.dev/mode": "observe" } } },
+      'metadata.labels: label "lockstep.dev/mode" has no effect here; it is expected as annotation',
+    ],
+    [
+      "a label that was made an annotation",
+      { metadata: { annotations: WATCHED } },
+      'metadata.annotations: annotation "lockstep.dev/watched-by" has no effect here; it is expected as label',
+    ],
+    [
+      "a version beside the pod template",
+      { metadata: { annotations: { "lockstep.dev/version": "1.9" } } },
+      'metadata.annotations: annotation "lockstep.dev/version" has no effect here; it is expected as annotation of the pod template',
+    ],
+    [
+      "a mode on the pod template",
+      { spec: { template: { metadata: { annotations: { "lockstep.dev/mode": "off" } } } } },
+      'spec.template.metadata.annotations: annotation of the pod template "lockstep.dev/mode" has no effect here; it is expected as annotation',
+    ],
+  ])("%s", (_, body, is) => {
+    expect(reported(body)).toEqual([is]);
+  });
+
+  test("does not check a Pod, or the template of a kind that is not a workload", () => {
+    const template = { metadata: { labels: WATCHED } };
+    const sealed = { apiVersion: "bitnami.com/v1alpha1", kind: "SealedSecret", spec: { template } };
+    expect(reported(sealed)).toEqual([]);
+    const metadata = { annotations: { "lockstep.dev/version": "1" } };
+    expect(reported({ apiVersion: "v1", kind: "Pod", metadata })).toEqual([]);
+  });
+});

@@ -1,0 +1,122 @@
+import { createHash } from "node:crypto";
+import { expect, test } from "vitest";
+import {
+  findGeneratedFields,
+  keepLiveValues,
+  withoutGeneratedValues,
+} from "../../../../../src/core/manifests/inputs/generated/generated-fields.ts";
+import { markRendering } from "../../../../../src/core/manifests/inputs/rendering.ts";
+import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
+import type { Json } from "../../../../../src/core/model/object/json.ts";
+
+function keep(first: Json, second: Json, live: Json) {
+  const fields = findGeneratedFields({ x: first }, { x: second });
+  const { body, conflicts } = keepLiveValues(
+    { body: { x: first }, fields, live: [{ x: live }] },
+    new Map(),
+  );
+  return conflicts.length > 0 ? "conflict" : body["x"];
+}
+
+function pem(body: string) {
+  return `-----BEGIN CERTIFICATE-----\nMII${body}\n-----END CERTIFICATE-----\n`;
+}
+
+test.each<[string, Json, Json, Json, Json]>([
+  ["a password", "aXq1", "aZp1", "any\nthing", "any\nthing"],
+  ["a number", 1, 2, 3, 3],
+  ["a certificate", pem("a"), pem("b\nc"), pem("d\ne\nf"), pem("d\ne\nf")],
+  [
+    "a timestamp",
+    "2026-01-02 10:00:01 UTC",
+    "2026-01-02 10:00:02 UTC",
+    "2025-03-04 11:12:13 UTC",
+    "2025-03-04 11:12:13 UTC",
+  ],
+  [
+    "a file whose other lines changed",
+    "a=2\nb=1\nkey=AAA\n",
+    "a=2\nb=1\nkey=BBB\n",
+    "a=1\nkey=OLD\n",
+    "a=2\nb=1\nkey=OLD\n",
+  ],
+  [
+    "a URL whose host changed",
+    "pg://app:AAA@new/db",
+    "pg://app:BBB@new/db",
+    "pg://app:OLD@old/db",
+    "pg://app:OLD@new/db",
+  ],
+  ["a line whose key changed", "token=AAA", "token=BBB", "key=OLD", "conflict"],
+  [
+    "two values with changed text between them",
+    "one=AAA,level=debug,two=CCC",
+    "one=BBB,level=debug,two=DDD",
+    "one=OLD,level=info,two=OLD",
+    "conflict",
+  ],
+  [
+    "two values with the same text between them",
+    "one=AAA,level=info,two=CCC",
+    "one=BBB,level=info,two=DDD",
+    "one=OLD,level=info,two=OLD",
+    "one=OLD,level=info,two=OLD",
+  ],
+  [
+    "an argument that moved",
+    ["-v", "--key=AAA"],
+    ["-v", "--key=BBB"],
+    ["--key=OLD"],
+    ["-v", "--key=OLD"],
+  ],
+  [
+    "a named item that moved",
+    [{ name: "k", value: "A" }],
+    [{ name: "k", value: "B" }],
+    [
+      { name: "j", value: "1" },
+      { name: "k", value: "OLD" },
+    ],
+    [{ name: "k", value: "OLD" }],
+  ],
+  ["keys in random order", "a,b,c", "c,a,b", "a,b", "a,b,c"],
+])("%s", (...[, first, second, live, result]) => {
+  expect(keep(first, second, live)).toEqual(result);
+});
+
+test.each(["hex", "base64", "latin1"] as const)(
+  "chance similarities of random %s values change neither the digest nor the live value",
+  (encoding) => {
+    function secret(seed: string) {
+      return {
+        kind: "Secret",
+        data: { k: btoa(createHash("sha256").update(seed).digest().toString(encoding)) },
+      };
+    }
+    const live = secret("live");
+    for (let seed = 0; seed < 1000; seed += 1) {
+      const body = secret(`a${seed}`);
+      const fields = findGeneratedFields(body, secret(`b${seed}`));
+      expect(withoutGeneratedValues(body, fields)["data"]).toEqual({ k: "" });
+      expect(keepLiveValues({ body, fields, live: [live] }, new Map())).toEqual({
+        body: live,
+        conflicts: [],
+      });
+    }
+  },
+);
+
+function renderTwice(apiVersion: string, kind: string) {
+  const [text = "", secondText = ""] = ["db-init-x1", "db-init-y2"].map((name) =>
+    JSON.stringify({ apiVersion, kind, metadata: { name } }),
+  );
+  const file = { path: "t.yaml", text, secondText };
+  return markRendering(file, parseFile(file), parseFile({ ...file, text: secondText }));
+}
+
+test("a Job loses its random suffix, and another kind with one is rejected", () => {
+  expect(renderTwice("batch/v1", "Job")).toMatchObject({
+    value: { manifests: [{ id: { name: "db-init" } }] },
+  });
+  expect(renderTwice("v1", "Secret")).toMatchObject({ ok: false, problems: [{ where: "t.yaml" }] });
+});

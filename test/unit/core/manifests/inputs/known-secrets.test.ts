@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { KnownSecrets } from "../../../../../src/core/manifests/inputs/known-secrets.ts";
+import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
+import { secret } from "../../../../support/plan/restart-fixture.ts";
+
+const known = new KnownSecrets();
+known.addSecret("shop", secret("own", { pin: "4711", user: "postgres", flag: "true" }));
+known.addSecret("billing", secret("other", { seven: "1234567", eight: "pässw0rd" }));
+known.addSecret("billing", {
+  stringData: { url: "mysql://app:inside-a-url@db.svc.cluster.local" },
+});
+known.addValues("billing", new Set(["from/a/sops/file"]));
+const secrets = new SecretValues([], { known, stack: "shop" });
+
+test.each([
+  ["a short value of its own", "pin 4711", true],
+  ["seven characters of another stack", "1234567", false],
+  ["eight characters of another stack", "is pässw0rd!", true],
+  ["a value in base64", btoa("from/a/sops/file"), true],
+  ["a value in a URL", "?q=from%2Fa%2Fsops%2Ffile", true],
+  ["the password of a URL", "inside-a-url", true],
+  ["the host of that URL", "db.svc.cluster.local", false],
+  ["a boolean", "true", false],
+])("%s, pasted as %s, is withheld: %s", (_, live, isWithheld) => {
+  expect(secrets.isPasted({ list: [live] }, undefined)).toBe(isWithheld);
+});
+
+test("a value that Git shows in the same field is not withheld", () => {
+  expect(secrets.isPasted("postgres:17", "postgres:16")).toBe(false);
+  expect(secrets.isPasted("postgres:17", "mysql:8")).toBe(true);
+});
+
+test("a message has quoted secrets masked, but keeps object names", () => {
+  expect(secrets.maskMessages({ message: 'pod postgres-0: bad "pässw0rd", port 4711' })).toEqual({
+    message: 'pod postgres-0: bad "(secret)", port 4711',
+  });
+});
+
+test("a path has a pasted set item masked", () => {
+  expect(secrets.maskPath('/spec/list/[="from~1a~1sops~1file"]')).toBe('/spec/list/[="(secret)"]');
+});
+
+test("beyond the limit, the oldest values are evicted", () => {
+  const many = new KnownSecrets();
+  const values = Array.from({ length: 150 }, (_, index) => `${index}`.padEnd(60_000, "x"));
+  many.addValues("shop", new Set(values));
+  const counts = [values[0], values[149]].map((each) => many.findIn(each ?? "", "shop").length);
+  expect(counts).toEqual([0, 1]);
+});

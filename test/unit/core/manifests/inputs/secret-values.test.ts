@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
+
+const LONG = "correct-horse-battery-staple";
+const secrets = new SecretValues([LONG, "p@ss/1", "x7", ""]);
+
+test.each([
+  ["inside a URL", "pg://app:p%40ss%2F1@db", true],
+  ["in base64 with other text", btoa("user:p@ss/1"), true],
+  ["truncated and in upper case", "CORRECT-HORSE", true],
+  ["as a short word", "pin=x7", true],
+  ["possibly as a checksum", "ab".repeat(32), true],
+  ["not inside another word", "nginx7", false],
+  ["not in an image digest", `web@sha256:${"ab".repeat(32)}`, false],
+])("a secret is found %s", (_, text, isFound) => {
+  expect(secrets.occursIn({ list: [{ text }] })).toBe(isFound);
+});
+
+test("messages are masked even where a server truncated the value, and ids stay", () => {
+  const masked = secrets.maskMessages([
+    { id: "p@ss/1", message: `bad "${LONG.slice(0, 20)}…" and p@ss/1` },
+  ]);
+  expect(masked).toEqual([{ id: "p@ss/1", message: 'bad "(secret)…" and (secret)' }]);
+});
+
+test("masking a list keeps the identity of what is unchanged", () => {
+  const values = new SecretValues(["hunter2-hunter2"]);
+  const items = [{ message: "ready" }, { message: "bad hunter2-hunter2" }];
+  const masked = values.maskEach(items);
+  expect(masked).toEqual([{ message: "ready" }, { message: "bad (secret)" }]);
+  expect(masked[0]).toBe(items[0]);
+  expect(values.maskEach(items)).toBe(masked);
+  expect(values.maskEach([...items])[1]).toBe(masked[1]);
+});

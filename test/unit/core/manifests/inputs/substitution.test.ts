@@ -1,0 +1,188 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
+import { expect, test } from "vitest";
+import {
+  findUnfilledVariables,
+  substitute,
+} from "../../../../../src/core/manifests/inputs/variables/substitution.ts";
+import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
+import { type Json, type JsonObject, valueAt } from "../../../../../src/core/model/object/json.ts";
+
+const VARIABLES = {
+  values: {
+    HOST: "a.b.org",
+    EMPTY: "",
+    N: "3",
+    quote: '"',
+    LIST: "[a, b]",
+    ODD: "x: ${N} # $&",
+    TOKEN: "hunter2",
+  },
+  secretNames: ["TOKEN"],
+};
+
+test.each([
+  ["https://${HOST}/", "https://a.b.org/"],
+  ["${HOST:=other}", "a.b.org"],
+  ["${UNSET:=other}", "other"],
+  ["${EMPTY:-other}", "other"],
+  ["x${EMPTY}${UNSET:=}", "x"],
+  ["${UNSET:=www.${HOST}}", "www.a.b.org"],
+  ["${HOST:2} ${HOST:2:1}", "b.org b"],
+  ["${HOST/./-} ${HOST//./-}", "a-b.org a-b-org"],
+  ["${HOST^^}", "A.B.ORG"],
+  ["$HOST $(HOST) $${HOST}", "$HOST $(HOST) ${HOST}"],
+  ["${ODD}", "x: ${N} # $&"],
+  ["${N}", 3],
+  ["${UNSET:=true}", true],
+  ["${quote}${N}${quote}", "3"],
+  ["${LIST}", ["a", "b"]],
+  ['{"n": ${N}}', '{"n": 3}'],
+])("%s becomes %j", (template, field) => {
+  expect(substitute({ spec: { field: template } }, VARIABLES)).toEqual({
+    value: { spec: { field } },
+    isChanged: true,
+    usesSecret: false,
+    faults: [],
+    warnings: [],
+  });
+});
+
+test.each([
+  ["${UNSET}", "variable UNSET is not set"],
+  ["${constructor}", "variable constructor is not set"],
+  ["${HOST", "no closing brace"],
+  ["${1}", "no valid name"],
+  ["${HOST%.org}", "unsupported operator"],
+  [`${"${A:=".repeat(50)}${"}".repeat(50)}`, "nested more than 16"],
+])("%s is rejected", (field, message) => {
+  expect(
+    substitute({ field }, VARIABLES)
+      .faults.map(({ what }) => what)
+      .join(),
+  ).toContain(message);
+});
+
+function objectWith(type: string, path: string, value: Json): JsonObject {
+  const [apiVersion = "", kind = ""] = type.split(" ");
+  const [first = "", ...rest] = path.split(".");
+  const member = rest.reduceRight<Json>(
+    (inner, key) => (key === "0" ? [inner] : { [key]: inner }),
+    value,
+  );
+  return { apiVersion, kind, [first]: member };
+}
+
+test.each([
+  ["v1 ConfigMap", "data.port", "3"],
+  ["v1 Secret", "stringData.port", "3"],
+  ["v1 ConfigMap", "metadata.name", "3"],
+  ["v1 ConfigMap", "metadata.labels.values", "3"],
+  ["v1 Service", "spec.selector.shard", "3"],
+  ["v1 Pod", "spec.nodeSelector.zone", "3"],
+  ["v1 Pod", "spec.containers.0.args.0", "3"],
+  ["apps/v1 Deployment", "spec.selector.matchLabels.shard", "3"],
+  ["argoproj.io/v1alpha1 Rollout", "spec.template.spec.containers.0.env.0.value", "3"],
+  ["external-secrets.io/v1 ExternalSecret", "spec.target.template.data.port", "3"],
+  ["keda.sh/v1alpha1 ScaledObject", "spec.triggers.0.metadata.threshold", "3"],
+  ["example.org/v1 ConfigMap", "data.port", 3],
+  ["example.org/v1 Search", "spec.data.replicas", 3],
+  ["example.org/v1 Search", "spec.metadata.replicas", 3],
+  ["example.org/v1 Search", "spec.env.debug.level", 3],
+  ["example.org/v1 Search", "spec.args.workers", 3],
+  ["example.org/v1 Search", "spec.cache.selector.size", 3],
+  ["example.org/v1 Release", "spec.values.labels.max", 3],
+  ["example.org/v1 Release", "spec.values.nodeSelector.max", 3],
+  ["argoproj.io/v1alpha1 Application", "spec.source.helm.valuesObject.annotations.max", 3],
+])("in %s, %s becomes %j", (type, path, expected) => {
+  expect(substitute(objectWith(type, path, "${N}"), VARIABLES).value).toEqual(
+    objectWith(type, path, expected),
+  );
+});
+
+test("a variable can fill a whole map of strings", () => {
+  const written = { metadata: { labels: "${MAP}" }, spec: { selector: { matchLabels: "${MAP}" } } };
+  const { value } = substitute(written, { values: { MAP: "{a: b}" }, secretNames: [] });
+  expect(value).toEqual({
+    metadata: { labels: { a: "b" } },
+    spec: { selector: { matchLabels: { a: "b" } } },
+  });
+});
+
+test("a ConfigMap inside chart values keeps its strings", () => {
+  const extra = objectWith("v1 ConfigMap", "data.port", "${N}");
+  const { value } = substitute({ spec: { values: { extra: [extra] } } }, VARIABLES);
+  expect(valueAt(value, "spec", "values", "extra", 0, "data", "port")).toBe("3");
+});
+
+test.each([
+  ["v1 Secret", "stringData.password", "ex$$ample", 'turns "$$" into "$"'],
+  ["v1 Secret", "stringData.password", "ex$${ample}", 'turns "$$" into "$"'],
+  ["v1 ConfigMap", "data.hash", "$$2y$$05$$ample", 'turns "$$" into "$"'],
+  ["v1 ConfigMap", "data.text", "ex$$$${ample}", 'turns "$$" into "$"'],
+  ["v1 ConfigMap", "data.start", "#!/bin/sh\necho ${PORT:-ample}", "shell variable"],
+  ["v1 ConfigMap", "data.certificate", "${PEM}", "line breaks"],
+  ["example.org/v1 Release", "spec.values.tag", "${VERSION}", "number or boolean"],
+  ["example.org/v1 Release", "spec.values.country", "${UNSET:=no}", "number or boolean"],
+  ["v1 ConfigMap", "data.text", "echo $${HOME} $${A:-$${B}} $HOME", undefined],
+  ["v1 Secret", "stringData.script", "cd $${HOME}\nls", undefined],
+  ["v1 ConfigMap", "data.version", "${VERSION}", undefined],
+  ["v1 ConfigMap", "data.settings", "a: 1\nb: ${UNSET:=2}", undefined],
+  ["v1 Pod", "spec.volumes.0.secret.defaultMode", "${UNSET:=0440}", undefined],
+])("the warning for %s, %s: %j is %s", (...[type, path, template, cause]) => {
+  const variables = {
+    values: { VERSION: "1.10", PEM: "ample" },
+    secretNames: [],
+    multilineNames: ["PEM"],
+  };
+  const texts = substitute(objectWith(type, path, template), variables).warnings.map(
+    ({ what }) => what,
+  );
+  expect(texts).toEqual(
+    [cause]
+      .filter((each) => each !== undefined)
+      .map((each): unknown => expect.stringContaining(each)),
+  );
+  expect(texts.filter((text) => !text.includes(path) || text.includes("ample"))).toEqual([]);
+});
+
+test.each(["labels", "annotations"])("Flux's opt-out counts in %s", (field) => {
+  const object = {
+    metadata: { [field]: { "kustomize.toolkit.fluxcd.io/substitute": "disabled" } },
+    a: "${UNSET}",
+  };
+  expect(substitute(object, VARIABLES)).toMatchObject({ value: object, faults: [] });
+});
+
+const SECRET = {
+  path: "a.yaml",
+  text: "# ${COMMENT}\napiVersion: v1\nkind: Secret\nmetadata:\n  name: s${N}\nstringData:\n  k: ${TOKEN}\n",
+};
+
+test("names and stringData are filled in before they are checked and encoded", () => {
+  const manifest = {
+    id: { name: "s3" },
+    body: { data: { k: btoa("hunter2") } },
+    rendering: { isSensitive: true },
+  };
+  expect(parseFile(SECRET, VARIABLES)).toMatchObject({ value: { manifests: [manifest] } });
+});
+
+test("an unset variable is reported with its line, unless the cluster may have it", () => {
+  const variables = { values: { N: "1" }, secretNames: [] };
+  expect(JSON.stringify(parseFile(SECRET, variables))).toMatch(
+    /a\.yaml:7:\d+","what":"variable TOKEN is not set/,
+  );
+  expect(parseFile(SECRET, { ...variables, isIncomplete: true }).ok).toBe(true);
+});
+
+test.each([
+  ["filled in by Flux", "${A}", "1", true, ["A"]],
+  ["unescaped by Flux", "$${A}", "${A}", true, ["A"]],
+  ["left alone by Flux", "echo ${A}", "print ${A}", true, []],
+  ["on an object without Flux", "${A}", "1", false, []],
+])("an expression %s", (...[, written, live, isOfFlux, names]) => {
+  const labels = { [isOfFlux ? "kustomize.toolkit.fluxcd.io/name" : "app"]: "app" };
+  expect(
+    findUnfilledVariables({ data: { k: written } }, { metadata: { labels }, data: { k: live } }),
+  ).toEqual(names);
+});

@@ -1,0 +1,119 @@
+import { describe, expect, test } from "vitest";
+import { parseFileAsync } from "../../../../src/agent/source/render/parsing.ts";
+import { decodeManifest } from "../../../../src/core/manifests/files/text-encoding.ts";
+import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
+
+const HEAD = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
+const YAML = `${HEAD}data: {a: b}\n`;
+const OBJECT = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, data: { a: "b" } };
+const JSON_TEXT = JSON.stringify(OBJECT);
+const AB = { a: "b" };
+
+/** The `data` of each object and the warnings, or the errors. */
+function read(content: string | Buffer): readonly unknown[] {
+  const text = decodeManifest("f", Buffer.from(content));
+  const parsed = text.ok ? parseFile({ path: "f", text: text.value }) : text;
+  if (!parsed.ok) {
+    return parsed.problems.map(({ where, what, expected }) => `${where} ${what}; ${expected}`);
+  }
+  const { manifests, lints } = parsed.value;
+  return [
+    ...manifests.map(({ body }) => body["data"]),
+    ...lints.map(({ where, what }) => `${where} ${what}`),
+  ];
+}
+
+describe("input that kubectl accepts is parsed", () => {
+  test.each<[string, string | Buffer, readonly unknown[]]>([
+    ["lines that end in CR", `# settings\n${YAML}`.replaceAll("\n", "\r"), [AB]],
+    ["UTF-16LE", Buffer.from(`\uFEFF${YAML}`, "utf16le"), [AB]],
+    ["UTF-16BE", Buffer.from(`\uFEFF${YAML}`, "utf16le").swap16(), [AB]],
+    ["a byte order mark after ---", `\uFEFF${YAML}---\r\n\uFEFF${YAML}`, [AB, AB]],
+    ["a byte order mark before ---", `${YAML}\uFEFF---\n${YAML}`, [AB, AB]],
+    ["a byte order mark in a value", `${HEAD}data: "\uFEFFa"`, ["\uFEFFa"]],
+    [
+      "a quote that is not indented",
+      `${HEAD}data:\n  a: '[\n    {"name": "a"}\n  ]'\n  b: c`,
+      [{ a: '[ {"name": "a"} ]', b: "c" }],
+    ],
+    [
+      "brackets that are not indented",
+      `${HEAD}data:\n  - a: [\n    "--one",\n"--two"\n]\n    b: c\n  - d`,
+      [[{ a: ["--one", "--two"], b: "c" }, "d"]],
+    ],
+    ["a dash in brackets", `${HEAD}data: [-, cat, -]`, [["-", "cat", "-"]]],
+    ["a comment without a space", `${HEAD}data: "b"# why`, ["b"]],
+    ["an escaped apostrophe", HEAD + String.raw`data: ["it\'s", "a\\'b"]`, [["it's", "a\\'b"]]],
+    [
+      "the same characters in a block scalar",
+      `${HEAD}data: |\n  "it\\'s" [-]\n`,
+      ['"it\\\'s" [-]\n'],
+    ],
+    ["JSON objects on separate lines", `${JSON_TEXT}\n${JSON_TEXT}\n`, [AB, AB]],
+    [
+      "indented JSON objects back to back",
+      JSON.stringify(OBJECT, null, "\t").repeat(3),
+      [AB, AB, AB],
+    ],
+    ["JSON objects separated by ---", `${JSON_TEXT}\n---\n${JSON_TEXT}`, [AB, AB]],
+    [
+      "an int64 bound of a schema",
+      `${HEAD}data: {openAPIV3Schema: {maximum: 9223372036854775807}}`,
+      [{ openAPIV3Schema: { maximum: 2 ** 63 } }],
+    ],
+    [
+      "the same key and value twice",
+      `${HEAD}data: {a: b, a: b}`,
+      [AB, 'f:4:14 data: key "a" is written twice'],
+    ],
+    [
+      "two merge keys",
+      `${HEAD}p: &p {a: b}\nq: &q {c: d}\ndata:\n  <<: *p\n  <<: *q`,
+      [{ a: "b", c: "d" }],
+    ],
+  ])("%s", (_, content, want) => {
+    expect(read(content)).toEqual(want);
+  });
+});
+
+describe("one error names the line and the cause", () => {
+  const aliases = Array.from({ length: 990 }, (_, index) => `  k${index}: *a\n`).join("");
+  test.each<[string, string | Buffer, RegExp]>([
+    ["a code fence", ["```yaml", YAML, "```"].join("\n"), /^f:1:1 .*Markdown code fence/],
+    ["a comment in JSON", `// note\n${JSON.stringify(OBJECT, null, 2)}`, /^f:1:1 .*a \/\/ comment/],
+    ["a non-breaking space", YAML.replace(" ", "\u00A0"), /^f:1:1 .*non-breaking space/],
+    ["a bare list", `[${JSON_TEXT}]`, /^f:1:1 .*kind: List/],
+    ["Latin-1", Buffer.from(`${YAML}# grüß`, "latin1"), /^f:5:1 .*not valid UTF-8/],
+    [
+      "a key with two values, after many repeats",
+      `${HEAD}data:\n${"  a: b\n".repeat(200)}  a: c`,
+      /^f:205:3 .*twice/,
+    ],
+    [
+      "an int64 outside a schema",
+      `${HEAD}data: {maximum: 9223372036854775807}`,
+      /^f:4:17 .*lose digits/,
+    ],
+    ["an unclosed quote", `${HEAD}data:\n  a: "b\n  c: d\n  e: "f"\n`, /opens on line 5$/],
+    ["an unclosed bracket", `${HEAD}data:\n  a: [b\n  c: d\n  e: f\n`, /opens on line 5$/],
+    ["a truncated JSON stream", `${JSON_TEXT}\n${JSON_TEXT.slice(0, -1)}`, /^f:2:/],
+    [
+      "aliases of a long string",
+      `${HEAD}data:\n  a: &a ${"x".repeat(600_000)}\n${aliases}`,
+      /^f:12:7 too many aliases/,
+    ],
+  ])("%s", (_, content, want) => {
+    expect(read(content)).toEqual([expect.stringMatching(want)]);
+  });
+});
+
+test("a 20 MB bundle is read, and other work runs meanwhile", async () => {
+  const text = `---\n${HEAD}data: {a: ${"x".repeat(100_000)}}\n`.repeat(200);
+  let hasRun = false;
+  setImmediate(() => {
+    hasRun = true;
+  });
+  const parsed = await parseFileAsync({ path: "bundle.yaml", text });
+  expect(parsed.ok ? parsed.value.manifests.length : parsed.problems).toBe(200);
+  expect(hasRun).toBe(true);
+});

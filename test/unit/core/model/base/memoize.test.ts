@@ -1,0 +1,70 @@
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import {
+  Memos,
+  memoizeByText,
+  memoizeLast,
+  memoizeScan,
+} from "../../../../../src/core/model/base/memoize.ts";
+
+function makeItems(length: number) {
+  return Array.from({ length }, (_, value) => ({ value }));
+}
+
+test("a memoized scan equals a plain one after any replacements, insertions and removals", () => {
+  const edit = fc.tuple(fc.nat(800), fc.constantFrom(0, 1, 256, 800), fc.constantFrom(0, 1, 256));
+  fc.assert(
+    fc.property(fc.array(edit), (edits) => {
+      const scan = memoizeScan((slice) => slice.map(({ value }) => value));
+      let items = makeItems(768);
+      for (const [start, removed, added] of edits) {
+        items = items.toSpliced(start, removed, ...makeItems(added));
+        expect(scan(items).join()).toBe(items.map(({ value }) => value).join());
+      }
+    }),
+  );
+});
+
+test("replacing one item scans only its slice again", () => {
+  let scanned = 0;
+  const scan = memoizeScan((slice) => {
+    scanned += slice.length;
+    return [];
+  });
+  const items = makeItems(10_000);
+  scan(items);
+  scan(items.with(5_000, { value: -1 }));
+  expect(scanned).toBe(10_256);
+});
+
+function extend(subject: object, extra: number) {
+  return { ...subject, extra };
+}
+
+test("Memos keeps results apart by function, arguments and owner", () => {
+  const [memos, subject] = [new Memos(), { value: 1 }];
+  const first = memos.call(extend, subject, 1);
+  expect(memos.call(Object.keys, subject)).toEqual(["value"]);
+  expect(memos.call(extend, subject, 1)).toBe(first);
+  expect(new Memos().call(extend, subject, 1)).not.toBe(first);
+  expect(memos.call(extend, subject, 2)).toEqual({ value: 1, extra: 2 });
+});
+
+test("memoizeLast keeps the result for the latest argument only", () => {
+  const copy = memoizeLast((subject: object) => ({ ...subject }));
+  const [one, other] = [{ value: 1 }, { value: 2 }];
+  const first = copy(one);
+  expect(copy(one)).toBe(first);
+  expect(copy(other)).toEqual(other);
+  expect(copy(one)).not.toBe(first);
+});
+
+test("memoizeByText keeps neither long texts nor more results than its limit", () => {
+  const wrap = memoizeByText((text) => ({ text }), { countMax: 2, lengthMax: 3 });
+  expect(wrap("long")).not.toBe(wrap("long"));
+  const first = wrap("one");
+  wrap("two");
+  expect(wrap("one")).toBe(first);
+  wrap("six");
+  expect(wrap("one")).not.toBe(first);
+});

@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { kindKey } from "../../../../../src/core/model/object/object-id.ts";
+import { findResource, parseTypedId } from "../../../../../src/core/model/object/resource-names.ts";
+
+const SERVED = [
+  ["serving.knative.dev", "Service", "ksvc"],
+  ["", "Service", "svc"],
+  ["apps", "Deployment", "deploy"],
+  ["a.example", "Cluster", "deployment"],
+  ["b.example", "Cluster", "bc"],
+].map(([group, kind, short]) => ({
+  group,
+  kind,
+  plural: `${kind.toLowerCase()}s`,
+  shortNames: [short],
+}));
+
+test.each([
+  ["deploy/web", "Deployment.apps"],
+  ["Deployment/shop/web", "Deployment.apps"],
+  ["deployments.v1.apps/web", "Deployment.apps"],
+  ["service/web", "Service"],
+  ["Service.serving.knative.dev/web", "Service.serving.knative.dev"],
+  ["cluster.b.example/system:db", "Cluster.b.example"],
+  ["Cluster/db", "one of Cluster.a.example, Cluster.b.example"],
+  ["deploy.batch/web", undefined],
+])("%s means %s", (typed, expected) => {
+  const found = findResource(parseTypedId(typed), SERVED);
+  expect(found.ok ? found.value && kindKey(found.value) : found.problems[0].expected).toBe(
+    expected,
+  );
+});

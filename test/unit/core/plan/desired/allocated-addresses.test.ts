@@ -1,0 +1,51 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { withoutAllocatedAddresses } from "../../../../../src/core/plan/desired/request-body.ts";
+
+function service(spec: JsonObject): JsonObject {
+  return { apiVersion: "v1", kind: "Service", metadata: { name: "web", namespace: "shop" }, spec };
+}
+
+const LIVE = service({
+  clusterIP: "10.0.0.7",
+  clusterIPs: ["10.0.0.7"],
+  ports: [{ port: 80, nodePort: 30080 }],
+  healthCheckNodePort: 31000,
+});
+
+test.each<{ title: string; desired: JsonObject; trial: JsonObject }>([
+  {
+    title: "what the live one holds is left to the server",
+    desired: {
+      clusterIP: "10.0.0.7",
+      clusterIPs: ["10.0.0.7"],
+      ports: [{ port: 80, nodePort: 30080 }],
+      healthCheckNodePort: 31000,
+      type: "NodePort",
+    },
+    trial: { ports: [{ port: 80 }], type: "NodePort" },
+  },
+  {
+    title: "another address and port are tried",
+    desired: { clusterIP: "10.0.0.8", ports: [{ port: 80, nodePort: 30081 }] },
+    trial: { clusterIP: "10.0.0.8", ports: [{ port: 80, nodePort: 30081 }] },
+  },
+  {
+    title: "that there is to be no address is tried",
+    desired: { clusterIP: "None", ports: [{ port: 80 }] },
+    trial: { clusterIP: "None", ports: [{ port: 80 }] },
+  },
+  { title: "nothing is added", desired: { externalName: "a.b" }, trial: { externalName: "a.b" } },
+])("$title", ({ desired, trial }) => {
+  expect(withoutAllocatedAddresses(service(desired), LIVE)).toEqual(service(trial));
+});
+
+test("a headless Service holds nothing", () => {
+  const desired = service({ clusterIP: "None" });
+  expect(withoutAllocatedAddresses(desired, service({ clusterIP: "None" }))).toEqual(desired);
+});
+
+test("other kinds are tried as they are", () => {
+  const map = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, spec: { ports: [] } };
+  expect(withoutAllocatedAddresses(map, map)).toBe(map);
+});

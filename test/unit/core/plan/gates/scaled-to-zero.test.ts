@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+
+test.each([
+  { count: 0, status: { phase: "Ready", observedGeneration: 1 }, says: ": NothingRuns" },
+  // Its operator still counts a node.
+  { count: 0, status: { phase: "Ready", observedGeneration: 1, availableNodes: 1 }, says: "" },
+  { count: 1, status: { phase: "Ready", observedGeneration: 1, version: "9.1.0" }, says: "" },
+])("O15: count $count and a status of $status", ({ count, status, says }) => {
+  const es = manifest("Elasticsearch/shop/es", { spec: `{version: 9.1.0, count: ${count}}` });
+  const live = [withStatus(appliedAt(es, NEW), status)];
+  const { lines } = decide(snapshotOf({ git: [es], live }));
+  expect(lines[0]).toMatch(new RegExp(`^keep Elasticsearch/shop/es${says} \\[`));
+});

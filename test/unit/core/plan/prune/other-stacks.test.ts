@@ -1,0 +1,148 @@
+import { describe, expect, test } from "vitest";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
+import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
+import {
+  appliedAt,
+  keyFrom,
+  memoryOf,
+  NEW,
+  NOW_MS,
+  snapshotOf,
+  type WrittenSnapshot,
+} from "../../../../support/plan/snapshot-builder.ts";
+
+const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
+const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
+const claim = manifest("PersistentVolumeClaim/shop/data");
+const many = Array.from({ length: 11 }, (_, index) => manifest(`ConfigMap/shop/m${index + 10}`));
+
+const SETTINGS = "ConfigMap/shop/settings";
+const settingsLive = appliedAt(settings, NEW);
+const live = [appliedAt(other, NEW), settingsLive];
+
+/** The questions about other stacks, and what becomes of the orphans. */
+function linesOf(snapshot: WrittenSnapshot, answers: QueryResults = {}): readonly string[] {
+  const { asked, lines } = decide(snapshotOf(snapshot), answers);
+  return [
+    ...asked.filter((line) => line.startsWith("ask siblings")),
+    ...lines.filter((line) => line.includes("orphan ")),
+  ];
+}
+
+const GONE = `delete orphan ${SETTINGS}: removed from Git`;
+const ASKED = `ask siblings ${SETTINGS}`;
+const UNKNOWN = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
+
+describe("when the repositories of other stacks are asked", () => {
+  test.each<{
+    readonly title: string;
+    readonly snapshot: Omit<WrittenSnapshot, "git">;
+    readonly answers?: QueryResults;
+    readonly lines: readonly string[];
+  }>([
+    {
+      title: "before each delete",
+      snapshot: { live, siblings: [billing()] },
+      lines: [ASKED, GONE],
+    },
+    {
+      title: "also when they were asked in an earlier pass",
+      snapshot: { live, siblings: [billing()], heard: { [SETTINGS]: NOW_MS - 1 } },
+      lines: [ASKED, GONE],
+    },
+    {
+      title: "what is found there stays, and they are not asked again",
+      snapshot: { live, siblings: [billing({ keys: undefined })] },
+      answers: { siblings: [billing({ keys: new Set([keyFrom(SETTINGS)]) })] },
+      lines: [ASKED, `keep orphan ${SETTINGS}: it is moving to stack billing`],
+    },
+    {
+      title: "one that does not tell holds it",
+      snapshot: { live, siblings: [billing({ keys: undefined })] },
+      lines: [ASKED, UNKNOWN],
+    },
+    {
+      title: "and is left alone for a while",
+      snapshot: {
+        live,
+        siblings: [billing({ keys: undefined })],
+        heard: { [SETTINGS]: NOW_MS - 29_999 },
+      },
+      lines: [UNKNOWN],
+    },
+    {
+      title: "then it is asked again",
+      snapshot: {
+        live,
+        siblings: [billing({ keys: undefined })],
+        heard: { [SETTINGS]: NOW_MS - 30_000 },
+      },
+      lines: [ASKED, UNKNOWN],
+    },
+    {
+      title: "never for what stays anyway",
+      snapshot: { live: [appliedAt(claim, NEW)], siblings: [billing({ keys: undefined })] },
+      lines: [
+        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
+      ],
+    },
+    {
+      title: "nor for what waits for something else",
+      snapshot: {
+        live,
+        siblings: [billing({ keys: undefined })],
+        memory: memoryOf({
+          [SETTINGS]: {
+            refused: {
+              desiredHash: "delete",
+              refusal: { code: "forbidden", message: "may not delete", retry: "after-change" },
+              attempts: 1,
+              retryAtMs: NOW_MS + 1,
+            },
+          },
+        }),
+      },
+      lines: [`hold orphan ${SETTINGS}: may not delete`],
+    },
+    {
+      title: "one that is open and has not looked at the cluster may use it",
+      snapshot: { live, siblings: [billing({ readings: undefined })] },
+      lines: [
+        ASKED,
+        `hold orphan ${SETTINGS}: it may be used by stack billing, which has not read the cluster yet`,
+      ],
+    },
+  ])("$title", ({ snapshot, answers, lines }) => {
+    expect(linesOf({ git: [other], ...snapshot }, answers)).toEqual(lines);
+  });
+
+  test("a stack that does not tell is asked again when its time has come, without an event", () => {
+    const snapshot = {
+      git: [other],
+      live,
+      siblings: [billing({ keys: undefined })],
+      heard: { [SETTINGS]: NOW_MS - 10_000 },
+    };
+    expect(decide(snapshotOf(snapshot)).plan.requeueAtMs).toBe(NOW_MS + 20_000);
+  });
+
+  test("once before the brake counts: what only moves is not many", () => {
+    const moving = [...live, ...many.map((each) => appliedAt(each, NEW))];
+    const keys = new Set(many.map(({ id }) => objectKey(id)));
+    const snapshot = { git: [other], live: moving, siblings: [billing({ keys: undefined })] };
+    const lines = linesOf(snapshot, { siblings: [billing({ keys })] });
+    expect(lines.filter((line) => line.startsWith("keep orphan"))).toHaveLength(many.length);
+    expect(lines).toContain(GONE);
+  });
+
+  test("and not again while a person is waited for", () => {
+    const all = many.map((each) => appliedAt(each, NEW));
+    const heard = Object.fromEntries(many.map(({ id }) => [objectKey(id), 0]));
+    const snapshot = { git: [other], live: [appliedAt(other, NEW), ...all], heard };
+    const lines = linesOf({ ...snapshot, siblings: [billing()] });
+    expect(lines).toHaveLength(many.length);
+    expect(lines[0]).toContain("hold orphan ConfigMap/shop/m10: prune limit exceeded (11 objects");
+  });
+});

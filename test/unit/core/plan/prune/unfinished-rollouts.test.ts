@@ -1,0 +1,127 @@
+import { expect, test } from "vitest";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  hashOf,
+  memoryOf,
+  NEW,
+  NOW_MS,
+  OLD,
+  runningAt,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
+
+const workloads = ["a", "b", "c"].map((name) =>
+  manifest(`Kibana/shop/${name}`, { spec: "version: 9.1.0" }),
+);
+const slow = manifest("Kibana/shop/slow", { spec: "version: 9.1.0" });
+const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW);
+
+/** The fresh reads that are asked for, and what becomes of the orphan. */
+function linesBeside(live: JsonObject): readonly string[] {
+  const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
+  const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
+  const { asked, lines } = decide(snapshot);
+  return [...asked.filter((line) => line.startsWith("ask rollout")), lines.at(-1) ?? ""];
+}
+
+test("B9: while a workload is not rolled out by the cache, no other one is read at each look", () => {
+  const status = { observedGeneration: 1, health: "red", version: "9.0.0" };
+  expect(linesBeside(withStatus(appliedAt(slow, NEW), status))).toEqual([
+    "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow, which may use it until its rollout completes",
+  ]);
+});
+
+test("O19: once it is by the cache, all that this commit changed are read before the delete", () => {
+  expect(linesBeside(runningAt(slow, NEW, "9.1.0"))).toEqual([
+    ...["a", "b", "c", "slow"].map((name) => `ask rollout Kibana/shop/${name}`),
+    "delete orphan ConfigMap/shop/settings: removed from Git",
+  ]);
+});
+
+test("O19: what is made again as an earlier commit had it may use what that one had", () => {
+  const web = "Kibana/shop/web";
+  const settings = manifest("ConfigMap/shop/settings");
+  const before = manifest(web, { after: "ConfigMap/shop/settings@exists", spec: "version: 9.1.0" });
+  const after = manifest(web, { spec: "version: 9.2.0" });
+  const refused = {
+    desiredHash: hashOf(after),
+    refusal: { code: "invalid", message: "no", retry: "after-change" },
+    attempts: 1,
+    retryAtMs: NOW_MS + 1,
+  } as const;
+  const snapshot = snapshotOf({
+    git: [after],
+    before: [before, settings],
+    live: [appliedAt(settings, OLD)],
+    absent: [web],
+    memory: memoryOf({ [web]: { appliedRevision: OLD, refused } }),
+  });
+  expect(decide(snapshot).lines).toEqual([
+    `apply ${web} create: refused invalid + missing reverted [Stalled]`,
+    `hold orphan ConfigMap/shop/settings: waits for ${web}, which may use it until its rollout completes`,
+  ]);
+});
+
+function pod(name: string, spec: JsonObject = {}, phase = "Running"): JsonObject {
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name, namespace: "shop" },
+    spec,
+    status: { phase },
+  };
+}
+
+const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };
+
+test.each([
+  ["no pods", "ConfigMap", "prune", {}],
+  ["a pod that mounts it", "ConfigMap", "hold", { pods: [pod("any", MOUNT)] }],
+  [
+    "a finished pod that mounted it",
+    "ConfigMap",
+    "prune",
+    { pods: [pod("any", MOUNT, "Succeeded")] },
+  ],
+  ["pods that cannot be listed", "ConfigMap", "hold", { pods: "unreadable" }],
+  [
+    "a version that runs elsewhere",
+    "ConfigMap",
+    "hold",
+    { spec: "version: 1.0.0", status: { version: "1.0.0" } },
+  ],
+  ["an unobserved change", "ConfigMap", "hold", { status: { observedGeneration: 1 } }],
+  [
+    "an unobserved change",
+    "Ingress.networking.k8s.io",
+    "prune",
+    { status: { observedGeneration: 1 } },
+  ],
+  ["a pod of its own", "Service", "hold", { pods: [pod("orders-0")] }],
+  ["only other pods", "Service", "prune", { pods: [pod("web-0")] }],
+  ["a URL that names it", "Service", "hold", { spec: "url: 'amqp://old.shop:5672'" }],
+])(
+  "beside an unready custom resource with %s, the action for a dropped %s is %s",
+  (...[, kind, action, given]) => {
+    // The builder gives only Elastic groups a status subresource.
+    const queue = manifest("Queue.queue.k8s.elastic.co/shop/orders", {
+      spec: given.spec ?? "size: 2",
+    });
+    const applied = withStatus(appliedAt(queue, NEW), {
+      observedGeneration: 2,
+      phase: "Pending",
+      ...given.status,
+    });
+    const live = [
+      { ...applied, metadata: { ...objectAt(applied, "metadata"), generation: 2 } },
+      appliedAt(manifest(`${kind}/shop/old`), OLD),
+    ];
+    expect(
+      decide(snapshotOf({ git: [queue], live }), { pods: given.pods }).plan.orphans,
+    ).toMatchObject([{ action }]);
+  },
+);

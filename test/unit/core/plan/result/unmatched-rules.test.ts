@@ -1,0 +1,98 @@
+import { describe, expect, test } from "vitest";
+import type { AllowRule } from "../../../../../src/core/drift/ownership/rules/allow-rules.ts";
+import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { planPass } from "../../../../support/plan/full-pass.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  NEW,
+  NOW_MS,
+  rulesOf,
+  snapshotOf,
+  type WrittenSnapshot,
+} from "../../../../support/plan/snapshot-builder.ts";
+
+const WEB = manifest("Deployment.apps/shop/web", {
+  spec: "{replicas: 3, template: {spec: {containers: [{name: web, image: w}]}}}",
+});
+const LIVE = appliedAt(WEB, NEW);
+const DEFAULTED = editObject(LIVE, "server", yaml("spec: {paused: false}"));
+
+const NO_RULE: IgnoreRule = {
+  kinds: [],
+  names: [],
+  path: "",
+  manager: undefined,
+  untilMs: undefined,
+};
+
+function lints(written: Partial<WrittenSnapshot>): readonly string[] {
+  const { lints: told } = planPass(snapshotOf({ git: [WEB], live: [DEFAULTED], ...written }));
+  return told
+    .map(({ where, what }) => `${where}: ${what}`)
+    .filter((text) => text.includes("no effect"));
+}
+
+function ignore(...rules: readonly Partial<IgnoreRule>[]): Partial<WrittenSnapshot> {
+  return { rules: rulesOf({ ignore: rules.map((each) => ({ ...NO_RULE, ...each })) }) };
+}
+
+describe("W6: a rule whose path nothing has is a lint", () => {
+  const NOTHING = "has no effect now: neither Git nor the cluster has";
+
+  test.each<[Partial<IgnoreRule>, string]>([
+    [
+      { path: "/spec/replica" },
+      `ignore /spec/replica: ${NOTHING} /spec/replica on Deployment.apps/shop/web`,
+    ],
+    [
+      { path: "/spec/template/spec/containers/[name=web]/images" },
+      `ignore /spec/template/spec/containers/[name=web]/images: ${NOTHING} /spec/template/spec/containers/[name=web]/images on Deployment.apps/shop/web`,
+    ],
+    [
+      { path: "/spec/replicas", kinds: ["Deploymnt.apps"] },
+      "ignore /spec/replicas: has no effect: no object in the stack matches its kinds and names",
+    ],
+    [
+      { path: "/spec/replicas", names: ["wob*"] },
+      "ignore /spec/replicas: has no effect: no object in the stack matches its kinds and names",
+    ],
+  ])("%o", (rule, text) => {
+    expect(lints(ignore(rule))).toEqual([text]);
+  });
+
+  test.each<[string, Partial<IgnoreRule>]>([
+    ["a path of Git", { path: "/spec/replicas" }],
+    ["a default of the cluster", { path: "/spec/paused" }],
+    ["an item of a list", { path: "/spec/template/spec/containers/*/image" }],
+    ["a key that may come", { path: "/metadata/annotations/tuner.io~1*" }],
+    ["one that is over", { path: "/spec/replica", untilMs: NOW_MS }],
+  ])("%s is none", (_, rule) => {
+    expect(lints(ignore(rule))).toEqual([]);
+  });
+
+  test("F9: a path of ownership.allow is told with its rule, the others of that rule are not", () => {
+    const rule: AllowRule = {
+      manager: { kind: "exact", text: "helm" },
+      operation: undefined,
+      kinds: [],
+      paths: ["/spec/replicas", "/spce"],
+    };
+    expect(lints({ rules: rulesOf({ allow: [rule] }) })).toEqual([
+      `ownership.allow helm on /spec/replicas, /spce: ${NOTHING} /spce on Deployment.apps/shop/web`,
+    ]);
+  });
+
+  test.each<[string, Partial<WrittenSnapshot>]>([
+    ["nobody has looked at an object", { live: [] }],
+    [
+      "an object cannot be read",
+      { live: [], seen: { "Deployment.apps/shop/web": { kind: "unreadable", reason: "no" } } },
+    ],
+    ["files cannot be read", { unparsed: ["a.yaml"] }],
+    ["a kind cannot be listed", { listForbidden: { Secret: "forbidden" } }],
+  ])("nothing is said while %s", (_, written) => {
+    expect(lints({ ...ignore({ path: "/spec/replica" }), ...written })).toEqual([]);
+  });
+});

@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import { type JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { diffManifests } from "../../../../../src/core/report/diff/change.ts";
+import { diffFields } from "../../../../../src/core/report/diff/fields.ts";
+import { diffLines } from "../../../../../src/core/report/diff/lines.ts";
+
+const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
+
+function linesOf(before: JsonObject | undefined, after: JsonObject, options = {}): string {
+  return diffLines(
+    diffFields(before, after, { id: ID, served: [], isSensitive: false, ...options }),
+    20,
+  ).join("\n");
+}
+
+test("one changed line of a long text is shown with its context", () => {
+  const text = Array.from({ length: 900 }, (_, index) => `line ${index}`).join("\n");
+  expect(linesOf({ data: { text } }, { data: { text: text.replace("line 700", "new") } })).toBe(
+    "  data.text:\n    line 698\n    line 699\n-   line 700\n+   new\n    line 701\n    line 702",
+  );
+});
+
+test("a change of type is visible", () => {
+  expect(linesOf({ spec: { a: 1 } }, { spec: { a: "1" } })).toBe('  spec.a:\n-   1\n+   "1"');
+});
+
+test("the labels of a new object are one block", () => {
+  expect(linesOf(undefined, { metadata: { name: "a", labels: { a: "b", c: "d" } } })).toBe(
+    "  metadata.labels:\n+   a: b\n+   c: d",
+  );
+});
+
+test("a Secret shows its keys, but neither data nor annotations", () => {
+  const secret = {
+    metadata: { annotations: { copy: "hidden" } },
+    stringData: { a: "hidden" },
+    type: "Opaque",
+  };
+  expect(linesOf(undefined, secret, { id: { ...ID, kind: "Secret" } })).toBe(
+    "  metadata.annotations:\n+   (secret)\n  stringData:\n+   a: (secret)\n  type:\n+   Opaque",
+  );
+});
+
+test("an object with decrypted values shows none, not even in the key of a list item", () => {
+  const fieldsV1 = { "f:spec": { "f:hosts": { 'k:{"ip":"hidden/1"}': { "f:ip": {} } } } };
+  const served = [
+    {
+      metadata: {
+        managedFields: [
+          { manager: "m", operation: "Apply", apiVersion: "v1", fieldsType: "FieldsV1", fieldsV1 },
+        ],
+      },
+    },
+  ];
+  const text = linesOf(
+    { spec: { hosts: [{ ip: "hidden/1" }] } },
+    { spec: { hosts: [] } },
+    { isSensitive: true, served },
+  );
+  expect(text).toBe("  spec.hosts[(secret)]:\n-   (secret)");
+});
+
+test("generated values and credentials in URLs are masked", () => {
+  const wanted = { data: { made: "hidden-password", url: "postgres://me:hidden@db" } };
+  const change = {
+    step: undefined,
+    live: {},
+    applied: {},
+    wanted,
+    isSensitive: false,
+    generated: [{ path: ["data", "made"] }],
+  };
+  expect(diffManifests(ID, change)?.fields).toEqual([
+    { path: "/data", after: { made: "(secret)", url: "postgres://(credentials)@db" } },
+  ]);
+});

@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { breakCommands, markdownCode } from "../../../../../src/core/report/messages/markdown.ts";
+
+test.each([
+  ["x [skip ci]", "x \\u005bskip ci]"],
+  ["[CI-SKIP][no ci][skip actions]", "\\u005bCI-SKIP]\\u005bno ci]\\u005bskip actions]"],
+  ["[name=web] [0] [skip]", "[name=web] [0] [skip]"],
+  ["Closes #12", "Closes\\u0020#12"],
+  [
+    "fixed: team/shop#3 and resolves issue #4",
+    "fixed:\\u0020team/shop#3 and resolves\\u0020issue #4",
+  ],
+  ["Implements ABC-7", "Implements\\u0020ABC-7"],
+  ["close https://forge.example/i/1", "close\\u0020https://forge.example/i/1"],
+  ["close the door, #12, fix it", "close the door, #12, fix it"],
+])("%j is escaped as %j", (text, expected) => {
+  expect(breakCommands(text)).toBe(expected);
+});
+
+test("commands are escaped in code spans too", () => {
+  expect(markdownCode("Fixes #1 [skip ci]")).toBe("`Fixes\\u0020#1 \\u005bskip ci]`");
+});
+
+test("a long text of incomplete commands is unchanged", () => {
+  const text = "closes ".repeat(200_000) + "[no ".repeat(200_000);
+  expect(breakCommands(text)).toBe(text);
+});

@@ -1,0 +1,35 @@
+import { expect, test } from "vitest";
+import { describeApiError } from "../../../../../src/core/report/messages/errors.ts";
+
+const WEB = "Deployment.apps/shop/web";
+
+test.each([
+  [
+    { id: "", code: "timed-out", message: "no answer." },
+    "no answer (timed-out); check the address and the network; will retry",
+  ],
+  [
+    { id: WEB, code: "quota", message: "exceeded" },
+    `${WEB}: exceeded (quota); raise the quota or reduce usage; will retry`,
+  ],
+  [
+    { id: WEB, code: "forbidden", message: `${WEB}: no` },
+    `${WEB}: no (forbidden); grant the account this permission`,
+  ],
+  // The location comes first, so that editors can link it. The object is named once.
+  [
+    { id: WEB, code: "refused-component", message: `a.yaml:1:1: ${WEB} waits for itself` },
+    `a.yaml:1:1: ${WEB} waits for itself (refused-component)`,
+  ],
+  [
+    { id: WEB, code: "refused-component", message: `a.yaml:1:1: ${WEB}2 waits for itself` },
+    `${WEB}: a.yaml:1:1: ${WEB}2 waits for itself (refused-component)`,
+  ],
+  // `not-found` has no fixed advice, so the message gives it.
+  [
+    { id: "", code: "not-found", message: "the folder a does not exist: check source.url" },
+    "the folder a does not exist: check source.url (not-found)",
+  ],
+])("%j", (refusal, sentence) => {
+  expect(describeApiError(refusal)).toBe(sentence);
+});

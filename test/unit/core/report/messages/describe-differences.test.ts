@@ -1,0 +1,74 @@
+import { expect, test } from "vitest";
+import { describeDifferences } from "../../../../../src/core/report/messages/differences.ts";
+import {
+  blockerStatus,
+  driftStatus,
+  objectStatus,
+  stackStatus,
+  type WrittenDrift,
+} from "../../../../support/documents/status-builder.ts";
+
+const WEB = "Deployment.apps/shop/web";
+const DB = "Deployment.apps/shop/db";
+
+const rows: readonly (readonly [WrittenDrift, outcome: string])[] = [
+  [{}, "open: the next sync reverts it"],
+  [
+    { action: "contested" },
+    "open: the next sync reverts it, with increasing delay: another client keeps changing it",
+  ],
+  [{ action: "observed", mode: "observe" }, "open: not reverted: mode observe"],
+  [{ action: "observed", mode: "create-only" }, "harmless: not reverted: mode create-only"],
+  [
+    { class: "coowned", action: "observed" },
+    "harmless: not reverted: the value matches Git; Lockstep takes over the field when it is removed from Git",
+  ],
+  [
+    { class: "coowned", action: "ignored" },
+    "harmless: not reverted: a rule allows this field manager",
+  ],
+  [
+    { action: "skipped" },
+    "harmless: not reverted: no changes are applied (label a/skip, set by anna)",
+  ],
+  [
+    { manager: "ancient-changes", attribution: "unknown", action: "observed" },
+    "open: not reverted: this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway",
+  ],
+  [
+    { action: "open" },
+    "open: not reverted yet: waits for Deployment/shop/db: it runs 8.19.2, 9.1.0 wanted",
+  ],
+];
+
+test.each(rows)("%j → %s", (written, outcome) => {
+  const skip = { label: "a/skip", by: "anna", at: "", until: "" };
+  const preview = stackStatus({
+    objects: [objectStatus(WEB, { skip, blockers: [blockerStatus(DB)] })],
+    drift: [driftStatus(WEB, written)],
+  });
+  const { differences, open } = describeDifferences(preview, undefined);
+  expect(
+    differences.map((each) => `${each.open ? "open" : "harmless"}: ${each.words.outcome}`),
+  ).toEqual([outcome]);
+  expect(open).toBe(outcome.startsWith("open") ? 1 : 0);
+});
+
+test("reverted drift is listed last, unless it has recurred", () => {
+  const [again, over] = [driftStatus(WEB), driftStatus(WEB, { live: 7 })];
+  const preview = stackStatus({ drift: [again], suspended: { reason: "", until: "", since: "" } });
+  const { differences } = describeDifferences(preview, stackStatus({ drift: [again, over] }));
+  expect(differences.map(({ state, live, words }) => [state, live, words.outcome])).toEqual([
+    ["present", 5, "it is reverted when the stack is resumed"],
+    ["past", 7, "it was reverted"],
+  ]);
+});
+
+test("changes of Git that are not applied are counted apart from drift", () => {
+  const objects = [objectStatus(WEB, { action: "apply", phase: "Pending" }), objectStatus(DB)];
+  const orphans = [{ id: "ConfigMap/shop/old", action: "hold", reason: "" }];
+  expect(describeDifferences(stackStatus({ objects, orphans }), undefined)).toMatchObject({
+    open: 0,
+    unapplied: 2,
+  });
+});

@@ -1,0 +1,68 @@
+import { expect, test } from "vitest";
+import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
+import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
+import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
+
+const WEB = "Deployment.apps/shop/web";
+const problem = { where: "a.yaml:1:1", what: "is broken", expected: "none" };
+
+test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
+  [
+    "a pending change in observe mode is out of sync, not rolling out",
+    {
+      inSync: false,
+      objects: [
+        objectStatus("Namespace/a"),
+        objectStatus(WEB, { phase: "Pending", mode: "observe", modeFrom: "object" }),
+      ],
+    },
+    "out of sync at 1a2b3c4, 1 object only observed",
+  ],
+  [
+    "a stack that is observed",
+    { objects: [objectStatus(WEB, { mode: "observe", modeFrom: "stack" })] },
+    "in sync at 1a2b3c4 (1 object); mode: observe, no changes are applied",
+  ],
+  [
+    "a stack in create-only mode",
+    { objects: [objectStatus(WEB, { mode: "create-only", modeFrom: "stack" })] },
+    "in sync at 1a2b3c4 (1 object); mode: create-only, existing objects are not updated",
+  ],
+  [
+    "invalid arguments or configuration",
+    { inSync: false, problems: [problem], revision: "", tip: "" },
+    "not synced: 1 validation error",
+  ],
+  [
+    "skipped objects and those with mode off are counted",
+    {
+      inSync: true,
+      objects: [
+        objectStatus("Namespace/a"),
+        objectStatus(WEB, { phase: "Skipped", action: "skip" }),
+        objectStatus("ConfigMap/shop/b", { phase: "Skipped", action: "skip" }),
+        objectStatus("ConfigMap/shop/c", { phase: "Skipped", action: "skip", mode: "off" }),
+      ],
+    },
+    "in sync at 1a2b3c4 (4 objects, 2 skipped, 1 off)",
+  ],
+  [
+    "a skipped object is not counted as ready",
+    {
+      inSync: false,
+      objects: [
+        objectStatus("Namespace/a"),
+        objectStatus("ConfigMap/shop/b", { phase: "ApplyingChanges", action: "apply" }),
+        objectStatus(WEB, { phase: "Skipped", action: "skip" }),
+      ],
+    },
+    "1a2b3c4 is rolling out, 1 of 3 objects ready, 1 skipped",
+  ],
+  [
+    "out of sync, and something is skipped",
+    { inSync: false, objects: [objectStatus(WEB, { phase: "Skipped", action: "skip" })] },
+    "out of sync at 1a2b3c4, 1 skipped",
+  ],
+])("%s", (_, stack, text) => {
+  expect(describeState(stackStatus(stack)).text).toBe(text);
+});

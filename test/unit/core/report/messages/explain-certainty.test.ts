@@ -1,0 +1,60 @@
+import { expect, test } from "vitest";
+import { explainCertainty, nameWriter } from "../../../../../src/core/report/messages/drift.ts";
+import { driftStatus, type WrittenDrift } from "../../../../support/documents/status-builder.ts";
+
+const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[] = [
+  [{}, "kubectl-edit", /^recorded: .* the last to change the value/],
+  [
+    { operation: "Apply" },
+    "kubectl-edit",
+    /^recorded: the agent observed this manager's write setting/,
+  ],
+  [
+    { operation: "Apply", attribution: "unknown" },
+    "somebody (field manager kubectl-edit)",
+    /^unknown: kubectl-edit applies this value, but another client may have set it first/,
+  ],
+  [{ class: "coowned" }, "kubectl-edit", /^recorded: .* may not have set the value/],
+  [
+    { attribution: "shared", sharedWith: ["k9s"] },
+    "kubectl-edit (or k9s)",
+    /^shared: several field managers/,
+  ],
+  [
+    { manager: "ancient-changes", attribution: "unknown" },
+    "somebody (field manager ancient-changes)",
+    /^unknown: the server merged the entries of several managers into ancient-changes/,
+  ],
+  [
+    { manager: "before-first-apply", attribution: "unknown", sharedWith: ["helm"] },
+    "somebody (field manager before-first-apply, or helm)",
+    /^unknown: the server merged/,
+  ],
+  [
+    { class: "removed", manager: "", attribution: "unknown" },
+    "somebody",
+    /^unknown: managedFields does not record who removes a field/,
+  ],
+  [
+    { class: "removed" },
+    "kubectl-edit",
+    /^recorded: the agent observed this manager's write removing/,
+  ],
+  [
+    { class: "missing", manager: "", attribution: "unknown" },
+    "somebody",
+    /^unknown: .* who deletes/,
+  ],
+  [
+    { class: "legacy", manager: "", attribution: "unknown" },
+    "somebody",
+    /^unknown: the cluster does not record who resets/,
+  ],
+  [{ manager: "", attribution: "unknown" }, "somebody", /^unknown: only Lockstep owns the field/],
+];
+
+test.each(rows)("%j → %s, %s", (written, who, certainty) => {
+  const drift = driftStatus("Deployment.apps/shop/web", written);
+  expect(nameWriter(drift)).toBe(who);
+  expect(explainCertainty(drift)).toMatch(certainty);
+});

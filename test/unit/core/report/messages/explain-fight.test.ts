@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import type { FightStatus } from "../../../../../src/core/report/documents/status-document.ts";
+import { explainFight } from "../../../../../src/core/report/messages/drift.ts";
+
+const NINE = { path: "/data/sky", managers: ["painter"], count: 9, contested: false };
+
+test.each<readonly [Partial<FightStatus>, string]>([
+  [
+    { state: "in-budget", count: 2 },
+    "painter changed data.sky 2 times: reverted each time, within the budget",
+  ],
+  [
+    { state: "contested", contested: true },
+    "painter changed data.sky 9 times: further reverts are rate-limited",
+  ],
+  [
+    { state: "stopped", contested: true, stopped: true },
+    "painter changed data.sky 9 times: reverts are paused until the changes stop",
+  ],
+  [{ state: "quiet" }, "painter changed data.sky 9 times: contested earlier, unchanged since"],
+  [
+    { state: "again" },
+    "painter changed data.sky 9 times: contested earlier, since then reverted within the budget",
+  ],
+  [
+    { state: "left", left: "ignored by a rule (ignore /data/*)" },
+    "painter changed data.sky 9 times: no longer reverted: ignored by a rule (ignore /data/*)",
+  ],
+  // Earlier releases stored no `state`.
+  [{}, "painter changed data.sky 9 times: not contested now"],
+  [{ contested: true }, "painter changed data.sky 9 times: further reverts are rate-limited"],
+  [
+    { contested: true, stopped: true },
+    "painter changed data.sky 9 times: reverts are paused until the changes stop",
+  ],
+  [
+    { managers: [], path: "", state: "quiet" },
+    "somebody changed the whole object 9 times: contested earlier, unchanged since",
+  ],
+])("a fight %o", (fight, told) => {
+  expect(explainFight({ ...NINE, ...fight })).toBe(told);
+});

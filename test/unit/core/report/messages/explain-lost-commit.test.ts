@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import { explainLostCommit } from "../../../../../src/core/report/messages/errors.ts";
+
+test.each([
+  ["lost", /^commit 1a2b3c4, .* is not in the repository: .* reapplied; /],
+  ["unreachable", /^commit 1a2b3c4, .* cannot be read: .* held until the repository is reachable$/],
+] as const)("explains the effect of a commit that is %s", (answer, sentence) => {
+  expect(explainLostCommit("1a2b3c4d5e6f", answer)).toMatch(sentence);
+});
+
+test("the advice also holds for a folder's snapshot, which never was a commit", () => {
+  expect(explainLostCommit("1a2b3c4d5e6f", "lost")).toMatch(
+    /; this is expected after a sync from a folder; if the commit was removed from Git, push it again/,
+  );
+});

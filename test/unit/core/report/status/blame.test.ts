@@ -1,0 +1,144 @@
+import { expect, test } from "vitest";
+import type { UnmanagedPath } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { describeBlame } from "../../../../../src/core/report/status/blame.ts";
+import { allowing } from "../../../../support/drift/drift-finding.ts";
+import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { rulesOf } from "../../../../support/plan/snapshot-builder.ts";
+
+const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "c" };
+
+function fields(...keys: readonly string[]): JsonObject {
+  return { "f:data": Object.fromEntries(keys.map((key) => [`f:${key}`, {}])) };
+}
+
+function gitOf(
+  desired: JsonObject | undefined,
+  released: readonly UnmanagedPath[] = [],
+): Parameters<typeof describeBlame>[0]["git"] {
+  return desired === undefined ? undefined : { desired, revision: "c0ffee", released };
+}
+
+/** `path = value (Git: desired): manager standing: why`, one line for each owner. */
+function lines(
+  live: JsonObject,
+  intent: JsonObject | undefined,
+  { id = ID, released = [] }: { id?: typeof ID; released?: readonly UnmanagedPath[] } = {},
+): readonly string[] {
+  const rules = rulesOf({ allow: [allowing("op", ["/data/tuned"])] });
+  const blame = describeBlame({
+    id,
+    live,
+    manifest: undefined,
+    git: gitOf(intent, released),
+    rules,
+  });
+  return blame.fields.flatMap(({ where, value, desired, owners }) =>
+    owners.map(({ manager, standing, why, named }) => {
+      const wanted = desired === undefined ? "" : ` (Git: ${JSON.stringify(desired)})`;
+      const merged = named ? "" : ", merged";
+      return `${where} = ${JSON.stringify(value)}${wanted}: ${manager}${merged} ${standing}: ${why}`;
+    }),
+  );
+}
+
+const live = managed(
+  {
+    data: { a: "1", b: "9", mine: "1", old: "1", tuned: "1", x: "1" },
+    metadata: { finalizers: ["f"] },
+  },
+  [
+    rawEntry("lockstep/Apply", fields("a", "old")),
+    rawEntry("peer/Apply", fields("a")),
+    rawEntry("op", fields("b", "tuned")),
+    rawEntry("ancient-changes", fields("x")),
+    rawEntry("kubectl-client-side-apply", fields("mine")),
+    rawEntry("someone", { "f:metadata": { "f:finalizers": { 'v:"f"': {} } } }),
+    rawEntry("kubelet", { "f:status": { "f:a": {}, "f:b": {} } }, { subresource: "status" }),
+  ],
+);
+
+test("lists the owners of each field, Lockstep first, and why each owns it", () => {
+  expect(lines(live, { data: { a: "1", b: "1" } })).toEqual([
+    `data.a = "1": lockstep own: from Git`,
+    `data.a = "1": peer foreign: foreign, with the same value as Git`,
+    `data.b = "9" (Git: "1"): op foreign: foreign: Git sets it`,
+    `data.mine = "1": kubectl-client-side-apply legacy: predates Lockstep: the next apply takes over the fields that Git sets`,
+    `data.old = "1": lockstep own: Lockstep applied it; Git does not set it`,
+    `data.tuned = "1": op allowed: allowed: ownership.allow op on /data/tuned`,
+    `data.x = "1": ancient-changes, merged foreign: foreign: Git does not set it`,
+    `metadata.finalizers[="f"] = "f": someone left: ignored unless Git sets it`,
+  ]);
+});
+
+test("an unmanaged path names its rule or controller, for every owner", () => {
+  const rule = {
+    kind: "pattern",
+    path: "/data/b",
+    by: "ignore",
+    holder: "ignore /data/b",
+  } as const;
+  const scaler = { kind: "place", path: "/data/a", by: "controller", holder: "HPA/x" } as const;
+  const desired = { data: { a: "1", b: "1" } };
+  const told = lines(live, desired, { released: [rule, scaler] });
+  expect(told.slice(0, 3)).toEqual([
+    `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
+    `data.a = "1": peer released: released: HPA/x sets it`,
+    `data.b = "9" (Git: "1"): op released: released by a rule (ignore /data/b)`,
+  ]);
+});
+
+test("an unmanaged path without an owner is listed with its live value", () => {
+  const rule = {
+    kind: "pattern",
+    path: "/data/*",
+    by: "ignore",
+    holder: "ignore /data/*",
+  } as const;
+  const git = gitOf({ data: { a: "1", free: "3", gone: "4" } }, [rule]);
+  const object = { ...live, data: { a: "1", free: "5" } };
+  const blame = describeBlame({ id: ID, live: object, manifest: undefined, git, rules: rulesOf() });
+  const told = { desired: "3", why: "released by a rule (ignore /data/*)" };
+  expect(blame.unowned).toEqual([
+    { ...told, path: "/data/free", where: "data.free", value: "5" },
+    { ...told, path: "/data/gone", where: "data.gone", value: null, desired: "4" },
+  ]);
+});
+
+test("fields written through a subresource are counted", () => {
+  const blame = describeBlame({
+    id: ID,
+    live,
+    manifest: undefined,
+    git: gitOf({}),
+    rules: rulesOf(),
+  });
+  expect(blame.subresources).toMatchObject([
+    { manager: "kubelet", subresource: "status", fields: 2 },
+  ]);
+});
+
+test("the live and desired values of a Secret are masked", () => {
+  const secret = managed({ data: { pin: "aHVudGVyMg==" } }, [rawEntry("someone", fields("pin"))]);
+  const told = lines(
+    secret,
+    { data: { pin: "aHVudGVyMQ==" } },
+    {
+      id: { ...ID, kind: "Secret" },
+    },
+  );
+  expect(told).toEqual([
+    `data.pin = "(secret)" (Git: "(secret)"): someone foreign: foreign: Git sets it`,
+  ]);
+});
+
+test("an object without managedFields is flagged", () => {
+  const stripped = describeBlame({
+    id: ID,
+    live: { data: { a: "1" } },
+    manifest: undefined,
+    git: gitOf({ data: { a: "1" } }),
+    rules: rulesOf(),
+  });
+  expect(stripped).toMatchObject({ fields: [], isStripped: true, inGit: false });
+});

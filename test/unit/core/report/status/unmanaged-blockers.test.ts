@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
+import { findUnmanagedBlockers } from "../../../../../src/core/report/status/waits.ts";
+import { planPass } from "../../../../support/plan/full-pass.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+
+const other = manifest("ConfigMap/shop/other");
+
+test("only unmanaged blockers are watched, each once", () => {
+  const count = 100;
+  const first = Array.from({ length: count }, (_, index) =>
+    manifest(`ConfigMap/shop/first-${index}`, { after: "ConfigMap/shop/other@exists" }),
+  );
+  const after = first.map(({ id }) => objectKey(id)).join(", ");
+  const second = Array.from({ length: count }, (_, index) =>
+    manifest(`ConfigMap/shop/second-${index}`, { after }),
+  );
+  const git = [...first, ...second];
+  const snapshot = snapshotOf({
+    git,
+    live: [
+      {
+        ...appliedAt(other),
+        metadata: { name: "other", namespace: "shop", deletionTimestamp: "2026-01-01T00:00:00Z" },
+      },
+    ],
+    absent: git.map(({ id }) => objectKey(id)),
+  });
+  let asked = 0;
+  const counted = git.map((each) => ({
+    ...each,
+    get id() {
+      asked += 1;
+      return each.id;
+    },
+  }));
+  const plan = planPass(snapshot);
+  const blockers = plan.objects.flatMap((each) => each.blockers);
+  const holders = findUnmanagedBlockers(plan, {
+    ...snapshot,
+    desired: { ...snapshot.desired, manifests: counted },
+  });
+  expect([blockers.length, holders.map(({ id }) => objectKey(id)), asked]).toEqual([
+    count + count * count,
+    ["ConfigMap/shop/other"],
+    git.length,
+  ]);
+});

@@ -1,0 +1,234 @@
+import { describe, expect, test } from "vitest";
+import type { Manifest } from "../../../../../../src/core/manifests/manifest.ts";
+import type { Json } from "../../../../../../src/core/model/object/json.ts";
+import type { Graph } from "../../../../../../src/core/rollout/graph/model/edge.ts";
+import { briefEdge, graphOf, manifest } from "../../../../../support/plan/graph-builders.ts";
+import { parseTable } from "../../../../../support/runner/parse-table.ts";
+
+const DEPENDS_ON = "config.kubernetes.io/depends-on";
+const WAVE = "argocd.argoproj.io/sync-wave";
+const GROUP = "kapp.k14s.io/change-group";
+const RULE = "kapp.k14s.io/change-rule";
+
+/** `web → db, mq` for each dependent, and `! web` for each rejected object. */
+function brief(graph: Graph): string {
+  const targets = new Map<string, string[]>();
+  for (const { dependent, target } of graph.edges) {
+    targets.set(dependent.name, [...(targets.get(dependent.name) ?? []), target.name]);
+  }
+  return [
+    ...[...targets].map(([name, names]) => `${name} → ${names.join(" ")}`),
+    ...[...graph.refused.keys()].map((key) => `! ${key.split("/").at(-1)}`),
+  ].join(", ");
+}
+
+function problems(graph: Graph): string {
+  return [...graph.refused.values()]
+    .flat()
+    .map(({ what }) => what)
+    .join(", ");
+}
+
+function config(name: string, annotations: Readonly<Record<string, Json>> = {}): Manifest {
+  return manifest(`ConfigMap/n/${name}`, { annotations });
+}
+
+describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
+  const rows = parseTable(`
+    apps/namespaces/shop/Deployment/db               | Deployment.apps/shop/db [rolled-out]
+    /namespaces/n/ConfigMap/b                        | ConfigMap/n/b [rolled-out]
+    rbac.authorization.k8s.io/ClusterRole/r          | ClusterRole.rbac.authorization.k8s.io/r [rolled-out]
+    /Namespace/n                                     | Namespace/n [rolled-out]
+    /Namespace/n , apps/namespaces/shop/Deployment/db | Deployment.apps/shop/db [rolled-out], Namespace/n [rolled-out]
+    /namespaces/n/ConfigMap/a                        |
+    /Namespace/n,/Namespace/n                        | Namespace/n [rolled-out], ! lists Namespace/n twice
+    Deployment/db                                    | ! has the item "Deployment/db", which is not a valid reference
+    apps/namespace/shop/Deployment/db                | ! has the item "apps/namespace/shop/Deployment/db", which is not a valid reference
+    apps/namespaces//Deployment/db                   | ! has the item "apps/namespaces//Deployment/db", which is not a valid reference
+    apps/namespaces/shop/Deployment/                 | ! has the item "apps/namespaces/shop/Deployment/", which is not a valid reference
+    /Namespace/n,                                    | Namespace/n [rolled-out], ! has the item "", which is not a valid reference
+  `);
+  test.each(rows)("%s → %s", (value, want) => {
+    const graph = graphOf([config("a", { [DEPENDS_ON]: value ?? "" })]);
+    const edges = graph.edges.map((edge) => briefEdge(edge).replace(/^.* → | annotation:.*$/g, ""));
+    const errors = [...graph.refused.values()]
+      .flat()
+      .map(({ what }) => `! ${what.split('"] ')[1]}`);
+    expect([...edges, ...errors].join(", ")).toBe(want);
+  });
+
+  test("it overrides a built-in edge in the opposite direction", () => {
+    const kibana = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {name: es}}" });
+    const annotations = { [DEPENDS_ON]: "kibana.k8s.elastic.co/namespaces/n/Kibana/kb" };
+    expect(brief(graphOf([kibana, manifest("Elasticsearch/n/es", { annotations })]))).toBe(
+      "es → kb",
+    );
+  });
+
+  test("an empty value and a number are errors", () => {
+    const graph = graphOf([config("a", { [DEPENDS_ON]: "" }), config("b", { [DEPENDS_ON]: 1 })]);
+    expect(brief(graph)).toBe("! a, ! b");
+  });
+});
+
+describe("argocd.argoproj.io/sync-wave", () => {
+  function wave(name: string, value: Json): Manifest {
+    return config(name, { [WAVE]: value });
+  }
+  test.each<[string, Manifest[], string]>([
+    [
+      "each wave waits for the previous one",
+      [wave("a", "-1"), config("b"), wave("c", "5"), wave("d", "5")],
+      "b → a, c → b, d → b",
+    ],
+    [
+      "a wave waits for every object of the previous one",
+      [wave("a", "-1"), wave("b", "-1"), config("c")],
+      "c → a b",
+    ],
+    ["no annotation, no wave", [config("a"), config("b")], ""],
+    ["one wave only", [wave("a", "0"), config("b")], ""],
+    ["a non-numeric wave rejects its object", [wave("a", "first"), config("b")], "! a"],
+    ["an unquoted number is rejected", [wave("a", 1), config("b")], "! a"],
+    [
+      "a Namespace moves to the earliest wave of its objects",
+      [manifest("Namespace/n"), wave("a", "-1"), config("b")],
+      "a → n, b → a n",
+    ],
+  ])("%s", (_, manifests, want) => {
+    expect(brief(graphOf(manifests))).toBe(want);
+  });
+
+  test("the edges wait for a rollout and name the annotation", () => {
+    expect(graphOf([wave("a", "-1"), config("b")]).edges.map(briefEdge)).toEqual([
+      `ConfigMap/n/b → ConfigMap/n/a [rolled-out] annotation:${WAVE}`,
+    ]);
+  });
+
+  test("a CRD moves to the earliest wave of its objects", () => {
+    const crd = manifest("CustomResourceDefinition.apiextensions.k8s.io/widgets", {
+      spec: "{group: example.org, names: {kind: Widget}}",
+    });
+    const early = manifest("Widget.example.org/n/w", { annotations: { [WAVE]: "-2" } });
+    expect(brief(graphOf([crd, early, config("b")]))).toBe("b → widgets w, w → widgets");
+  });
+
+  test("waves win over built-in edges that go the other way, also across a wave", () => {
+    const kibana = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {name: es}}" });
+    const es = manifest("Elasticsearch/n/es", { annotations: { [WAVE]: "2" } });
+    expect(brief(graphOf([kibana, es, wave("m", "1")]))).toBe("m → kb, es → m");
+  });
+
+  test("a wave that agrees with a reference keeps its version gate", () => {
+    const kibana = manifest("Kibana/n/kb", {
+      spec: "{elasticsearchRef: {name: es}}",
+      annotations: { [WAVE]: "1" },
+    });
+    expect(graphOf([kibana, manifest("Elasticsearch/n/es")]).edges.map(briefEdge)).toEqual([
+      "Kibana/n/kb → Elasticsearch/n/es [lockstep] association:spec.elasticsearchRef",
+    ]);
+  });
+
+  test("a wave without effect is a warning", () => {
+    expect(graphOf([wave("a", "3")]).lints).toEqual([
+      {
+        where: "stack.yaml:1:1",
+        what: `ConfigMap/n/a: ${WAVE} has no effect: all objects are in one wave`,
+      },
+    ]);
+  });
+
+  test("with too many wave edges, all objects after the first wave are rejected", () => {
+    const first = Array.from({ length: 320 }, (_, index) => config(`f${index}`));
+    const second = Array.from({ length: 320 }, (_, index) => wave(`s${index}`, "1"));
+    const graph = graphOf([...first, ...second]);
+    expect([graph.edges.length, graph.refused.size]).toEqual([0, 320]);
+    expect(problems(graph)).toContain(
+      `metadata.annotations["${WAVE}"] creates more than 100000 dependencies in this stack`,
+    );
+  });
+});
+
+describe("kapp.k14s.io/change-group and change-rule", () => {
+  const database = config("db", { [GROUP]: "apps.example.org/db", [`${GROUP}.more`]: "data" });
+  const rows = parseTable(`
+    upsert after upserting apps.example.org/db  | a → db
+    upsert after upserting data                 | a → db
+    upsert before upserting data                | db → a
+    upsert after upserting self-{name}          |
+    upsert before deleting data                 |
+    upsert after deleting data                  |
+    delete after deleting data                  |
+    delete before upserting data                |
+    upsert after upserting                      | ! a
+    upsert after upserting data now             | ! a
+    upsert  after upserting data                | ! a
+    upsert while upserting data                 | ! a
+    upsert after upserting {}                   | ! a
+  `);
+  test.each(rows)("%s → %s", (rule, want) => {
+    const graph = graphOf([database, config("a", { [RULE]: rule ?? "", [GROUP]: "self-{name}" })]);
+    expect(brief(graph)).toBe(want);
+  });
+
+  test("a rule may have a suffix, which appears in the edge's origin", () => {
+    const rules = {
+      [`${RULE}.x`]: "upsert after upserting data",
+      [`${RULE}.y`]: "upsert after upserting none",
+    };
+    const graph = graphOf([database, config("a", rules)]);
+    expect(graph.edges.map(briefEdge)).toEqual([
+      `ConfigMap/n/a → ConfigMap/n/db [rolled-out] annotation:${RULE}.x`,
+    ]);
+    expect(graph.lints.map(({ what }) => what)).toEqual([
+      `ConfigMap/n/a: ${RULE}.y refers to the group none, which contains no other object`,
+    ]);
+  });
+
+  test("an invalid group name rejects its object", () => {
+    expect(brief(graphOf([config("a", { [GROUP]: "my group" })]))).toBe("! a");
+  });
+
+  test("rules that contradict each other are a cycle", () => {
+    const rule = "upsert after upserting data";
+    const graph = graphOf([
+      config("a", { [GROUP]: "data", [RULE]: rule }),
+      config("b", { [GROUP]: "data", [RULE]: rule }),
+    ]);
+    expect(brief(graph)).toBe("a → b, b → a, ! a, ! b");
+  });
+});
+
+describe("lockstep.dev/after combined with other tools' annotations", () => {
+  const dependsOnB = { [DEPENDS_ON]: "/namespaces/n/ConfigMap/b" };
+  test.each<[string, Manifest[], string]>([
+    [
+      "it replaces their edge",
+      [
+        manifest("ConfigMap/n/a", { after: "ConfigMap/b@ready", annotations: dependsOnB }),
+        manifest("ConfigMap/n/b", {}),
+      ],
+      "ConfigMap/n/a → ConfigMap/n/b [ready] annotation:lockstep.dev/after",
+    ],
+    [
+      "@none disables their edge",
+      [
+        manifest("ConfigMap/n/a", { after: "ConfigMap/b@none", annotations: dependsOnB }),
+        manifest("ConfigMap/n/b", {}),
+      ],
+      "",
+    ],
+  ])("%s", (_, manifests, want) => {
+    expect(graphOf(manifests).edges.map(briefEdge).join()).toBe(want);
+  });
+
+  test("contradicting annotations form a cycle", () => {
+    const graph = graphOf([
+      manifest("ConfigMap/n/a", { annotations: dependsOnB }),
+      manifest("ConfigMap/n/b", { after: "ConfigMap/a" }),
+    ]);
+    expect(graph.cycles.map(({ text }) => text)).toEqual([
+      "ConfigMap/n/a → ConfigMap/n/b (annotation:config.kubernetes.io/depends-on) → ConfigMap/n/a (annotation:lockstep.dev/after)",
+    ]);
+  });
+});

@@ -1,0 +1,197 @@
+import { describe, expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import {
+  type ConfigSource,
+  type ConfigSourceState,
+  decideMarks,
+} from "../../../../../src/core/rollout/restart/decision.ts";
+import {
+  marksText,
+  type RestartMark,
+  type RestartMarks,
+  slotOf,
+} from "../../../../../src/core/rollout/restart/marks.ts";
+import type { ContentKeys } from "../../../../../src/core/rollout/restart/source-view.ts";
+import { digest } from "../../../../support/plan/snapshot-builder.ts";
+
+/** Readable digests such as `k2.<content>`. Only the keys `k1` and `k2` exist. */
+const KEYS: ContentKeys = {
+  digest: (object) => `k2.${contentOf(object)}`,
+  isSame(object, written) {
+    const [key, content] = written.split(".");
+    return key === "k1" || key === "k2" ? content === contentOf(object) : undefined;
+  },
+};
+
+function contentOf(object: JsonObject): string {
+  return typeof object["data"] === "string" ? object["data"] : "";
+}
+
+function present(content: string, uid = ""): ConfigSourceState {
+  return { kind: "present", object: { data: content, metadata: { uid } }, isLive: true };
+}
+
+const SLOT = slotOf({ kind: "Secret", name: "db" }, digest);
+
+function source(state: ConfigSourceState, isOptional = false): ConfigSource {
+  return { kind: "Secret", name: "db", slot: SLOT, isOptional, state };
+}
+
+function carrying(mark: RestartMark | undefined, uids: readonly string[] = []): RestartMarks {
+  return { bySlot: new Map(mark === undefined ? [] : [[SLOT, mark]]), uids: new Set(uids) };
+}
+
+function text(marks: RestartMarks): string {
+  return marksText(marks).replaceAll(`${SLOT} `, "");
+}
+
+interface Row {
+  readonly what: string;
+  readonly mark?: RestartMark;
+  readonly state: ConfigSourceState;
+  readonly isOptional?: boolean;
+  readonly recorded: string;
+  /** The default is the same as `recorded`, which means no restart. */
+  readonly restarted?: string;
+}
+
+const GIVEN = { baseline: "k2.one", content: "k2.one" };
+const BARE = { baseline: "k2.one", content: undefined };
+
+describe("the mark of a live workload for one source", () => {
+  test.each<Row>([
+    { what: "a source that is seen for the first time", state: present("one"), recorded: "k2.one" },
+    { what: "the same content", mark: GIVEN, state: present("one"), recorded: "k2.one k2.one" },
+    {
+      what: "the same content, without a template annotation",
+      mark: BARE,
+      state: present("one"),
+      recorded: "k2.one",
+    },
+    {
+      what: "changed content",
+      mark: BARE,
+      state: present("two"),
+      recorded: "k2.one",
+      restarted: "k2.two k2.two",
+    },
+    {
+      what: "content that changed again",
+      mark: GIVEN,
+      state: present("two"),
+      recorded: "k2.one k2.one",
+      restarted: "k2.two k2.two",
+    },
+    {
+      what: "a rotated key does not change the template",
+      mark: { baseline: "k1.one", content: "k1.one" },
+      state: present("one"),
+      recorded: "k2.one k1.one",
+    },
+    {
+      what: "changed content under an older key",
+      mark: { baseline: "k1.one", content: undefined },
+      state: present("two"),
+      recorded: "k1.one",
+      restarted: "k2.two k2.two",
+    },
+    {
+      what: "a lost key records a new baseline",
+      mark: { baseline: "k7.one", content: "k7.one" },
+      state: present("two"),
+      recorded: "k2.two k7.one",
+    },
+    {
+      what: "no digest at all",
+      mark: { baseline: "x y", content: undefined },
+      state: present("two"),
+      recorded: "k2.two",
+    },
+    { what: "gone", mark: GIVEN, state: { kind: "absent" }, recorded: "k2.one k2.one" },
+    { what: "a required source that is missing", state: { kind: "absent" }, recorded: "" },
+    {
+      what: "an optional source that is missing",
+      state: { kind: "absent" },
+      isOptional: true,
+      recorded: "absent",
+    },
+    {
+      what: "a source that is created later",
+      mark: { baseline: "absent", content: undefined },
+      state: present("one"),
+      recorded: "absent",
+      restarted: "k2.one k2.one",
+    },
+    {
+      what: "a source that is no longer watched",
+      mark: GIVEN,
+      state: { kind: "unwatched" },
+      recorded: "none k2.one",
+    },
+    {
+      what: "an unwatched source without a template annotation",
+      mark: BARE,
+      state: { kind: "unwatched" },
+      recorded: "",
+    },
+    {
+      what: "a source that is watched again records a new baseline",
+      mark: { baseline: "none", content: "k2.one" },
+      state: present("two"),
+      recorded: "k2.two k2.one",
+    },
+    { what: "unreadable", mark: GIVEN, state: { kind: "unknown" }, recorded: "k2.one k2.one" },
+    { what: "a source that has never been read", state: { kind: "unknown" }, recorded: "" },
+  ])("$what", ({ mark, state, isOptional = false, recorded, restarted = recorded }) => {
+    const decided = decideMarks([source(state, isOptional)], {
+      present: carrying(mark),
+      keys: KEYS,
+      isTemplateChanging: false,
+    });
+    expect([text(decided.recorded), text(decided.restarted)]).toEqual([recorded, restarted]);
+    expect(decided.changed).toHaveLength(restarted === recorded ? 0 : 1);
+  });
+});
+
+describe("the marks of a whole workload", () => {
+  const inputs = { keys: KEYS, isTemplateChanging: false };
+
+  test("a new workload gets the digests on its pod template at once", () => {
+    const { recorded, restarted, changed } = decideMarks([source(present("one", "u1"))], {
+      ...inputs,
+      present: undefined,
+    });
+    expect([text(recorded), text(restarted), changed]).toEqual([
+      "k2.one k2.one\nu1",
+      "k2.one k2.one\nu1",
+      [],
+    ]);
+  });
+
+  test.each([
+    [false, "none k2.one"],
+    [true, ""],
+  ])(
+    "the mark of an unreferenced source is removed only when the template changes (%s)",
+    (isTemplateChanging, expected) => {
+      const decided = decideMarks([], { ...inputs, isTemplateChanging, present: carrying(GIVEN) });
+      expect(text(decided.recorded)).toBe(expected);
+    },
+  );
+
+  test("marks are kept while the digest keys are unavailable", () => {
+    const { recorded, changed } = decideMarks([source(present("two"))], {
+      ...inputs,
+      keys: undefined,
+      present: carrying(GIVEN),
+    });
+    expect([text(recorded), changed]).toEqual(["k2.one k2.one", []]);
+  });
+
+  test("uid labels follow the existing sources, but none is removed while a source is unreadable", () => {
+    const before = carrying(BARE, ["old"]);
+    const seen = decideMarks([source(present("one", "new"))], { ...inputs, present: before });
+    const unseen = decideMarks([source({ kind: "unknown" })], { ...inputs, present: before });
+    expect([[...seen.recorded.uids], [...unseen.recorded.uids]]).toEqual([["new"], ["old"]]);
+  });
+});

@@ -1,0 +1,78 @@
+import { describe, expect, test } from "vitest";
+import { NO_FIGHTS } from "../../../../../src/core/drift/fights/fight.ts";
+import {
+  findDeferredUntil,
+  listSlowed,
+  type RestartRateLimit,
+  rateLimitRules,
+  recordChangedSources,
+  recordRestart,
+} from "../../../../../src/core/rollout/restart/rate-limit.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+
+const MINUTE_MS = 60_000;
+const RULES = rateLimitRules({ budget: 3 }, { windowMs: 10 * MINUTE_MS });
+const DB = keyFrom("Secret/shop/db");
+const LOGIN = keyFrom("Secret/shop/login");
+
+/** The history after restarts for the Secret at these minutes. */
+function restartedAt(...minutes: readonly number[]): RestartRateLimit {
+  return minutes.reduce<RestartRateLimit>((pace, minute) => {
+    const at = { rules: RULES, nowMs: minute * MINUTE_MS };
+    return recordRestart(recordChangedSources(pace, [DB], at), [DB], at);
+  }, NO_FIGHTS);
+}
+
+describe("restarts of one workload, budget 3 in 10 minutes", () => {
+  test.each([
+    { what: "none so far", minutes: [], now: 0, next: undefined },
+    { what: "within the budget", minutes: [0, 1], now: 2, next: undefined },
+    { what: "the budget is spent", minutes: [0, 1, 2], now: 2, next: 3 },
+    { what: "one restart beyond the budget", minutes: [0, 1, 2, 3], now: 4, next: 5 },
+    { what: "two restarts beyond the budget", minutes: [0, 1, 2, 3, 5], now: 5, next: 10 },
+    {
+      what: "many restarts beyond the budget",
+      minutes: [0, 1, 2, 3, 5, 10, 15],
+      now: 16,
+      next: 20,
+    },
+    { what: "the delay has passed", minutes: [0, 1, 2], now: 3, next: undefined },
+    { what: "spread over more than a window", minutes: [0, 6, 12, 18], now: 18, next: undefined },
+    { what: "quiet for a window since", minutes: [0, 1, 2], now: 12, next: undefined },
+  ])("$what: the next one at minute $next", ({ minutes, now, next }) => {
+    const at = { rules: RULES, nowMs: now * MINUTE_MS };
+    const pace = recordChangedSources(restartedAt(...minutes), [DB], at);
+    const deferredUntil = findDeferredUntil(pace, [DB], at);
+    expect(deferredUntil === undefined ? undefined : deferredUntil / MINUTE_MS).toBe(next);
+  });
+
+  test("a change to another source allows an immediate restart for both", () => {
+    const at = { rules: RULES, nowMs: 2 * MINUTE_MS };
+    expect(findDeferredUntil(restartedAt(0, 1, 2), [DB, LOGIN], at)).toBeUndefined();
+  });
+
+  test("many sources that change in turn share a budget four times as large", () => {
+    const names = Array.from({ length: 12 }, (_, index) => keyFrom(`Secret/shop/s${index}`));
+    const at = { rules: RULES, nowMs: 0 };
+    const pace = names.reduce((before, name) => recordRestart(before, [name], at), NO_FIGHTS);
+    expect(findDeferredUntil(pace, [LOGIN], at)).toBe(MINUTE_MS);
+    expect(listSlowed(pace, at)).toEqual([
+      { source: "", count: 12, firstMs: 0, endsMs: 10 * MINUTE_MS },
+    ]);
+  });
+
+  test("a slowed source is reported with its count until a quiet window has passed", () => {
+    const pace = restartedAt(0, 1, 2);
+    const told = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
+    expect(listSlowed(pace, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([told]);
+    const later = { rules: RULES, nowMs: 12 * MINUTE_MS };
+    expect(listSlowed(pace, later)).toEqual([]);
+    expect(recordChangedSources(pace, [], later)).toBe(NO_FIGHTS);
+  });
+
+  test("a check that finds nothing new returns the same history object", () => {
+    const at = { rules: RULES, nowMs: 3 * MINUTE_MS };
+    const pace = recordChangedSources(restartedAt(0, 1, 2), [], at);
+    expect(recordChangedSources(pace, [], at)).toBe(pace);
+  });
+});

@@ -1,0 +1,98 @@
+import { expect, test } from "vitest";
+import { parseFieldSet } from "../../../../src/core/drift/ownership/fields/fields-v1.ts";
+import { shapeOf } from "../../../../src/core/drift/ownership/fields/merge-shape.ts";
+import { formatPath } from "../../../../src/core/drift/ownership/fields/path.ts";
+import { replaceUnmanaged } from "../../../../src/core/drift/unmanaged/replacement.ts";
+import type { UnmanagedPath } from "../../../../src/core/drift/unmanaged/unmanaged-path.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
+
+function pattern(path: string, kind: UnmanagedPath["kind"] = "pattern"): UnmanagedPath {
+  return { kind, path, by: "ignore", holder: "" };
+}
+
+const BODY = yaml(`
+metadata: {name: web, labels: {a: "1"}}
+spec:
+  replicas: 2
+  ports: [{port: 80, name: web}, {port: 80, protocol: UDP}]
+  containers: [{name: web, image: "web:1"}, {name: side, image: "side:1"}]
+  args: [x, y]`);
+
+/**
+ * The shape from `managedFields`: containers keyed by name, ports by port and protocol, and atomic
+ * args.
+ */
+const PARSED = parseFieldSet({
+  "f:spec": {
+    "f:containers": { 'k:{"name":"web"}': { "f:image": {} } },
+    "f:ports": { 'k:{"port":80,"protocol":"TCP"}': { "f:name": {} } },
+    "f:args": {},
+  },
+});
+const SHAPE = PARSED.ok ? shapeOf([PARSED.value]) : undefined;
+
+test.each<{
+  readonly paths: readonly UnmanagedPath[];
+  readonly places: readonly string[];
+  readonly left: string;
+}>([
+  {
+    paths: [pattern("/spec/replicas")],
+    places: ["/spec/replicas"],
+    left: '{"ports":[{"port":80,"name":"web"},{"port":80,"protocol":"UDP"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
+  },
+  {
+    paths: [pattern("/spec/containers/[name=web]/image"), pattern("/spec/ports/*")],
+    places: [
+      "/spec/ports/[port=80,protocol=TCP]",
+      "/spec/ports/[port=80,protocol=UDP]",
+      "/spec/containers/[name=web]/image",
+    ],
+    left: '{"replicas":2,"containers":[{"name":"web"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
+  },
+  {
+    paths: [pattern("/spec/containers/*/*"), pattern("/spec/ports"), pattern("/spec/args/0")],
+    places: [
+      "/spec/ports",
+      "/spec/containers/[name=web]/image",
+      "/spec/containers/[name=side]/image",
+    ],
+    left: '{"replicas":2,"containers":[{"name":"web"},{"name":"side"}],"args":["x","y"]}',
+  },
+  {
+    paths: [
+      pattern("/spec/ports/[port=80,protocol=UDP]", "place"),
+      pattern("/spec/containers/[name=web]", "member"),
+      pattern("/spec/rep*", "place"),
+    ],
+    places: ["/spec/ports/[port=80,protocol=UDP]"],
+    left: '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
+  },
+])("omits $places", ({ paths, places, left }) => {
+  const { body, places: found } = replaceUnmanaged(BODY, {
+    released: paths,
+    shape: SHAPE,
+    choose: () => undefined,
+  });
+  expect(found.map(({ path }) => formatPath(path))).toEqual(places);
+  expect(JSON.stringify(body["spec"])).toBe(left);
+});
+
+test("a list without known merge keys is matched by the keys in the path", () => {
+  const { body } = replaceUnmanaged(BODY, {
+    released: [pattern("/spec/containers/[name=side]")],
+    shape: undefined,
+    choose: () => undefined,
+  });
+  expect(JSON.stringify(body)).not.toContain("side");
+});
+
+test("replaces an unmanaged value, but never Lockstep's own labels", () => {
+  const ours = yaml('metadata: {labels: {lockstep.dev/stack: shop, a: "1"}}');
+  const { body } = replaceUnmanaged(ours, {
+    released: [pattern("/metadata/labels/*")],
+    shape: undefined,
+    choose: () => "live",
+  });
+  expect(body).toEqual(yaml("metadata: {labels: {lockstep.dev/stack: shop, a: live}}"));
+});
