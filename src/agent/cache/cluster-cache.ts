@@ -78,7 +78,7 @@ export const NO_FACTS: KindFacts = {
 export interface ObservedState
   extends Pick<
     Snapshot,
-    | "sightings"
+    | "observations"
     | "readings"
     | "gone"
     | "edits"
@@ -86,7 +86,7 @@ export interface ObservedState
     | "autoscalers"
     | "sources"
     | "unlisted"
-    | "unlistable"
+    | "listForbidden"
   > {
   readonly index: RevisionIndex;
   /** The objects whose entries changed since the previous observation. */

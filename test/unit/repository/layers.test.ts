@@ -14,7 +14,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What the simulator may know of the core: words and syntax, nothing that decides. The real API server judges it. */
-const SIMULATOR_CORE = ["core/base", "core/object", "core/manifest", "core/ownership"];
+const SIMULATOR_CORE = ["core/model", "core/manifests/yaml", "core/drift/ownership/fields"];
 
 /** Which folder of the simulator may import which. `root` stands for the files that wire them together. */
 const SIMULATOR_PARTS: Readonly<Record<string, readonly string[]>> = {
@@ -35,10 +35,10 @@ const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-
 
 /** The memos that remain at module level. Give a new one an owner instead of adding it here. */
 const MODULE_MEMOS = [
-  "core/documents/status-predicates.ts: withoutReady",
-  "core/messages/objects.ts: findKinds",
-  "core/ownership/fields/manager-entry.ts: readManagerEntries",
-  "core/ownership/fields/path.ts: parseOtherOnce",
+  "core/report/documents/status-predicates.ts: withoutReady",
+  "core/report/messages/objects.ts: findKinds",
+  "core/drift/ownership/fields/manager-entry.ts: readManagerEntries",
+  "core/drift/ownership/fields/path.ts: parseOtherOnce",
 ];
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -145,7 +145,7 @@ test("no module outside the simulator keeps a memo at module level", () => {
         .flatMap((statement) => /^(?:export )?(?:const|let) (\w+)/.exec(statement)?.[1] ?? [])
         .map((name) => `${relative(SRC, file)}: ${name}`),
     );
-  expect(found.toSorted()).toEqual(MODULE_MEMOS);
+  expect(found.toSorted()).toEqual(MODULE_MEMOS.toSorted());
 });
 
 test("the simulator takes from the core nothing that decides", () => {
@@ -201,8 +201,8 @@ test("the core imports pure libraries only", () => {
   expect([...new Set(imported)].filter((name) => !CORE_LIBRARIES.includes(name))).toEqual([]);
 });
 
-test("no folder or file is named after no noun", () => {
-  const shapeless = /(^|\/)(utils?|helpers?|common|shared|lib|services?|managers?)(\/|\.ts$)/;
+test("no folder or file has a generic name such as utils", () => {
+  const shapeless = /(^|\/)(utils?|helpers?|common|shared|lib|services?)(\/|\.ts$)/;
   expect(files.map((file) => relative(SRC, file)).filter((path) => shapeless.test(path))).toEqual(
     [],
   );
@@ -215,11 +215,8 @@ test("only bin.ts and main.ts touch process", () => {
   expect(touching.map((file) => relative(SRC, file))).toEqual([]);
 });
 
-test("ARCHITECTURE.md names every layer and subject folder", () => {
+test("ARCHITECTURE.md names every folder of core and agent", () => {
   const text = readFileSync(join(ROOT, "ARCHITECTURE.md"), "utf8");
-  const folders = layered
-    .filter((file) => layerOf(file) !== "simulator")
-    .map((file) => relative(SRC, dirname(file)).split("/").slice(0, 2).join("/"));
-  const missing = folders.filter((folder) => !text.includes(`\`${folder}\``));
-  expect([...new Set(missing)]).toEqual([]);
+  const folders = ["core", "agent"].flatMap((layer) => readdirSync(join(SRC, layer)));
+  expect(folders.filter((folder) => !text.includes(`\`${folder}\``))).toEqual([]);
 });

@@ -71,7 +71,7 @@ export function reuseUnchanged(
 
 function reuseManifest(old: Manifest | undefined, next: Manifest): Manifest {
   if (old === undefined || !isJsonEqual(old.body, next.body)) return next;
-  const isSame = (["place", "hook", "rendering"] as const).every(
+  const isSame = (["location", "hook", "rendering"] as const).every(
     (field) =>
       old[field] === next[field] || JSON.stringify(old[field]) === JSON.stringify(next[field]),
   );
