@@ -22,7 +22,10 @@ import {
 } from "./model/snapshot.ts";
 import { isWebhookConfiguration } from "./webhooks/rejections.ts";
 
-/** First and longest wait before a refused write is tried again, in milliseconds; doubled at each refusal. */
+/**
+ * The first and the longest wait before a rejected write is retried. The wait doubles with each
+ * rejection.
+ */
 const BACK_OFF = {
   "after-wait": { firstMs: 1_000, longestMs: 60_000 },
   "after-change": { firstMs: 30_000, longestMs: 600_000 },
@@ -32,10 +35,10 @@ const BACK_OFF = {
 /** How long a quota or an admission cache may lag behind a write. */
 const LAG_MS = 2_000;
 
-/** With the object that the server returned for a write. */
+/** A step's result, with the object that the API server returned. */
 type Outcome = StepResult & { readonly object?: JsonObject };
 
-/** The entries of `look.memory` that a pass changes; `undefined` removes one. */
+/** The entries of the object history that a pass changes; `undefined` removes one. */
 export function findHistoryUpdates(
   plan: Plan,
   outcomes: ReadonlyMap<ObjectKey, Outcome>,
@@ -80,7 +83,9 @@ function recordOrphans(history: ObjectHistory, orphans: readonly ObjectKey[]): O
   return { ...history, refused: { ...refused, orphans } };
 }
 
-/** Of an orphan a refused delete is remembered, until its time to be tried again has come, and the mode that Git gave it. */
+/**
+ * An orphan's history keeps a rejected delete until its retry time, and the mode that Git gave it.
+ */
 function recordDelete(
   { ref, step }: OrphanPlan,
   outcomes: ReadonlyMap<ObjectKey, StepResult>,
@@ -98,7 +103,7 @@ function recordDelete(
   return [[key, isWaiting ? before : keepAcrossDelete(before)]];
 }
 
-/** What outlives a delete until the object is gone: its mode, and who fought for it. */
+/** The history that is kept after a delete: the object's mode and its fights. */
 function keepAcrossDelete(before: ObjectHistory | undefined): ObjectHistory {
   const { ownMode, fights } = before ?? NO_HISTORY;
   return { ...NO_HISTORY, ownMode, fights };
@@ -122,7 +127,10 @@ function recordOutcome(
   };
 }
 
-/** What Git changes takes contents along: that is no restart for a source's sake. */
+/**
+ * Counts only writes that restart for a Secret or ConfigMap. A change from Git that brings new
+ * content along does not count.
+ */
 function countRestarts(
   { nextHistory: updated, step }: ObjectPlan,
   outcome: StepResult | undefined,
@@ -143,13 +151,16 @@ function recordTransferred(
   return recordTransferredAdditions(reverted.map(({ drift }) => drift));
 }
 
-/** Ownership was transferred, and the apply did not come to pass. */
+/** Whether the ownership transfer succeeded and the apply failed. */
 function isHalfDone(outcome: StepResult | undefined): boolean {
   const mayBe = outcome?.kind === "conflict" || outcome?.kind === "refused";
   return mayBe && outcome.isHalfDone === true;
 }
 
-/** A transfer without its apply took something from somebody, too: who answers each of them fights. */
+/**
+ * A transfer without its apply counts as a revert too, because a client that reacts to each
+ * transfer is fighting.
+ */
 function countReverts(
   { nextHistory: updated, revertedChanges: takesBack }: ObjectPlan,
   outcome: StepResult | undefined,
@@ -171,11 +182,12 @@ function recordResult(
   outcome: Outcome | undefined,
   snapshot: Snapshot,
 ): ObjectHistory {
-  // What is made anew is no revert of what was, and what refused the change is gone.
+  // After the delete of a recreate, the create is not a revert, and the earlier error no longer
+  // applies.
   if (outcome?.kind === "deleted") return keepAcrossDelete(plan.nextHistory);
   const { nextHistory: updated } = plan;
   const after = recordStep(plan, outcome, snapshot);
-  // A refused change leaves room for a revert in the same pass: what that one taught is kept, too.
+  // A pass can have both a rejected change and a successful revert, so both results are kept.
   const preflighted = findNewDryRunError(plan, snapshot);
   if (preflighted !== undefined) return { ...after, ...backOff(plan.ref, preflighted, snapshot) };
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
@@ -191,7 +203,7 @@ function recordStep(
 ): ObjectHistory {
   if (step === undefined || outcome === undefined) return updated;
   if (outcome.kind !== "written" || outcome.object === undefined) return updated;
-  // Values are as they were, and what is owned is not: it is verified at the next look.
+  // Our set of owned fields has changed, so the next pass verifies the object again.
   if (step.why === "release") return { ...updated, verified: undefined };
   const reaction = expectReaction(snapshot.readings.get(objectKey(step.ref.id)), outcome.object);
   return {
@@ -214,12 +226,12 @@ interface FailedWrite {
   readonly refusal: WriteError;
 }
 
-/** A dry run that this very pass asked and the server refused: it waits like a refused write. */
+/** A dry run that was rejected in this pass. It starts a backoff like a rejected write. */
 function findNewDryRunError(
   { nextHistory: updated, ref, refusal, step }: ObjectPlan,
   snapshot: Snapshot,
 ): FailedWrite | undefined {
-  // There it is the delete for a new one that may have to wait.
+  // For a recreate, only a rejected delete starts a backoff.
   if (step?.why === "recreate") return undefined;
   const { preflight } = updated;
   const isFresh = preflight !== snapshot.memory.get(objectKey(ref.id))?.preflight;
@@ -251,7 +263,7 @@ function backOff(
   return { refused: { desiredHash, refusal, attempts, retryAtMs } };
 }
 
-/** A refusal may have had its cause in what was written now: it is tried again at once. */
+/** A target was just written, which may have fixed the error, so the write is retried at once. */
 function withoutBackOff(history: ObjectHistory): ObjectHistory {
   const { refused } = history;
   return refused === undefined ? history : { ...history, refused: { ...refused, retryAtMs: 0 } };

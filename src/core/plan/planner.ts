@@ -16,7 +16,7 @@ import { findLive, type Snapshot } from "./model/snapshot.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
 import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 
-/** One rule can produce a lint for every object. */
+/** One rule can produce a warning for every object. */
 const WARNINGS_MAX = 200;
 
 /**
@@ -110,7 +110,7 @@ function withDataLoss(orphan: OrphanPlan, context: PlanContext): OrphanPlan {
   return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
 }
 
-/** @param crowded Workloads for which an orphan leaves no room. */
+/** @param crowded Workloads that lack quota or nodes while an orphan exists. */
 function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks, crowded: Deadlocks): ObjectPlan {
   const key = objectKey(plan.ref.id);
   const message = deadlocks.get(key) ?? crowded.get(key);

@@ -15,7 +15,10 @@ import {
 } from "../model/snapshot.ts";
 import { planStep } from "./step.ts";
 
-/** What the dry run of a change says. `later`: it cannot be asked before something else was written. */
+/**
+ * The result of dry-running a change. `later`: another write has to happen before the dry run means
+ * anything.
+ */
 export type PreflightDecision = {
   readonly nextHistory: ObjectHistory["preflight"];
 } & (
@@ -24,7 +27,7 @@ export type PreflightDecision = {
   | { readonly kind: "refused"; readonly refusal: WriteError }
 );
 
-/** Edges to what makes an object possible at all. */
+/** Origins of the edges to objects without which the API server rejects this one. */
 const PREREQUISITE_ORIGINS: ReadonlySet<string> = new Set([
   "structure:Namespace",
   "structure:CustomResourceDefinition",
@@ -34,16 +37,16 @@ export interface PreflightInput {
   readonly item: ObjectState;
   readonly write: CandidateWrite;
   readonly drift: DriftDecision;
-  /** No gate stands against the write any more. */
+  /** No gate holds the write. */
   readonly areGatesOpen: boolean;
-  /** Where the server does not let it be changed, it is deleted and made anew. */
+  /** The object may be deleted and recreated if the API server rejects the update. */
   readonly isRecreatable: boolean;
 }
 
 /**
- * Preflight: every object whose intent changed is dry-run before the first write of a revision, one that
- * rests on something of the same revision when it is released. What may be made anew is always asked about when it is released:
- * a delete rests on nothing that was heard before.
+ * Dry-runs each changed object before the first write of a revision. One that needs another object
+ * of the same revision is dry-run once its gates open. A recreatable object is always dry-run again
+ * at that point, because a delete must not rely on an earlier result.
  */
 export function decidePreflight(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write } = input;
@@ -67,7 +70,8 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
   const stacks = findChangeBlockers(item, context);
   if (stacks.value.length + stacks.queries.length > 0) return WITHOUT_DRY_RUN.later;
   const isPrepared = hasPrerequisites(item, context);
-  // Its Namespace is created just before it in this very plan: its own apply is the first thing that can be asked.
+  // Its Namespace or CRD is written earlier in this plan, so it cannot be dry-run before its own
+  // apply.
   if (areGatesOpen && !isPrepared) return WITHOUT_DRY_RUN.passed;
   const isLater = !isPrepared || (!areGatesOpen && isAdmissionChanging(item, context));
   return isLater ? WITHOUT_DRY_RUN.later : findDryRunOutcome(input, context);
@@ -94,9 +98,9 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
 }
 
 /**
- * A webhook that does not answer dry runs must not hold the stack, and a refusal says nothing while foreign fields that
- * are about to be taken away may be its cause, or a map that only a co-owner keeps, without contents. What cannot be changed is
- * no fault of theirs.
+ * Two errors are inconclusive and hold nothing: a webhook that does not answer dry runs, and a
+ * rejection that may be caused by fields which the write first transfers and removes. An immutable
+ * field is always conclusive.
  */
 function outcomeOf(
   answer: DryRunResult,
@@ -115,21 +119,21 @@ function hasTransfer({ item, write, drift }: PreflightInput, { snapshot }: PlanC
   );
 }
 
-/** Once passed it is not asked again for this intent. */
+/** A dry run that passed is not repeated for the same desired object. */
 function findPassedDryRun(item: ObjectState, write: CandidateWrite): ObjectHistory["preflight"] {
   const known = item.memory.preflight;
   const isPassed = known?.desiredHash === write.desired.hash && typeof known.outcome === "string";
   return isPassed ? known : undefined;
 }
 
-/** The server does not let it be changed: as long as it is held that is no news. */
+/** Whether an earlier dry run of this desired object failed on an immutable field. */
 export function isKnownImmutable(item: ObjectState, write: CandidateWrite): boolean {
   const known = item.memory.preflight;
   const outcome = known?.desiredHash === write.desired.hash ? known.outcome : undefined;
   return typeof outcome === "object" && outcome.code === "immutable";
 }
 
-/** Whether everything that admission of the object rests on is as Git wants it. */
+/** Whether the object's Namespace and CRD exist and have no pending change. */
 function hasPrerequisites(item: ObjectState, context: PlanContext): boolean {
   const prerequisites = (context.edgesFrom.get(item.key) ?? []).filter(({ origin }) =>
     PREREQUISITE_ORIGINS.has(origin),

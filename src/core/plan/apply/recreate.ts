@@ -16,8 +16,8 @@ import { findDeleteProtection, isProtectedKind } from "../policy/keep.ts";
 import { canKeepPods, replaceCommand } from "../statefulsets/claims.ts";
 
 /**
- * Whether Git lets an object be deleted and made anew where the server does not let it be changed. Only for what Git changed:
- * a revert deletes nothing.
+ * Whether Git allows deleting and recreating the object if the API server rejects its update. A
+ * revert never deletes.
  */
 export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: StackRules): boolean {
   return (
@@ -28,7 +28,9 @@ export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: Sta
   );
 }
 
-/** Why an object is never deleted to be made anew, whatever its annotation allows; `undefined`: nothing forbids it. */
+/**
+ * Why the object must not be recreated whatever its annotation allows; `undefined` if it may be.
+ */
 function findProtection(
   { manifest, live, isMember }: ObjectState,
   rules: StackRules,
@@ -46,7 +48,10 @@ function findProtection(
   return live === undefined ? undefined : findDataLoss(live, rules);
 }
 
-/** A dry-run create of the new one beside the old one, of this very pass: a delete rests on nothing older. */
+/**
+ * A dry-run create of the replacement under a generated name. A delete relies on it, so it must be
+ * from this pass.
+ */
 export function probeRecreation(
   { key, ref, live }: ObjectState,
   { created, hash }: DesiredObject,
@@ -61,7 +66,7 @@ export function probeRecreation(
 
 const RECREATE_ANNOTATION = `${CONTROL_KEYS.recreate}: "allowed"`;
 
-/** The refusal of a change that the server does not let through says which field it is, and what would help. */
+/** Adds the changed field and a remedy to the error about an immutable field. */
 export function explainImmutable(
   item: ObjectState,
   write: CandidateWrite,
@@ -79,7 +84,9 @@ export function explainImmutable(
   return { ...refusal, message: parts.join("; ") };
 }
 
-/** What is not there has no value that cannot be changed: the manifest itself is wrong. */
+/**
+ * A create cannot change an immutable field, so such an error means that the manifest is invalid.
+ */
 export function asCreateError(refusal: WriteError): WriteError {
   return refusal.code === "immutable" ? { ...refusal, code: "invalid" } : refusal;
 }
@@ -95,7 +102,10 @@ function helpText(item: ObjectState, rules: StackRules): string {
     : help;
 }
 
-/** The server says of some kinds only that their spec cannot be changed: which field Git changed is said here. */
+/**
+ * For some kinds the API server only says that the spec is immutable. This names the fields that
+ * Git changed.
+ */
 function describeChangedFields(
   { lastApplied, wanted }: ObjectState,
   message: string,
@@ -106,13 +116,15 @@ function describeChangedFields(
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].toSorted();
   const changed = names.filter(
     (name) =>
-      // What the server quotes is what it lets be changed.
+      // The fields that the error quotes are the mutable ones.
       !message.includes(`'${name}'`) && !isJsonEqual(before[name] ?? null, after[name] ?? null),
   );
   return changed.length === 0 ? [] : [`Git changed ${changed.map((n) => `spec.${n}`).join(", ")}`];
 }
 
-/** The old one stays, because the new one would not be let in. */
+/**
+ * Explains that the object was not recreated, because the API server would reject its replacement.
+ */
 export function explainRejectedReplacement(
   refusal: WriteError,
   { message, retry }: Extract<ProbeResult, { kind: "impossible" }>,

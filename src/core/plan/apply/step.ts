@@ -43,8 +43,8 @@ import type { WriteStep } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 
 /**
- * The step of a write: the transfer moves what foreign managers added, and what they co-own of the fields that the intent
- * drops (A2); then the apply takes it away.
+ * Builds the step of a write. Its ownership transfer moves to Lockstep the fields that other
+ * managers added, and those they co-own that the desired object drops. The apply then removes them.
  */
 export function planStep(
   item: ObjectState,
@@ -68,7 +68,7 @@ export function planStep(
   };
 }
 
-/** The step that only gives up what we own of released paths. Values stay, nothing is applied. */
+/** A step that only gives up our ownership of unmanaged paths. No value changes. */
 export function planOwnershipRelease(
   item: ObjectState,
   live: JsonObject,
@@ -138,14 +138,15 @@ function planOwnershipMoves(
   const defaultMoves = entries
     .map((entry) => ({ entry, paths: intersectSets(entry.fields, blocking) }))
     .filter(({ paths }) => !isEmptySet(paths));
-  // What is released stays with whom it is.
+  // Unmanaged paths stay with their current owners.
   const moves = [...drift.moves, ...coOwners.moves, ...inherited, ...defaultMoves].map(
     ({ entry, paths }): Move => ({
       entry,
       paths: differenceSets(paths, filterUnmanaged(paths, released)),
     }),
   );
-  // What we owned and nobody owns now stays for ever unless it is ours when the intent is applied without it.
+  // A dropped field that lost its owner would stay for ever, so we claim it before the apply that
+  // removes it.
   const lost = own === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
   const claims = unionAll([
     drift.claims,
@@ -162,7 +163,10 @@ function planOwnershipMoves(
   };
 }
 
-/** Of what we applied last, that Git may drop now. A revert drops nothing: what it leaves out is to stay with whom it is. */
+/**
+ * The paths of our last apply that other managers now own, and that Git's change may drop. Not used
+ * for a revert, which must leave the fields that it omits with their owners.
+ */
 function findForeignOwnedPaths(
   { lastApplied, wanted, manifest: { id } }: ObjectState,
   live: JsonObject,

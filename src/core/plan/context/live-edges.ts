@@ -46,7 +46,7 @@ export function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
     ...findOtherStackEdges(context),
     ...findUnmanagedEdges(context),
   ].filter((edge) => !edge.informational && !isInGit(edge, context));
-  // An object of another stack that this pass has read is found both ways.
+  // An object of another stack that this pass has read is found twice.
   return uniqueBy(found, pairOf);
 }
 
@@ -82,7 +82,7 @@ function selectUnmanaged(
   return states.has(key) || snapshot.members.has(key) ? undefined : findLive(key, snapshot);
 }
 
-/** Those of live objects of the other stacks of this process: what depends on an object of ours may be anybody's. */
+/** Edges from the live objects of this agent's other stacks, which may depend on our objects. */
 function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[] {
   const { desired, rules, siblings: otherStacks } = snapshot;
   return otherStacks.flatMap((otherStack) => {
@@ -99,7 +99,7 @@ function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[]
   });
 }
 
-/** The edges of annotations that Git may not have any more. */
+/** The edges of `lockstep.dev/after` annotations that Git may no longer have. */
 function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): readonly Edge[] {
   const annotated = bodies.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
   if (annotated.length === 0) return [];
@@ -110,8 +110,9 @@ function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): rea
 }
 
 /**
- * Edges of live objects that are nobody's whom this process knows: made by hand, by another agent, or by another replica of this one.
- * Their references count whoever wrote them, their `lockstep.dev/after` where it came from somebody's Git.
+ * Edges from live objects outside the stacks that this process runs: made by hand, by another agent
+ * or by another replica. Their references always count. Their `lockstep.dev/after` counts only if
+ * an agent applied it.
  */
 function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
   const { states, snapshot } = context;
@@ -148,7 +149,10 @@ function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Ed
   return [...references.filter((edge) => !replaced.has(pairOf(edge))), ...after];
 }
 
-/** Whether an applier that made the object a member of its set says its order, too: what people write there counts nowhere. */
+/**
+ * Whether the manager that applied the ApplySet label also applied `lockstep.dev/after`. An
+ * annotation that was set by hand does not count.
+ */
 function isOrderApplied(object: JsonObject): boolean {
   if (annotationOf(object, CONTROL_KEYS.after) === undefined) return false;
   return findOwners(object, ORDER_PATH).some(
@@ -160,9 +164,9 @@ function isOrderApplied(object: JsonObject): boolean {
 const ORDER_PATH = metadataPath("annotations", CONTROL_KEYS.after);
 
 /**
- * A live object as it counts for the order of deletes. Annotations of the order are read from Git only: what our own Apply entry owns
- * of them was there once. What somebody else wrote would hold its target for ever, or every delete where it cannot be read: of what
- * Git dropped nobody takes it back.
+ * A live object without the order annotations that our Apply entry does not own, and that therefore
+ * never came from Git. Drift on an orphan is not reverted, so such an annotation could hold its
+ * target for ever, or every prune if it is invalid.
  */
 export function withoutForeignOrder(
   live: JsonObject,
@@ -187,8 +191,9 @@ const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 const GROUP_PREFIX = "kapp.k14s.io/";
 
 /**
- * Waves, groups and labels of pods say what comes first, not what anybody needs: what stays is not in the way of what goes. A workload
- * with another name takes the place of one that a budget selects.
+ * Whether an edge only orders writes and implies no use, as waves, groups and pod selectors do.
+ * Such an edge from an object that stays holds no prune. For example, a renamed workload replaces
+ * the one that a PodDisruptionBudget selects.
  */
 export function isOrderOnly(edge: Edge): boolean {
   const { origin } = edge;

@@ -32,23 +32,24 @@ import { findLiveOnlyEdges } from "./live-edges.ts";
 import { isUnlistedKind } from "./unlisted-kind.ts";
 
 /**
- * The plan context. Objects are decided in tier order, and each sees the decisions before it.
+ * Objects are decided in tier order, and each sees the decisions before it.
  *
- * Lookups by key, here and in `look`, are recorded, and an object is replanned when something that it read changes. Iterating
- * over a map is correct too, but replans the reader every time: use `select`, `findPlans` and `shared`, with module-level
- * functions. Time is not recorded: a rule that depends on it must set `lookAgainAtMs`.
+ * Lookups by key, here and in the snapshot, are recorded, and an object is replanned when something
+ * that it read changes. Iterating over a map is correct too, but replans the reader every time: use
+ * `select`, `findPlans` and `shared`, with module-level functions. Time is not recorded, so a
+ * result that depends on it must set a requeue time, as a rule does with `until`.
  */
 export interface PlanContext {
   readonly snapshot: Snapshot;
   readonly states: ReadonlyMap<ObjectKey, ObjectState>;
   /** Git's edges without the informational ones. */
   readonly gatedEdges: readonly Edge[];
-  /** `gated` by dependent. */
+  /** The gated edges, by dependent. */
   readonly edgesFrom: ReadonlyMap<ObjectKey, readonly Edge[]>;
   readonly decided: ReadonlyMap<ObjectKey, ObjectPlan>;
-  /** By their own text, so that nothing is asked twice. */
+  /** The requested queries, keyed so that each is sent once. */
   readonly queries: Map<string, Query>;
-  /** By `externalKey`: the external targets that were looked at. */
+  /** By `externalKey`: the external targets that the plan depends on. */
   readonly outside: Map<string, ExternalTarget>;
   /** What the selector finds among all known objects, sorted by key. The same map is returned until a value changes. */
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value>;
@@ -60,7 +61,10 @@ export interface PlanContext {
   reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value;
 }
 
-/** Looks at one undecided object and the rules; not at the time or `look.desired`. */
+/**
+ * Reads one undecided object and the stack's rules. It must not read the time or the desired state
+ * of the whole stack.
+ */
 export type Selector<Value> = (key: ObjectKey, context: PlanContext) => Value | undefined;
 
 export type PlanClassifier = (
@@ -114,7 +118,10 @@ export function findEarlierManifest(
   return { value, queries: value === undefined ? [{ ask: "manifest-at", ref, commit }] : [] };
 }
 
-/** One end of an edge as this run knows it by now. */
+/**
+ * One end of an edge, with the decisions of this plan so far. If the object exists but its rollout
+ * status is missing, this requests the status and reports the object as unreadable.
+ */
 export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoint {
   const key = objectKey(id);
   const item = context.states.get(key);
@@ -143,7 +150,10 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
 const NEW_TEMPLATE = waiting("RollingOut", "its pod template changed just now; not observed yet");
 const NO_REACTION = waiting("RollingOut", "its operator has not updated its workloads yet");
 
-/** A change of the workload that lends a custom resource its template. One that is decided later may itself wait for the resource. */
+/**
+ * The change of the workload from which a custom resource takes its pod template. A workload that
+ * is decided later is ignored, because it may itself wait for the resource.
+ */
 function findTemplateChange(
   context: PlanContext,
   rollout: EdgeEndpoint["rollout"],
@@ -177,13 +187,16 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
   if (observation !== "present") return { observation, rollout: undefined };
   const rollout = context.snapshot.readings.get(key);
   const item = context.states.get(key);
-  // Seen by a GET alone, as what is to be taken over at a first look: how it is has to be read as well.
+  // An object that was only read by name, as before a take-over, has no rollout status yet.
   if (rollout === undefined && item !== undefined)
     requestQuery(context, { ask: "rollout", ref: item.ref });
   return { observation: rollout === undefined ? "unreadable" : observation, rollout };
 }
 
-/** What a list of the whole cluster has just shown is there; how it is has to be read. */
+/**
+ * An object that only a cluster-wide list has shown exists, but counts as unreadable until its
+ * rollout status is read.
+ */
 function resolveListedDependent(context: PlanContext, key: ObjectKey): "absent" | "unreadable" {
   for (const { objects } of context.shared(listDependents)) {
     const found = objects.find((object) => objectKey(idOf(object)) === key);
@@ -195,7 +208,10 @@ function resolveListedDependent(context: PlanContext, key: ObjectKey): "absent" 
   return "absent";
 }
 
-/** An object of another stack, as that stack's last look saw it: until this pass looks itself. */
+/**
+ * The status of another stack's object from that stack's last pass, unless this pass has read the
+ * object itself.
+ */
 function findOtherStackStatus(snapshot: Snapshot, key: ObjectKey): EdgeEndpoint["rollout"] {
   if (snapshot.observations.has(key)) return undefined;
   return snapshot.siblings
@@ -264,7 +280,7 @@ function observedKind(snapshot: Snapshot, key: ObjectKey): Observation["kind"] |
   return isInOtherStack ? "present" : snapshot.observations.get(key)?.kind;
 }
 
-/** Its own write waits for a dependent under rule (L). */
+/** Whether the object's downgrade waits for a dependent to go down first. */
 function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   if (plan.blockers.length === 0) return false;
   if (plan.blockers.some(isUnlistedKind)) return true;
@@ -274,7 +290,10 @@ function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   );
 }
 
-/** Its step is only the delete: what Git wants of it comes with a later pass, and so does whoever waits for that. */
+/**
+ * Whether the step only deletes the object. A later pass creates it, and its dependents wait for
+ * that.
+ */
 function isDeletedForRecreate({ step }: ObjectPlan): boolean {
   return step?.why === "recreate";
 }
@@ -288,8 +307,8 @@ function findChange(
 }
 
 /**
- * A source of it changed, or changes in this pass: what its pods run now is not what they will run. One that never stops changing
- * keeps nobody waiting.
+ * Whether a changed Secret or ConfigMap is about to restart its pods. A rate-limited restart does
+ * not count, so that a source that keeps changing holds no dependent.
  */
 function isRestartPending({ mode, restart, skipping }: ObjectState): boolean {
   if (restart.deferredUntilMs !== undefined) return false;
@@ -297,12 +316,15 @@ function isRestartPending({ mode, restart, skipping }: ObjectState): boolean {
   return isWritten && restart.changed.length + restart.predicted.length > 0;
 }
 
-/** It has a step that changes the object itself. */
+/** Whether the plan has a step that changes the object, as opposed to bookkeeping. */
 function changesSpec({ step }: ObjectPlan): boolean {
   return step !== undefined && !isBookkeeping(step);
 }
 
-/** Lockstep edges that end at an object: Git's and those of live objects, for rule (L). */
+/**
+ * The lockstep edges to an object, from Git and from live objects. A downgrade waits for their
+ * dependents.
+ */
 export function findLockstepEdgesTo(context: PlanContext, target: ObjectKey): readonly Edge[] {
   const inGit = findGitLockstepEdgesTo(context, target);
   return [...inGit, ...(context.shared(indexLiveLockstep).get(target) ?? [])];
@@ -330,7 +352,7 @@ function queryKey(query: Query): string {
   return query.ask === "manifest-at" ? `${key}\n${query.commit}` : key;
 }
 
-/** Whether an object is rolled out as it stands in the cluster, whatever Git wants of it. */
+/** Whether the live object is rolled out, regardless of pending changes and drift. */
 export function isLiveRolledOut(id: ObjectId, context: PlanContext): boolean {
   return assessLiveRollout(id, context).kind === "ok";
 }
@@ -340,7 +362,7 @@ export function assessLiveRollout(id: ObjectId, context: PlanContext): Verdict {
   return assessRolledOut(endpoint, { paths: context.snapshot.rules.versionPaths, trust: "status" });
 }
 
-/** Kinds that decide at admission: while one of them changes, no dry run says what the write will meet. */
+/** While an object of these kinds is changing, a dry run does not predict the result of a write. */
 const ADMISSION_KINDS: ReadonlySet<string> = new Set(
   [
     "ValidatingWebhookConfiguration",

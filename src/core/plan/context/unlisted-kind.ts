@@ -1,10 +1,13 @@
 import type { Blocker } from "../../rollout/verdict.ts";
 import type { UnlistedKind } from "../model/snapshot.ts";
 
-/** The origin of a blocker that names a kind of which nobody knows the objects: its `to` has the name `*`. */
+/** The origin of a blocker for a kind that cannot be listed. Its `to` has the name `*`. */
 const UNLISTED_KIND_ORIGIN = "structure:dependents";
 
-/** The shut gate of a write that lowers a version to `want`, while a kind that may depend on the object cannot be listed. */
+/**
+ * The blocker of a downgrade to `want`, while a kind that may depend on the object cannot be
+ * listed.
+ */
 export function unlistedKindBlocker(
   { group, kind, reason, isForbidden }: UnlistedKind,
   want: string,
@@ -22,7 +25,7 @@ export function unlistedKindBlocker(
   };
 }
 
-/** Whether the write waits for such a kind. */
+/** Whether the blocker is for a kind that cannot be listed. */
 export function isUnlistedKind({ origin }: Pick<Blocker, "origin">): boolean {
   return origin === UNLISTED_KIND_ORIGIN;
 }

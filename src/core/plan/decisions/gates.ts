@@ -12,15 +12,15 @@ import { CONFIRMATION_RULES, GATE_RULES } from "../rules/apply/order.ts";
 import { checkStackDependencies } from "../rules/apply/stack-dependencies.ts";
 import { runRules } from "../rules/rule.ts";
 
-/** What the gates say about one intended write. */
+/** The result of the gate rules for one write. */
 export interface GateDecision {
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
-  /** Open by what the cache says, but a fresh read was asked for: nothing may be written yet. */
+  /** A query is outstanding, so the result is provisional. */
   readonly hasQueries: boolean;
   /**
-   * What nothing but the order holds: the target of a revert is made again in this pass and has to be seen first, or a source of
-   * a change is written and nobody knows yet what it will hold.
+   * The write is deferred to the next pass, which follows at once. Either this pass creates the
+   * target of a revert, or it writes a Secret or ConfigMap whose new content is not known yet.
    */
   readonly waitsForNextPass: boolean;
   /** Targets with a write in this plan that must succeed first. */
@@ -74,8 +74,8 @@ export function decideGates(
 }
 
 /**
- * Whether the object is gone and comes back now: in this very pass, or in one that follows at once because its own target
- * comes back in this one. What it runs then is not known before it was seen.
+ * Whether an absent object is created again in this pass, or in the next because its own target is
+ * created in this one. Its version is unknown until it has been observed.
  */
 function isBeingRestored(id: ObjectId, context: PlanContext): boolean {
   const key = objectKey(id);
@@ -84,14 +84,16 @@ function isBeingRestored(id: ObjectId, context: PlanContext): boolean {
   return plan.waitsForNextPass || plan.step !== undefined;
 }
 
-/** What nobody changes never opens a gate by itself: that is to be seen where somebody waits for it. */
+/**
+ * Notes on a blocker that Lockstep does not update its target, so the gate will not open by itself.
+ */
 function withNote(blocker: Blocker, context: PlanContext): Blocker {
   const item = context.states.get(objectKey(blocker.to));
   const note = item === undefined ? undefined : explainNotUpdated(item);
   return note === undefined ? blocker : { ...blocker, note };
 }
 
-/** Why we do not change an object whatever Git says, in words about it; `undefined`: we do. */
+/** Why the object is not updated whatever Git says; `undefined` if it is. */
 function explainNotUpdated({ live, mode, skipping }: ObjectState): string | undefined {
   if (mode.mode === "off") return `its mode is off${originText(mode)}`;
   if (skipping.skip !== undefined) return explainSkip(skipping.skip);

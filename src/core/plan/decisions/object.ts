@@ -32,8 +32,8 @@ import { canKeepPods } from "../statefulsets/claims.ts";
 import { decideGates, type GateDecision } from "./gates.ts";
 
 /**
- * Decides one object: what it would write (Git's change first, else the last applied intent against drift), and what stands
- * against it. A shut gate holds the whole pending change; drift against the last applied intent is still reverted.
+ * Plans one object: Git's change if it may proceed, else a revert of drift to the last applied
+ * state. A closed gate holds the whole pending change, but not the revert.
  */
 export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
   if (item.ended !== undefined) return describePlan(item, context, NOTHING_DECIDED);
@@ -69,7 +69,10 @@ function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanC
   };
 }
 
-/** A write takes along what is to be released; without one it is given up by itself. No gate holds that: no value changes. */
+/**
+ * Any write gives up our ownership of unmanaged paths. Without a write, that is a step of its own.
+ * It changes no value, so no gate holds it.
+ */
 function withOwnershipRelease(
   item: ObjectState,
   decision: Decision,
@@ -81,7 +84,7 @@ function withOwnershipRelease(
   return { ...decision, step: planOwnershipRelease(item, live, snapshot) };
 }
 
-/** The first of the intended writes that may go, or what stands against them. */
+/** Decides on the first candidate write that may proceed, or reports what holds them. */
 function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanContext): Decision {
   const { overrides = [], externals = [] } = item.isPending ? {} : findOverrides(item, context);
   requestExternals(context, externals);
@@ -95,9 +98,8 @@ function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanCont
 }
 
 /**
- * In the order in which they are tried; a change that may go makes the revert needless. A fight puts off reverts alone: what Git
- * changes is written, and takes back what others hold. Whoever asks for a revert under another mode than `enforce` asks for no
- * change.
+ * The writes to try, in order. A change makes the revert unnecessary. A fight defers only reverts.
+ * A revert request in a mode other than `enforce` does not apply Git's change.
  */
 function listCandidateWrites(
   item: ObjectState,
@@ -110,7 +112,10 @@ function listCandidateWrites(
   return [...changes, ...listReverts(item, drift, lastApplied.desired)];
 }
 
-/** Back to the last applied intent, with what is to be noted about the sources; that is noted alone where nothing differs. */
+/**
+ * The revert to the last applied state, including any restart marks that are due. Without drift,
+ * only the marks are written.
+ */
 function listReverts(
   item: ObjectState,
   drift: DriftDecision,
@@ -134,13 +139,13 @@ function isChangeWanted(item: ObjectState): boolean {
   return !isDesiredApplied(item) && !isRevertRequested(item);
 }
 
-/** Nothing more can be decided: a step is planned, or an answer is missing. */
+/** Whether a step is planned or a query is outstanding, so that no further write is tried. */
 function isDecided(decision: Decision): boolean {
   return decision.hasQueries || decision.step !== undefined;
 }
 
 interface WriteAttempt extends Pick<PreflightInput, "item" | "write" | "drift"> {
-  /** What was decided on the write that was tried before. */
+  /** The decision after the previous candidate write. */
   readonly before: Decision;
 }
 
@@ -157,7 +162,8 @@ function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {
 function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   const { item, write } = attempt;
   const isRecreatable = mayRecreate(item, write, context.snapshot.rules);
-  // Where it can only be made anew, the server is asked again once that may be done.
+  // An object that is known to need a recreate is gated like a create, and dry-run again once those
+  // gates are open.
   const isRecreate = isRecreatable && isKnownImmutable(item, write);
   const body = write.desired.expected;
   const gates = decideGates(item, context, { kind: write.kind, body, isRecreate });
@@ -172,7 +178,7 @@ function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   return mayProceed(gates, preflight) ? acceptWrite(attempt, { seen, gates }, context) : seen;
 }
 
-/** What was decided before, with what gates and preflight say of this write. */
+/** Adds the results of the gates and the dry run to the decision so far. */
 function addFindings(
   { item, write, before }: WriteAttempt,
   gates: GateDecision,
@@ -200,7 +206,7 @@ function errorOf(preflight: PreflightDecision): WriteError | undefined {
   return preflight.kind === "refused" ? preflight.refusal : undefined;
 }
 
-/** Whether it may go by all that is known. What is still asked counts as answered well. */
+/** Whether the write may proceed. Outstanding queries are assumed to succeed. */
 function mayProceed(gates: GateDecision, preflight: PreflightDecision): boolean {
   return isOpen(gates) && (preflight.kind === "passed" || preflight.kind === "asking");
 }
@@ -210,9 +216,11 @@ function isOpen({ blockers, waitsForNextPass: waitsForSnapshot }: GateDecision):
 }
 
 /**
- * A create is decided on a GET of this very pass: the cache cannot tell "absent" from "without our label". While anything
- * is asked the step is a sketch that nobody acts on; it counts for the objects that come after, so that a chain of them
- * asks all its questions in one round.
+ * Plans the step. A create needs a GET from this pass, because the cache cannot tell an absent
+ * object from one without our label.
+ *
+ * While queries are outstanding the step is provisional and never executed. Later objects still see
+ * it, so a chain of dependents sends all its queries in one round.
  */
 function acceptWrite(
   { item, write, drift }: WriteAttempt,
@@ -227,7 +235,7 @@ function acceptWrite(
   requestQueries(context, queries);
   return {
     ...free.seen,
-    // What the server says of the last applied intent is no news once the next one goes.
+    // An error about the last applied state no longer matters once a change replaces it.
     refusal: write.kind === "change" ? undefined : free.seen.refusal,
     hasQueries: free.seen.hasQueries || queries.length > 0,
     step: planStep(item, { ...write, drift, after: free.gates.after }, context.snapshot),
@@ -235,9 +243,8 @@ function acceptWrite(
 }
 
 /**
- * The old one goes first; without it, the new one is a create like any other, so the gates are asked as for one: else it would
- * go and could not come back. That the update is refused says nothing of the create: it goes only once the server would take
- * the new one.
+ * Plans the delete of an object that cannot be updated. It must be able to come back, so the delete
+ * waits for the gates of a create and for a successful dry-run create.
  */
 function decideRecreation(
   attempt: WriteAttempt,
@@ -260,8 +267,8 @@ function decideRecreation(
 }
 
 /**
- * What others did is never a reason to delete: while the server lets it be taken back, that comes first, and whether Git's change
- * is still refused is seen afterwards.
+ * Drift is never a reason to delete. If it can be reverted, that happens first, and a later pass
+ * sees whether Git's change is still rejected.
  */
 function mustRevertFirst({ item, drift }: WriteAttempt): boolean {
   const isForeign = drift.moves.length > 0 && drift.found.some(needsRevert);

@@ -15,8 +15,8 @@ import { PRUNE_RULES } from "../rules/prune/order.ts";
 import { runRules } from "../rules/rule.ts";
 
 /**
- * Decides what becomes of the members that Git no longer has: deleted, dependents before their targets, unless something
- * protects them. Nothing is deleted while anything that may depend on it is not known.
+ * Plans the members that Git no longer has. They are deleted, dependents before their targets,
+ * unless something protects or holds them.
  */
 export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   const { value: orphans, queries } = findOrphans(context);
@@ -37,13 +37,14 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   ];
 }
 
-/** @param inUse Orphans that pods hold. */
+/** @param inUse Orphans that pods still use. */
 function decideOrphans(
   orphans: readonly Orphan[],
   inUse: ReadonlySet<ObjectKey>,
   context: PlanContext,
 ): readonly OrphanPlan[] {
-  // Graphs of all that lives are not made for claims that stay for years.
+  // Lazy, because this builds graphs of the whole stack, and kept orphans such as claims may stay
+  // for years.
   const inputs = once(() => {
     const built = buildPruneInputs(orphans, inUse, context);
     requestQueries(context, built.queries);
@@ -54,7 +55,7 @@ function decideOrphans(
   );
 }
 
-/** What goes already, or stays whatever happens; `undefined`: it is free to go, if nobody needs it. */
+/** The plan of an orphan that is already terminating or is kept; `undefined` for any other. */
 function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPlan | undefined {
   const { ref, object, keep } = orphan;
   const plan = { ref, behind: [], step: undefined, ...carryOverHistory(orphan, context) };
@@ -101,7 +102,7 @@ function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] 
   ];
 }
 
-/** In a knot one goes after the other, in text order. */
+/** The members of a cycle are deleted one after the other, sorted by key. */
 function findEarlierInCycle(
   key: ObjectKey,
   { keys }: OrphanCycle,
@@ -132,7 +133,10 @@ function describeTerminating(object: JsonObject): string {
     : `${BEING_DELETED} and waits for finalizers: ${finalizers}`;
 }
 
-/** An orphan that cannot be read is not gone: it keeps its place in the status, and what is remembered about it. */
+/**
+ * An orphan that cannot be read may still exist, so it keeps its place in the status and its
+ * history.
+ */
 function holdUnreadable(context: PlanContext): readonly OrphanPlan[] {
   return [...context.select(selectUnreadable)].flatMap(([key, cause]): OrphanPlan[] => {
     const id = context.states.has(key) ? undefined : parseObjectId(key);

@@ -14,17 +14,17 @@ import { canonicalText, type JsonObject, objectAt } from "../../model/object/jso
 import { marksText, type RestartMarks, withMarks } from "../../rollout/restart/marks.ts";
 import type { StackRules } from "../model/snapshot.ts";
 
-/** A body that we apply, and the hash that tells whether two intents are the same. */
+/** An object as Lockstep applies it, with a hash for comparison. */
 export interface DesiredObject {
-  /** Without released paths: what is applied to an object that exists. */
+  /** Without unmanaged paths. This is applied to an existing object. */
   readonly body: JsonObject;
-  /** With all that Git says: an object is created with it. */
+  /** With everything that Git sets. This is used for a create. */
   readonly created: JsonObject;
-  /** What the object sets once `body` was applied: at released paths, what is live. */
+  /** `body` plus the live values at unmanaged paths: what the object holds after the apply. */
   readonly expected: JsonObject;
-  /** Over `body` but for the revision annotation: a commit that leaves the intent alone changes nothing. */
+  /** Of `body` without the revision annotation, so that an unrelated commit changes nothing. */
   readonly hash: string;
-  /** The same over `created`: whatever is released now, a Job that ran is known by it. */
+  /** The hash of `created`. It identifies a Job's run regardless of unmanaged paths. */
   readonly createdHash: string;
   /** The commit in the revision annotation. */
   readonly revision: string;
@@ -37,7 +37,10 @@ export interface DesiredInputs {
   readonly memos: Memos;
 }
 
-/** The intent of a manifest at a commit, nothing of it released: its body with our labels and the revision annotation. */
+/**
+ * A manifest at a commit, with Lockstep's labels and the revision annotation. Unmanaged paths are
+ * still included.
+ */
 export function buildDesiredObject(
   manifest: Manifest,
   { rules, revision, digest, memos }: DesiredInputs,
@@ -55,7 +58,8 @@ function hashBody(
   digest: Digest,
 ): Hashes {
   const hash = digest(canonicalText(labelBody(body, rules)));
-  // Generated values differ after a restart, and this hash is stored where no secret may be guessed from it.
+  // Generated values differ after a restart, and this hash is stored where it must not reveal
+  // secrets.
   return { hash, createdHash: rendered === undefined ? hash : digest(rendered) };
 }
 
@@ -69,7 +73,7 @@ function stampDesiredObject(
   return { body, created: body, expected: body, ...hashes, revision };
 }
 
-/** A body with the labels by which an object is ours. */
+/** Adds the labels that mark an object as a member of the stack. */
 export function labelBody(body: JsonObject, rules: StackRules): JsonObject {
   return withMetadata(withoutControlKeys(body, rules), "labels", {
     [CONTROL_KEYS.stack]: rules.name,
@@ -77,22 +81,22 @@ export function labelBody(body: JsonObject, rules: StackRules): JsonObject {
   });
 }
 
-/** A body with the commit at which it is applied, and the digest of its manifest if it has one. */
+/** Adds the annotations for the commit, and for the manifest's digest if it has one. */
 export function stampBody(body: JsonObject, revision: string, digest?: string): JsonObject {
   const rendered = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
   return withMetadata(body, "annotations", { [CONTROL_KEYS.revision]: revision, ...rendered });
 }
 
 /**
- * Without what is not for the cluster: the mode, which is Git's word to us, so that another mode alone is nothing to apply; and
- * labels with which people speak to us on live objects.
+ * Removes the mode annotation, so that changing only the mode causes no apply, and the skip labels,
+ * which count only on live objects.
  */
 function withoutControlKeys(body: JsonObject, { skipLabels }: StackRules): JsonObject {
   const bare = withoutKeys(body, "annotations", [CONTROL_KEYS.mode]);
   return withoutKeys(bare, "labels", skipLabels);
 }
 
-/** A map that is empty then goes altogether: else it would tell a manifest from the same one that never had it. */
+/** A map that becomes empty is removed, so that the result equals a manifest that never had it. */
 function withoutKeys(
   body: JsonObject,
   field: "labels" | "annotations",
@@ -118,7 +122,10 @@ function withMetadata(
   return { ...body, metadata: { ...metadata, [field]: { ...present, ...added } } };
 }
 
-/** An intent with what its object carries about its sources. The same one when that is nothing. */
+/**
+ * Adds the restart marks, which record the content of the workload's Secrets and ConfigMaps.
+ * Without marks, returns its argument.
+ */
 export function withRestartMarks(
   desired: DesiredObject,
   marks: RestartMarks,
@@ -139,14 +146,17 @@ export function withRestartMarks(
   };
 }
 
-/** A write that would be right if nothing stood against it. */
+/** A write to make unless a rule holds it. */
 export interface CandidateWrite {
   /** `change`: what Git wants now; `revert`: back to what was last applied. */
   readonly kind: "change" | "revert";
   readonly desired: DesiredObject;
-  /** Nothing of Git is changed or taken back: a source changed (`restart`), or is noted (`record`). */
+  /**
+   * Set if the write neither applies a change from Git nor reverts drift. `restart`: a Secret or
+   * ConfigMap changed. `record`: only restart marks are written.
+   */
   readonly why?: "restart" | "record";
-  /** The revert of one manager's changes: the intent leaves out what others changed. */
+  /** Reverts only one manager's changes, so the body omits the fields that others changed. */
   readonly isPartial?: boolean;
 }
 

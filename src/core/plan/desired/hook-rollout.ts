@@ -28,7 +28,7 @@ export interface HookProgress {
 }
 
 interface HookRollout {
-  /** Replacements for the cases of the hooks. */
+  /** The hooks' object states, with their progress added. */
   readonly states: readonly ObjectState[];
   /** The hooks that other objects wait for. */
   readonly unfinished: ReadonlySet<ObjectKey>;

@@ -6,14 +6,14 @@ import { conditionStatus } from "../../rollout/status-fields.ts";
 import type { ObjectHistory } from "../model/snapshot.ts";
 import type { ObjectState } from "./object-state.ts";
 
-/** Enough of an intent's hash to tell intents of one Job apart. */
+/** Enough of the hash to tell the versions of one Job apart. */
 const HASH_LENGTH = 16;
 
 const JOB = "Job.batch";
 
 /**
- * How the Job that is gone ended at the intent that Git wants now. Such a Job is not run again, whoever took it away: its TTL, or
- * a person who tidied up.
+ * How a deleted Job ended, if it ran the manifest that Git has now. Such a Job is not run again,
+ * whether its TTL or a user deleted it.
  */
 export function findDeletedJobOutcome(
   desiredHash: string,
@@ -25,9 +25,11 @@ export function findDeletedJobOutcome(
 }
 
 /**
- * With the end of a Job that went before any look saw it: of the very one that was last applied, at the intent that Git wants.
+ * Records the outcome of a Job that ended and was deleted between two passes, if it is the one that
+ * was last applied and Git still has that manifest.
  *
- * @param seen `isSame`: it was last applied as Git wants it now; `last`: how it was when it was deleted.
+ * @param seen `isSame`: the last applied manifest is the current one. `last`: the Job as its delete
+ * event showed it.
  */
 export function recordDeletedJob(
   history: ObjectHistory,
@@ -47,7 +49,7 @@ export function recordDeletedJob(
 }
 
 /**
- * What is to be remembered of a live Job that carries Git's intent.
+ * The outcome to record for a live Job that matches Git.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */

@@ -12,8 +12,8 @@ import {
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * Whether a live object has every value that its manifest sets, whoever gave it those. A value that the server writes in another
- * form counts as another one.
+ * Whether a live object has every value that its manifest sets, regardless of ownership. A value
+ * that the API server normalises counts as different.
  */
 export function matchesManifest(live: JsonObject, manifest: JsonObject): boolean {
   const { metadata, ...rest } = manifest;
@@ -25,7 +25,7 @@ export function matchesManifest(live: JsonObject, manifest: JsonObject): boolean
   return contains(live, rest) && marks.every(({ value, has }) => isJsonEqual(value, has));
 }
 
-/** What is said to us is no value of the object. */
+/** Lockstep's control keys are left out of the comparison. */
 const CONTROL_KEY_NAMES: ReadonlySet<string> = new Set(Object.values(CONTROL_KEYS));
 
 function contains(live: Json | undefined, wanted: Json): boolean {
@@ -40,7 +40,10 @@ function contains(live: Json | undefined, wanted: Json): boolean {
   return Object.entries(wanted).every(([key, value]) => contains(valueAt(live, key), value));
 }
 
-/** Whether the last applied intent is what Git wants, whatever is still to be noted about its sources. */
+/**
+ * Whether the last applied state equals the desired one, apart from restart marks that are still to
+ * be recorded.
+ */
 export function isDesiredApplied({
   lastApplied,
   restart,
@@ -50,13 +53,15 @@ export function isDesiredApplied({
   return (restart.record ?? lastApplied.desired).hash === wanted.hash;
 }
 
-/** We write nothing of it, and others have made it what Git wants: nothing is left to wait for but its own rollout. */
+/**
+ * Whether an observed or skipped object already matches Git, so that its dependents wait only for
+ * its rollout.
+ */
 export function isSyncedExternally(item: ObjectState | undefined, memos: Memos): boolean {
   if (item?.live === undefined || !isObservedOrSkipped(item)) return false;
   return memos.call(matchesManifest, item.live, item.wanted.expected);
 }
 
-/** Nothing of it is written, whatever Git wants. */
 export function isObservedOrSkipped({ mode, skipping }: ObjectState): boolean {
   return mode.mode === "observe" || skipping.skip !== undefined;
 }

@@ -47,17 +47,17 @@ import type { HookProgress } from "./hook-rollout.ts";
 import { findDeletedJobOutcome, recordDeletedJob } from "./job-end.ts";
 import { type ManagedObject, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
 
-/** The intent that the live object was last given. */
+/** What Lockstep last applied to the object. */
 export type LastApplied =
-  /** Never by us, or the object is absent and nobody remembers. */
+  /** Lockstep never applied it, or it is absent and has no history. */
   | { readonly kind: "none" }
   | { readonly kind: "known"; readonly desired: DesiredObject }
-  /** The commit that the object names cannot be had, or says it in another API version than the one that is read. */
+  /** Its commit is not available, or has the object in another API version. */
   | { readonly kind: "lost"; readonly revision: string }
-  /** The repository does not answer: the commit may be ahead of ours. */
+  /** The repository is unreachable, and the commit may be newer than ours. */
   | { readonly kind: "unreachable"; readonly revision: string };
 
-/** Everything that is known of one object in Git before its gates are looked at. */
+/** Everything that is known about one object in Git before the rules run. */
 export interface ObjectState {
   readonly key: ObjectKey;
   readonly ref: ObjectRef;
@@ -66,63 +66,69 @@ export interface ObjectState {
   readonly hook?: HookProgress;
   readonly mode: ChosenMode;
   readonly skipping: SkipFinding;
-  /** Somebody asks on the live object that it is reverted once. */
+  /** A one-off revert, requested by an annotation on the live object. */
   readonly request: RevertRequest | undefined;
   readonly observation: Observation | undefined;
   readonly live: JsonObject | undefined;
   readonly owner: Owner;
   /** Our own entry shows that this stack applied it; labels alone can be copied. */
   readonly isMember: boolean;
-  /** The owner is another stack and Git does not take the object over, or did so before. */
+  /** Another stack owns it, and Git has no unused take-over annotation for it. */
   readonly isOwnedByOther: boolean;
   readonly takeOver: TakeOver;
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
   readonly released: UnmanagedPaths;
-  /** What the author of the manifest should know of them. */
+  /** Warnings about its unmanaged paths. */
   readonly lints: ManagedObject["lints"];
-  /** Our entry still owns released paths. */
+  /** Our Apply entry still owns unmanaged paths. */
   readonly hasOwnedReleases: boolean;
-  /** Git differs from the last applied intent, and a write of ours is to follow. */
+  /** Git differs from the last applied state, and Lockstep is to apply the change. */
   readonly isPending: boolean;
-  /** It was applied by us before and is another object now, or gone. */
+  /** Lockstep applied it before, and it has since been deleted or replaced. */
   readonly isRecreated: boolean;
-  /** How the Job that is gone ended at this very intent: it is not run again. */
+  /** The outcome of a deleted Job that ran this manifest. It is not run again. */
   readonly ended: JobEnd["outcome"] | undefined;
   readonly memory: ObjectHistory;
-  /** What single writes took away from it, and our field manager. */
+  /** The edits that the watch observed, and our field manager. */
   readonly seen: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string };
-  /** What its sources mean for it; nothing before it is decided (`markCase`). */
+  /** Empty until the object's turn to be decided. */
   readonly restart: RestartState;
-  /** What has to be known before anything can be said. */
+  /** Queries that must be answered before any object is decided. */
   readonly queries: readonly Query[];
 }
 
-/** What the Secrets and ConfigMaps that one workload uses mean for it now. */
+/** Whether a workload has to restart for its sources: the Secrets and ConfigMaps that it uses. */
 export interface RestartState {
-  /** Sources with another content than its pods know. */
+  /** Sources whose content changed since the pods started. */
   readonly changed: readonly ObjectKey[];
-  /** Those of them that were seen in the cluster, and not foreseen. */
+  /** Those of `changed` that were observed in the cluster, not predicted. */
   readonly live: readonly ObjectId[];
-  /** Sources that were not there, and no list would show: asked for before its pods are replaced, which read what is there then. */
+  /**
+   * Sources that were absent and that a list by label would not show. They are read before the pods
+   * are replaced.
+   */
   readonly missing: readonly ObjectId[];
-  /** Sources that this very pass writes with another content: the restart follows. */
+  /** Sources whose content this pass changes. The restart follows in a later pass. */
   readonly predicted: readonly ObjectKey[];
-  /** Epoch milliseconds at which changes that come together are over; `undefined`: nothing changed, or more than time is waited for. */
+  /**
+   * When the wait for further changes ends, in epoch milliseconds; `undefined` if nothing changed
+   * or the restart does not wait for a time.
+   */
   readonly dueAtMs: number | undefined;
-  /** It would be due, but the workload rolls out, and the config says that this comes first. */
+  /** The restart waits for the current rollout, as the configuration asks. */
   readonly waitsForRollout: boolean;
-  /** It would be due, but sources of it change too often: epoch milliseconds before which its pods do not restart. */
+  /** The restart is rate-limited until this time, in epoch milliseconds. */
   readonly deferredUntilMs: number | undefined;
-  /** The intent that it wants carries the new contents. */
+  /** The desired object carries the marks of the new content. */
   readonly isDue: boolean;
-  /** Git changes nothing of it: the write is for the sources alone. */
+  /** Git has no change for the workload, so a write would only restart it. */
   readonly isAlone: boolean;
-  /** The last applied intent with what is to be noted about the sources; `undefined`: all is noted. */
+  /** The last applied state plus the restart marks to record; `undefined` if there are none. */
   readonly record: DesiredObject | undefined;
-  /** What is known of the sources and the workload does not carry. */
+  /** Restart marks that are kept in the history, because the workload does not carry them. */
   readonly noted: RecordedSources | undefined;
-  /** A source is written in this pass, and nobody knows yet what it will hold. */
+  /** This pass writes a source whose resulting content is not known yet. */
   readonly waitsForSource: boolean;
 }
 
@@ -141,7 +147,7 @@ const NO_RESTART: RestartState = {
   waitsForSource: false,
 };
 
-/** Puts together what one look knows of one manifest. */
+/** Collects what the snapshot holds about one manifest. */
 export function buildObjectState(
   manifest: Manifest,
   snapshot: Snapshot,
@@ -250,7 +256,10 @@ function buildDesiredObjects(
   };
 }
 
-/** The live object may have been read since, and is then newer than what was watched. */
+/**
+ * The watched edits apply only to the resourceVersion that the watch delivered. A fresh read may be
+ * newer.
+ */
 function findWatchedEdits(
   key: ObjectKey,
   live: JsonObject | undefined,
@@ -272,7 +281,7 @@ function ownerOf(
   return findUnlabelledOwner({ key, live, memory: history }, snapshot) ?? owner;
 }
 
-/** Whether Git, or what a source holds by now, is still to be written. */
+/** Whether a change from Git or a restart is still to be applied. */
 export function needsApply(
   wanted: DesiredObject,
   {
@@ -287,8 +296,8 @@ export function needsApply(
 }
 
 /**
- * Whether a live object is treated like one outside of the stack: in `create-only` what exists is never written again, and what
- * is `off` is not looked at. Nothing waits for a change of it; gates are judged on what it really runs.
+ * Whether a live object is treated like one outside the stack, because mode `create-only` or `off`
+ * never updates it. Gates use its live state, and do not wait for its pending change.
  */
 export function isTreatedAsExternal({ live, mode }: Pick<ObjectState, "live" | "mode">): boolean {
   return live !== undefined && (mode.mode === "create-only" || mode.mode === "off");
@@ -299,19 +308,20 @@ function queryIf(isMissing: boolean, query: Query): readonly Query[] {
 }
 
 /**
- * The commit at which the intent was last applied: what the live object says when it is ours. An object that is gone, or
- * whose annotation somebody removed or wrote over, is known from memory.
+ * The commit of the last apply, from the annotation of our live object. If the object is gone, or
+ * the annotation was removed or overwritten, it comes from the history.
  */
 function findAppliedRevision(seen: OwnedObject, { rules }: Snapshot): string {
   const { appliedRevision } = seen.memory;
   if (seen.live === undefined) return appliedRevision;
-  // What was let go is taken over like anything else: what it was given once may be anybody's by now.
+  // An object that was released from the stack is taken over like a new one, because others may
+  // have changed it since.
   if (seen.owner.kind === "nobody") return wasReleased(seen.live) ? "" : appliedRevision;
   if (seen.owner.kind === "other") return "";
   return readWrittenRevision(seen.live, appliedRevision, rules) ?? appliedRevision;
 }
 
-/** `undefined`: the commit has not been asked yet. */
+/** `undefined` until the manifest at that commit has been queried. */
 function findAppliedManifest(
   manifest: Manifest,
   seen: {
@@ -332,11 +342,13 @@ function findAppliedManifest(
     : snapshot.earlier.get(manifestAtKey(key, revision, seen.digest));
   if (earlier === undefined) return undefined;
   if (earlier === "unreachable") return { kind: "unreachable", revision };
-  // In another API version it can neither be compared with what is live nor be applied at this one's path.
+  // A manifest in another API version can be neither compared with the live object nor applied at
+  // this version's URL.
   if (earlier === "lost" || earlier.apiVersion !== manifest.apiVersion) {
     return { kind: "lost", revision };
   }
-  // Other inputs rendered what was applied. Reverting to this manifest would take a change past its gates.
+  // The applied manifest was rendered from other inputs. Reverting to this one would take a change
+  // past its gates.
   if (earlier.digest !== seen.digest) return { kind: "lost", revision };
   return { kind: "known", manifest: earlier, revision };
 }
@@ -348,8 +360,9 @@ export function wasApplied(lastApplied: LastApplied | undefined, wanted: Desired
 const REVISION_PATH = metadataPath("annotations", CONTROL_KEYS.revision);
 
 /**
- * The commit that a live object of ours names as that of its last applied intent. `undefined`: it names none, or another
- * one than we remember, which our Apply entry does not own: then somebody else wrote it, and it may lead to any commit.
+ * The commit in the revision annotation of our live object. `undefined` if there is none, or if it
+ * differs from the history and our Apply entry does not own it: another client may have written any
+ * commit there.
  */
 export function readWrittenRevision(
   live: JsonObject,

@@ -14,8 +14,8 @@ import type { DesiredObject } from "./desired-object.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * The body with which the server is asked what an apply would do now: all of the intent for an object that is not there; while
- * released paths are still ours, with what is live there, for leaving them out would take them away.
+ * The body of a dry-run apply. An absent object gets all that Git sets. Unmanaged paths that we
+ * still own get their live values, because omitting them would remove them.
  */
 export function dryRunBody(
   item: Pick<ObjectState, "live" | "hasOwnedReleases">,
@@ -26,8 +26,8 @@ export function dryRunBody(
 }
 
 /**
- * An intent with uid and resourceVersion of the live object that was read: a stale writer gets 409 instead of overwriting
- * what somebody wrote meanwhile, or recreating what somebody deleted.
+ * Adds the observed uid and resourceVersion. A stale write then gets a 409 instead of overwriting a
+ * newer change or recreating a deleted object.
  */
 export function withPreconditions(desired: JsonObject, live: JsonObject): JsonObject {
   const metadata = objectAt(desired, "metadata") ?? {};
@@ -38,8 +38,9 @@ export function withPreconditions(desired: JsonObject, live: JsonObject): JsonOb
 }
 
 /**
- * An intent under a name that the server makes up: created as a dry run it shows what a clean object of that intent holds,
- * while the object itself exists. Kinds whose names follow from their spec (CRDs) cannot be probed: the server refuses.
+ * The body with a generated name. A dry-run create of it shows the defaults of a new object while
+ * the real one exists. The API server rejects this for kinds whose name follows from the spec, such
+ * as CRDs.
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#generated-values
  */
@@ -49,8 +50,8 @@ export function probeBody(desired: JsonObject): JsonObject {
 }
 
 /**
- * An intent without the addresses and ports that the live Service of that name holds: they are free once it is gone, but nobody
- * else can ask for them before. The server gives a trial object others.
+ * The body without the cluster IPs and node ports that the live Service holds. A dry-run create
+ * cannot claim them until that Service is gone, so the API server assigns others.
  */
 export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject): JsonObject {
   const spec = objectAt(desired, "spec");
@@ -69,7 +70,7 @@ export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject)
 
 const ADDRESSES: readonly string[] = ["clusterIP", "clusterIPs", "healthCheckNodePort"];
 
-/** Values as text; that a Service wants no address is nothing that can be held. */
+/** The values as text. `None` is left out, because it allocates no address. */
 function textsIn(value: Json | undefined): readonly string[] {
   const values = Array.isArray(value) ? value : [value];
   return values.filter((each) => each !== undefined && each !== "None").map(String);
@@ -79,7 +80,10 @@ function portsOf(service: JsonObject): readonly JsonObject[] {
   return listAt(service, "spec", "ports").filter(isJsonObject);
 }
 
-/** The body without what stands at these places. A map or list that becomes empty goes, too: as an empty one it would be set. */
+/**
+ * The body without these paths. A map or list that becomes empty is removed too, because an apply
+ * would set it.
+ */
 export function withoutPaths(body: JsonObject, paths: readonly FieldPath[]): JsonObject {
   return paths.reduce<JsonObject>((rest, path) => {
     const left = without(rest, path);
@@ -87,7 +91,7 @@ export function withoutPaths(body: JsonObject, paths: readonly FieldPath[]): Jso
   }, body);
 }
 
-/** `undefined`: nothing is left. */
+/** `undefined` if nothing is left. */
 function without(value: Json, [element, ...below]: FieldPath): Json | undefined {
   if (element === undefined) return undefined;
   const found = resolvePath(value, [element]);

@@ -19,15 +19,18 @@ import {
   stampBody,
 } from "./desired-object.ts";
 
-/** An intent without its released paths, and what the author of the manifest should know of them. */
+/** A desired object without its unmanaged paths, and the warnings about them. */
 export interface ManagedObject {
   readonly desired: DesiredObject;
   readonly lints: readonly Warning[];
-  /** Our entry still owns released paths. */
+  /** Our Apply entry still owns unmanaged paths. */
   readonly hasOwnedReleases: boolean;
 }
 
-/** The intent of a manifest at a commit, minus the paths that are released on the live object. */
+/**
+ * The desired object of a manifest at a commit, without the paths that are unmanaged on the live
+ * object.
+ */
 export function withoutUnmanagedPaths(
   manifest: Manifest,
   stamp: DesiredInputs,
@@ -73,7 +76,10 @@ export function withoutUnmanagedPaths(
   };
 }
 
-/** What decides which paths are released: autoscalers in Git and in the cluster; one that Git drops counts as long as it lives. */
+/**
+ * The inputs that decide which paths are unmanaged. An autoscaler counts if it is in Git or in the
+ * cluster.
+ */
 export function findUnmanagedPathInputs({
   autoscalers,
   desired,

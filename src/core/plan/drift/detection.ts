@@ -38,29 +38,40 @@ import type {
   WriteError,
 } from "../model/snapshot.ts";
 
-/** What one look found out about the drift of one live object. */
+/** The drift of one live object. */
 export interface DriftDecision {
   readonly found: readonly FoundDrift[];
-  /** What differs at paths that a rule ignores, or lets somebody change. */
+  /** Differences at paths that an ignore or allow rule covers. */
   readonly ignored: readonly Drift[];
-  /** Where a rule lets somebody hold another value than the last applied intent sets. */
+  /**
+   * Paths where an allow rule lets another manager hold a value that differs from the last applied
+   * one.
+   */
   readonly allowedPaths: readonly FieldPath[];
-  /** An answer is missing: nothing about this object's drift can be said yet. */
+  /** A query is outstanding, so the drift is unknown. */
   readonly hasQueries: boolean;
   readonly queries: readonly Query[];
   readonly moves: readonly Move[];
   readonly claims: FieldSet;
-  /** What our entry held, by the server's word, while it is lost: nobody needs to own it now. */
+  /**
+   * If our Apply entry was lost: the fields that it held, according to the dry run. They may now
+   * have no owner.
+   */
   readonly formerlyOwned: FieldSet;
-  /** What is moved between API versions is judged by these. */
+  /** The object at other API versions, for transferring fields that are owned at those versions. */
   readonly readings: ObjectByVersion;
-  /** Why nobody can say what an apply of the last applied intent would change. */
+  /** The error of dry-running the last applied state. */
   readonly refusal: WriteError | undefined;
-  /** The server does not let it be changed back: another object has its name. */
+  /**
+   * That dry run failed on an immutable field, so the object was replaced and cannot be reverted.
+   */
   readonly isImmutable: boolean;
-  /** Somebody writes it faster than it can be judged: it may differ, and nobody knows how. */
+  /** Another client wrote during the check, so the drift is unknown. */
   readonly isDriftUnknown: boolean;
-  /** The live object carries the intent: to be remembered, so that the next look asks nothing. */
+  /**
+   * Set if the live object matches the last applied state. Kept in the history, so that the next
+   * pass needs no dry run.
+   */
   readonly verified: ObjectHistory["verified"];
 }
 
@@ -83,9 +94,9 @@ export const NO_DRIFT: DriftDecision = {
 };
 
 /**
- * Compares a live object with the last applied intent, or with Git's when it was never applied. What foreign
- * managers added is read off its ownership; what they changed or removed is the server's judgement: one dry-run apply,
- * asked for only when the values that we own are not those that were last verified.
+ * Compares a live object with the last applied state, or with Git if it was never applied. Added
+ * fields are found in `managedFields`. Changed and removed ones are found by a dry-run apply, which
+ * is needed only if our owned values differ from those last verified.
  */
 export function decideDrift(
   item: ObjectState,
@@ -129,7 +140,10 @@ export function decideDrift(
   };
 }
 
-/** The dry run of the last applied intent says what our entry would hold; empty unless we lost it. */
+/**
+ * If our Apply entry was lost, the dry run of the last applied state shows what it held. Otherwise
+ * empty.
+ */
 function findFormerlyOwned(
   { live, context }: DriftSubject,
   applied: JsonObject | undefined,
@@ -139,7 +153,7 @@ function findFormerlyOwned(
   return ownEntryOf(applied, manager)?.fields ?? EMPTY_SET;
 }
 
-/** The server no longer takes the last applied intent; unless what is to be taken back is in its way. */
+/** The API server's error for the last applied state, unless revertible drift may be its cause. */
 function findBlockingError(
   result: VerificationResult,
   found: readonly FoundDrift[],
@@ -151,14 +165,15 @@ function errorOf(result: VerificationResult): WriteError | undefined {
   return typeof result === "object" && result.kind === "refused" ? result.refusal : undefined;
 }
 
-/** A write can take the difference back, or our ownership. */
+/** Whether a write can revert the difference or restore our lost ownership. */
 export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
   return concerns !== "ownership" && isRevertible;
 }
 
 /**
- * From an object that was never ours nothing of ours can have been removed: what it lacks is what Git brings. Where
- * ownership stays lost after our write (a proxy leaves it out), writing again would never end.
+ * A field that a never applied object lacks is a pending change, not a removal. And if ownership is
+ * still lost after our write, as when a proxy strips `managedFields`, writing again would never
+ * end.
  */
 function isReportable(
   { concerns, drift }: FoundDrift,
@@ -169,9 +184,9 @@ function isReportable(
 }
 
 /**
- * What the server says an apply of the last applied intent would make of the live object. `verified`: what we own is as it
- * was when that was last asked. `unknown`: there is no such intent, or a webhook did not answer. `stale`: somebody wrote
- * meanwhile, and again after a fresh look.
+ * Dry-runs the last applied state against the live object. `verified`: our owned values are
+ * unchanged since the last check. `unknown`: there is no last applied state, or a webhook did not
+ * answer. `stale`: the dry run conflicted even after a fresh read.
  */
 function verifyLiveObject(subject: DriftSubject): VerificationResult | Missing {
   const { item, base, live, context } = subject;
@@ -190,7 +205,10 @@ function verifyLiveObject(subject: DriftSubject): VerificationResult | Missing {
   return refusal.code === "webhook-failed" ? "unknown" : { kind: "refused", refusal };
 }
 
-/** A real removal also ends our ownership. This is how an event looks that was sent under a CRD's previous schema. */
+/**
+ * A real removal also ends our ownership. An owned field that is missing suggests a watch event
+ * sent under the CRD's previous schema.
+ */
 function lacksOwnedField({ live, context }: DriftSubject): boolean {
   const own = isBuiltInKind(live) ? undefined : ownEntryOf(live, context.snapshot.rules.manager);
   return (
@@ -236,7 +254,7 @@ interface DriftSubject {
   readonly context: PlanContext;
 }
 
-/** One dry-run apply onto exactly this live object: another resourceVersion is another question. */
+/** A dry-run apply against exactly this uid and resourceVersion. */
 function findDryRun({ item, base, live, context }: DriftSubject): DryRunResult | Missing {
   const key = [item.key, base.hash, uidOf(live), resourceVersionOf(live)].join("\n");
   const answer = context.snapshot.dryRuns.get(key);
@@ -265,8 +283,9 @@ function driftInput(
 }
 
 /**
- * Foreign fields that a clean object has, too, are defaults: a dry-run create tells, once for each intent. What is owned at
- * another API version can be moved once it is known how the object reads there.
+ * A foreign field that a new object also has is a default, which one dry-run create per desired
+ * object reveals. Fields that are owned at another API version can be transferred once the object
+ * was read at that version.
  */
 function findConfirmedDrift(
   input: DriftInput,
@@ -303,9 +322,9 @@ function findProbe({ item, base, context }: DriftSubject): ProbeResult | Missing
 }
 
 /**
- * How a live object reads at the API versions at which its managers wrote, asked for only when something has to be moved
- * between versions: Git drops something, or an addition of another version is to be taken back. `undefined`: while it is
- * asked. A version that cannot be read, or shows another state of the object by now, is left out.
+ * Reads the object at the other API versions that its managers used. That is needed only to
+ * transfer fields: when Git has a change, or an addition at another version is to be reverted. A
+ * version that is unreadable, or shows another resourceVersion, is left out.
  */
 function readVersions(
   subject: DriftSubject,
@@ -341,7 +360,10 @@ function isUnrevertibleAddition({ drift, isRevertible }: FoundDrift): boolean {
   return drift.class === "added" && !isRevertible;
 }
 
-/** Of the main resource, beside the one at which it is read; none where all write at one. */
+/**
+ * The API versions of the object's field managers, other than the one at which it was read.
+ * Subresources do not count.
+ */
 function otherVersionsOf(live: JsonObject): readonly string[] {
   const entries = readManagerEntries(live).entries.filter(isOfMainResource);
   const versions = new Set(entries.map(({ apiVersion }) => apiVersion));

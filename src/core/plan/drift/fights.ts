@@ -19,17 +19,17 @@ import { isInScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";
 import { isWritable, revertScopeOf } from "./revert.ts";
 
-/** What one look says of the fights for one object. */
+/** The state of the fights over one object. */
 export interface FightDecision {
-  /** With what this look saw. */
+  /** Updated with this pass's observations. */
   readonly fights: ObjectFights;
   readonly foreignChanges: readonly ForeignChange[];
   readonly time: RevertTime;
-  /** There is something to take back, and it is not the time for it. */
+  /** There is drift, but its revert is rate-limited. */
   readonly isDeferred: boolean;
 }
 
-/** Decides when what others took of an object may be taken back; `undefined`: nobody knows now what they took. */
+/** Decides when foreign changes may be reverted; `undefined` while the drift is unknown. */
 export function decideFights(
   item: ObjectState,
   drift: DriftDecision,
@@ -41,7 +41,7 @@ export function decideFights(
   const fights = recordForeignChanges(item.memory.fights, foreignChanges, at);
   const time = chooseRevertTime(fights, foreignChanges, at);
   const isDue = time.atMs !== undefined && time.atMs <= nowMs;
-  // A person's word does not wait.
+  // A revert that a user requested is not rate-limited.
   const isDeferred = !isDue && item.request?.scope === undefined;
   return { fights, foreignChanges, time, isDeferred: foreignChanges.length > 0 && isDeferred };
 }
@@ -61,7 +61,7 @@ function findForeignChanges(item: ObjectState, { found }: DriftDecision): readon
   return drifts.slice(0, 1).map((drift) => foreignChangeOf({ ...drift, path: "" }));
 }
 
-/** The drift of an object that is gone. */
+/** The drift of a deleted object. */
 export function missingDrift(id: ObjectId): Drift {
   return {
     id,
@@ -82,7 +82,10 @@ function foreignChangeOf(drift: Drift): ForeignChange {
   return { path: drift.path, managers, isNeverStopped: isNeverStopped(drift) };
 }
 
-/** A drift with the name of who made it: as the entries tell, else as the agent saw it or took it over before. */
+/**
+ * Names the manager that caused a drift: from `managedFields`, or else from a watched edit or an
+ * earlier ownership transfer.
+ */
 export function attributeDrift(found: FoundDrift, { memory: history, seen }: ObjectState): Drift {
   return attributeFromWatch(attributeTransferred(found, history.transferred), seen);
 }

@@ -17,8 +17,8 @@ import { isInScope, type RevertScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";
 
 /**
- * What a revert of this object is to take back. Under `enforce` everything is taken back anyway; in another mode only what
- * somebody asks for. Where nobody asks, what is shown is what `enforce` would do.
+ * What a revert covers. Mode `enforce` reverts everything, and other modes only what is requested.
+ * Without a request, the plan shows what `enforce` would do.
  */
 export function revertScopeOf({
   mode,
@@ -27,7 +27,7 @@ export function revertScopeOf({
   return (mode.mode === "enforce" ? undefined : request?.scope) ?? "all";
 }
 
-/** Somebody asks for a revert that the mode alone would not make. */
+/** Whether a user requested a revert that the mode alone would not make. */
 export function isRevertRequested({
   mode,
   request,
@@ -35,12 +35,14 @@ export function isRevertRequested({
   return mode.mode !== "enforce" && request?.scope !== undefined;
 }
 
-/** The differences that the revert takes back; empty: there is nothing to do. */
+/** The differences that the revert undoes. */
 export function findReverted(drift: DriftDecision, scope: RevertScope): readonly FoundDrift[] {
   return drift.found.filter((each) => needsRevert(each) && isInScope(each, scope));
 }
 
-/** The write back to an intent, and the ownership that moves with it, narrowed to what one manager owns or changed. */
+/**
+ * The revert and its ownership transfer, limited to one manager's changes if the scope names one.
+ */
 export function planRevert(
   desired: DesiredObject,
   drift: DriftDecision,
@@ -61,16 +63,16 @@ export function planRevert(
 }
 
 /**
- * Whether the place has left our entry, so that leaving it out of an apply changes nothing. A value that is still ours was
- * rewritten by a webhook: without it the apply would take the field away.
+ * Whether our Apply entry no longer owns the path, so that omitting it changes nothing. A changed
+ * value that we still own was rewritten by a webhook, and omitting it would remove the field.
  */
 function isNoLongerOwned({ drift }: FoundDrift): boolean {
   return drift.class === "removed" || (drift.class === "changed" && drift.manager !== "");
 }
 
 /**
- * What is fought for on an object and not taken back any more: the object is left as it is, or the place was released since. Its
- * history is told with that.
+ * The fought-over paths that are no longer reverted, each with the reason: the object is not
+ * enforced, or the path is now unmanaged or allowed. The empty path stands for the whole object.
  */
 export function findUnenforcedPaths(
   item: ObjectState,
@@ -86,7 +88,7 @@ export function findUnenforcedPaths(
       if (release === undefined) {
         const place = { id: item.manifest.id, path };
         const [rule, ...others] = managers.map((each) => findUnconditionalRule(each, place, rules));
-        // No rule allows a removal or a deletion, which leave the place taken.
+        // No rule allows removing a field or deleting the object.
         const isAllowed = rule !== undefined && !others.includes(undefined) && !isTaken;
         return isAllowed && path !== "" ? [[path, nameAllowRule(rule)] as const] : [];
       }
@@ -100,7 +102,7 @@ export function findUnenforcedPaths(
 
 const ALL_ENFORCED: UnenforcedPaths = new Map();
 
-/** Why nothing of the object is taken back. */
+/** Why no drift of the object is reverted. */
 function explainUnenforced(item: ObjectState): string | undefined {
   const { isOwnedByOther, live, mode, owner, skipping } = item;
   if (mode.mode === "off") return "mode off";
@@ -112,8 +114,9 @@ function explainUnenforced(item: ObjectState): string | undefined {
 }
 
 /**
- * An intent as it is sent to an object that exists: a write for something else does not take back what a rule lets somebody hold. It
- * has left our entry, so leaving it out changes nothing. Where Git changes that very value, Git's word counts again.
+ * Omits the paths that an allow rule lets another manager hold, so that an unrelated write does not
+ * reset them. We no longer own them, so omitting them changes nothing. A value that Git changes is
+ * applied all the same.
  */
 export function withoutAllowedPaths(
   { body, expected }: Pick<DesiredObject, "body" | "expected">,
@@ -141,7 +144,10 @@ function asUnmanagedPath(place: FieldPath): UnmanagedPath {
   return { kind: "place", path: formatPath(place), by: "ignore", holder: "ownership.allow" };
 }
 
-/** `observe` and `off` write nothing; `create-only` nothing that exists; but for what a person asks for. */
+/**
+ * `observe` and `off` write nothing, and `create-only` only creates. A requested revert is written
+ * in any mode.
+ */
 export function isWritable(item: ObjectState): boolean {
   const { mode } = item.mode;
   const isCreated = mode === "create-only" && item.live === undefined;

@@ -10,23 +10,25 @@ import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
 import { isBlocked } from "../model/plan.ts";
 import { findOutageDeadlocks } from "../webhooks/deadlocks.ts";
 
-/** By member, what is to be known: the circle, and how a person ends it. */
+/** For each deadlocked object, a message that describes the cycle and how to break it. */
 export type Deadlocks = ReadonlyMap<ObjectKey, string>;
 
 const NONE: Deadlocks = new Map();
 
-/** The waits that only a person can end: cycles of held objects, and repairs that the outage itself prevents. */
+/**
+ * The waits that only a user can end: cycles of held objects, and repairs that the outage itself
+ * prevents.
+ */
 export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
   if (context.snapshot.isSuspended === true || context.queries.size > 0) return NONE;
   return new Map([...findWaitCycles(context, orphans), ...findOutageDeadlocks(context, orphans)]);
 }
 
 /**
- * Objects each of which waits, by whatever way, for itself, so that no order of writes satisfies all of them. Git refuses a cycle of
- * its edges; this one is closed by what runs: a target that waits for its dependents under rule (L), or an orphan for those who
- * still use it.
- *
- * Never told of a circle in which anything may still move by itself.
+ * Finds objects that wait for themselves through others, so that no order of writes satisfies them
+ * all. A cycle in Git is rejected earlier. This one is closed by live state: a downgrade that waits
+ * for its dependents, or an orphan that waits for its users. It is not reported while any member
+ * may still make progress.
  */
 function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
   if (!mayHaveCycle(context)) return NONE;
@@ -38,7 +40,10 @@ function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): D
   return new Map(cycles.flatMap((members) => describeComponent(members, waits)));
 }
 
-/** Where nobody waits under rule (L), all waits are edges of Git, and orphans wait for others only. */
+/**
+ * Only a held downgrade can close a cycle. All other waits follow Git's acyclic edges, or start at
+ * an orphan.
+ */
 function mayHaveCycle(context: PlanContext): boolean {
   return context.findPlans(waitsForDependent).length > 0;
 }
@@ -47,7 +52,10 @@ function waitsForDependent({ blockers }: ObjectPlan): boolean {
   return blockers.some(({ reason }) => reason === "VersionAhead");
 }
 
-/** Those that stay held whatever the others may do: each waits for another of them. Targets come first, so a chain ends in one round. */
+/**
+ * Keeps the objects that each wait for another stuck one. Targets come first, so a chain is removed
+ * in one round.
+ */
 function filterStuck(found: Waits, context: PlanContext): Waits {
   const stuck = new Map(found);
   for (let size = -1; size !== stuck.size; ) {
@@ -62,7 +70,7 @@ function filterStuck(found: Waits, context: PlanContext): Waits {
   }
 }
 
-/** Each member with a circle that it is on, or with the first where it is on none that is named. */
+/** Pairs each member with the message of a cycle that it is on, or else of the first cycle. */
 function describeComponent(
   members: readonly ObjectKey[],
   waits: Waits,
@@ -86,8 +94,8 @@ function byTarget(a: PermanentWait, b: PermanentWait): number {
 type Waits = ReadonlyMap<ObjectKey, readonly PermanentWait[]>;
 
 /**
- * Of each object that is held and of which nothing moves by itself: the waits that end with a write of another such object,
- * and with nothing else that is to be expected.
+ * For each held object that cannot progress by itself, the waits that only a write of another
+ * object ends.
  */
 function findPermanentWaits(context: PlanContext, orphans: readonly OrphanPlan[]): Waits {
   const held = context.findPlans(isBlocked).map((plan) => {
@@ -114,20 +122,26 @@ function waitsOf(key: ObjectKey, plan: ObjectPlan, context: PlanContext): readon
     });
 }
 
-/** It is held, and no write of it, its change or another one, goes now or is to come. */
+/** Whether the object is held, and has no revert planned or due either. */
 function isHeldPermanently(plan: ObjectPlan): boolean {
   const isHeld = plan.phase === "DelayingChanges" && plan.action === "hold";
   const isToRevert = plan.isDriftUnknown || plan.drifts.some(({ action }) => action !== "ignored");
   return isHeld && !isToRevert;
 }
 
-/** Nothing of it is there, or all of it is rolled out: what it runs changes with its next write only. */
+/**
+ * Whether the object is absent or rolled out, so that only a write can change the version that it
+ * runs.
+ */
 function isStable({ key, manifest }: ObjectState, context: PlanContext): boolean {
   const isAbsent = context.snapshot.observations.get(key)?.kind === "absent";
   return isAbsent || isLiveRolledOut(manifest.id, context);
 }
 
-/** An orphan goes once those are written that Git still has and that only in the cluster say that they need it. */
+/**
+ * The waits of an orphan that a write can end: those for objects whose live state, but not their
+ * manifest, refers to it.
+ */
 function waitsOfOrphan(
   { action, requeueAtMs, ref, waits = [] }: OrphanPlan,
   ids: ReadonlyMap<ObjectKey, ObjectId>,
@@ -143,16 +157,17 @@ function waitsOfOrphan(
   });
 }
 
-/** Only another commit ends that. */
+/** Only a new commit ends such a wait. */
 function isNeededInGit(id: ObjectId, by: ObjectKey, { edgesFrom }: PlanContext): boolean {
   return (edgesFrom.get(by) ?? []).some(({ target }) => objectKey(target) === objectKey(id));
 }
 
 /**
- * Whether the gates that wait for a target's own change may let their dependents by: they do once that change itself waits for a
- * dependent under rule (L). That comes about by dependents that move, now or later.
+ * Whether a gate that waits for this target's change may open without it. That happens once the
+ * change is a downgrade that waits for its dependents, so it takes a dependent that can still
+ * change.
  *
- * @param stuck Objects of which no write is to be expected.
+ * @param stuck Objects for which no write is expected.
  */
 function mayBeBypassed(
   key: ObjectKey,

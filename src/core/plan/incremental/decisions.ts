@@ -76,7 +76,7 @@ export class DecisionTable {
     this.#ordered = ordered;
   }
 
-  /** Also repeats the requests of all objects to the running computation. */
+  /** Also adds the queries of all objects to the running computation. */
   read(): Pick<Plan, "objects" | "active"> {
     for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b))) {
       this.#context.request(requests);
@@ -127,7 +127,8 @@ export class DecisionTable {
     const { snapshot } = this.#context;
     const hasNewHistory = !isSameHistory(snapshot.memory.get(entry.key), plan.nextHistory);
     toggle(this.#active, entry, hasNewHistory || this.#requests.has(entry) || isActive(plan));
-    // What is learned may contain the current time, and the timer of a hook hides its other timers.
+    // A history update may contain the current time, and the timer of a hook hides its other
+    // timers.
     const isTimed =
       hasNewHistory ||
       entry.manifest.hook !== undefined ||

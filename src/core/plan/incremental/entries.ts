@@ -36,7 +36,7 @@ export class Entries {
   readonly #byKey = new Map<string, Entry>();
   /** By the revision that the live object was applied from. */
   readonly #byApplied = new Index<Entry>();
-  /** Objects that do not carry their desired state. */
+  /** Objects whose desired state is not applied yet. */
   readonly #pending = new Set<Entry>();
   #listed: readonly Entry[] = [];
   #ordered: readonly Entry[] = [];
@@ -55,7 +55,7 @@ export class Entries {
     return this.#byKey.get(key);
   }
 
-  /** @param described `undefined` for an object that leaves. */
+  /** @param described `undefined` for an object that Git no longer has. */
   describe(entry: Entry, described: ObjectState | undefined): void {
     const [before, applied] = [appliedRevisionOf(entry.described), appliedRevisionOf(described)];
     if (before !== undefined && before !== applied) this.#byApplied.delete(before, entry);

@@ -24,7 +24,7 @@ export class StateTable {
   readonly #findHooks = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ hook }) => hook !== undefined),
   );
-  /** Live autoscalers change far more often than Git. */
+  /** Cached, because live autoscalers change far more often than Git. */
   readonly #findAutoscalers = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ id }) => isAutoscaler(id, this.#context.snapshot.rules.autoscalers)),
   );
@@ -74,7 +74,10 @@ export class StateTable {
     return [...changed, ...this.#updateHooks(snapshot)];
   }
 
-  /** A commit skips objects at rest, whose intents then name an earlier revision. This stamps one before it is planned again. */
+  /**
+   * A commit skips objects at rest, so their desired objects still name an earlier revision. This
+   * updates one before it is replanned.
+   */
   restamp(entry: Entry): void {
     if (entry.described?.wanted.revision !== this.#desired?.revision) this.#describe(entry);
   }

@@ -113,7 +113,10 @@ export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, V
   }
 }
 
-/** The object that a key is about. The key of an answer has several lines, one of which is the object key. */
+/**
+ * The object that a key is about. The key of a query result has several lines, one of which is the
+ * object key.
+ */
 export function subjectOf(key: string): string | undefined {
   return key.includes("\n") ? key.split("\n").find((line) => line.includes("/")) : key;
 }

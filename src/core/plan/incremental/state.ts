@@ -35,7 +35,10 @@ export class PlanState {
     return this.#snapshot.isOutdatedBy(snapshot);
   }
 
-  /** Takes in a snapshot: describes the affected objects again, and marks their decisions as out of date. */
+  /**
+   * Takes in a snapshot: rebuilds the states of the affected objects, and marks their decisions as
+   * out of date.
+   */
   *observe(given: Snapshot, changed: Iterable<ObjectKey>): Generator<void, void> {
     const known = this.#desired;
     const isSame = known?.revision === given.desired.revision && dequal(known, given.desired);
@@ -55,7 +58,7 @@ export class PlanState {
     }
   }
 
-  /** What must be answered before any object can be decided. */
+  /** The queries that must be answered before any object can be decided. */
   findStateQueries(): readonly Query[] {
     if (this.context.select(selectWithQueries).size === 0) return [];
     return this.#entries.listed.flatMap(({ base }) => base?.queries ?? []);

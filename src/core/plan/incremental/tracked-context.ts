@@ -12,7 +12,7 @@ import { byRank, type Entries, type Entry, findDifferentKeys } from "./entries.t
 import { type Input, type ReadLog, TrackedMap, UNTRACKED } from "./reads.ts";
 import type { TrackedSnapshot } from "./tracked-snapshot.ts";
 
-/** What a computation asked for, and the external targets that it looked at. */
+/** The queries that a computation requested, and the external targets that it depends on. */
 export type Requests = Pick<PlanContext, "queries" | "outside">;
 
 interface Result<Value> {
@@ -21,7 +21,7 @@ interface Result<Value> {
   readonly requests: Requests | undefined;
 }
 
-/** The position from which no object is planned yet. */
+/** The position at which no object is decided yet. */
 export const BEFORE_ALL = -1;
 
 /** A selection that falls this far behind, beyond the size of the stack, is no longer in use and is dropped. */
@@ -210,7 +210,7 @@ export class TrackedContext implements PlanContext {
   }
 }
 
-/** The input behind `World.gated`. */
+/** The input that stands for the list of all gated edges. */
 export const ALL_EDGES: Input = "edges";
 
 /** The values that a selector finds among all objects. Only objects that changed are looked at again. */

@@ -18,7 +18,7 @@ export class TrackedSnapshot {
   /** The values of the unkeyed fields when they were read. */
   readonly #copies = new Map<keyof Snapshot, unknown>();
 
-  /** @param recall Answers for `earlier` that take precedence over the snapshot's. */
+  /** @param recall Manifests of earlier commits that take precedence over the snapshot's. */
   constructor(snapshot: Snapshot, log: ReadLog, recall: (key: string) => Manifest | undefined) {
     this.#snapshot = snapshot;
     this.#log = log;

@@ -9,15 +9,15 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 
-/** The mode of one object, and what says so. */
+/** The mode of one object, and where it is set. */
 export interface ChosenMode {
   readonly mode: Mode;
   readonly origin: "object" | "kind" | "stack";
-  /** The other tool's label or annotation that sets it, in words. */
+  /** The name of the other tool's label or annotation that sets it. */
   readonly mark?: string;
 }
 
-/** What the config says of modes. */
+/** The configured modes. */
 export interface ModeRules {
   readonly mode: Mode;
   /** By kind key (`Deployment.apps`). */
@@ -25,9 +25,10 @@ export interface ModeRules {
 }
 
 /**
- * The mode of one object of Git: the most specific one wins, its annotation before that of its kind before that of the stack.
- * Only a stack that is `off` is off as a whole. An annotation that is no mode counts as none here: the object is refused for it.
- * Another tool's mark only restricts the mode of the kind or stack, so it creates nothing in a stack that observes.
+ * The most specific mode wins: the object's annotation, then its kind's, then the stack's. A stack
+ * in mode `off` overrides all. An invalid annotation is ignored here, and fails validation
+ * elsewhere. Another tool's mark can only restrict the mode, so it creates nothing in a stack that
+ * observes.
  */
 export function modeOf(
   manifest: { readonly id: ObjectId; readonly body: JsonObject },
@@ -41,7 +42,7 @@ export function modeOf(
   return { mode, origin: "object", mark: describeMark(mark) };
 }
 
-/** The same, where only the annotation is known. */
+/** Like `modeOf`, for when only the object's annotation is known. */
 export function chooseMode(id: ObjectId, own: Mode | undefined, rules: ModeRules): ChosenMode {
   if (rules.mode === "off") return { mode: "off", origin: "stack" };
   if (own !== undefined) return { mode: own, origin: "object" };
@@ -69,7 +70,7 @@ function annotatedMode(body: JsonObject): Mode | undefined {
   return text !== undefined && isMode(text) ? text : undefined;
 }
 
-/** What says so, as the end of a sentence about the mode. */
+/** Where the mode is set, as a suffix for a message. */
 export function originText({ origin, mark }: ChosenMode): string {
   if (mark !== undefined) return ` (set by ${mark})`;
   return { object: " (set by annotation)", kind: " (set for its kind)", stack: "" }[origin];

@@ -20,15 +20,15 @@ import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
 import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
 
-/** What a decision needs to know before it can be made. */
+/** A read that the planner needs before it can finish the plan. */
 export type Query =
   /** A fresh GET by name. */
   | { readonly ask: "object"; readonly ref: ObjectRef }
-  /** Whether another stack of the config has it in Git by now. */
+  /** Whether another stack of the configuration now has the object in Git. */
   | { readonly ask: "siblings"; readonly ref: ObjectRef }
   /** Whether the stacks of `dependsOn` have rolled out. */
   | { readonly ask: "stacks"; readonly ref: ObjectRef }
-  /** Who in the whole cluster may depend on it in lockstep: fresh LISTs. */
+  /** Fresh cluster-wide LISTs of the objects that may depend on it in lockstep. */
   | { readonly ask: "dependents"; readonly ref: ObjectRef }
   /** A fresh GET and a fresh LIST of its pods. */
   | { readonly ask: "rollout"; readonly ref: ObjectRef }
@@ -36,14 +36,14 @@ export type Query =
   | { readonly ask: "pods"; readonly ref: ObjectRef; readonly key: string }
   /** The last Warning Event about a stalled custom resource. */
   | { readonly ask: "warning"; readonly ref: ObjectRef; readonly key: string; readonly uid: string }
-  /** A dry-run apply of the intent onto what is live. */
+  /** A dry-run apply. */
   | {
       readonly ask: "dry-run";
       readonly ref: ObjectRef;
       readonly key: string;
       readonly body: JsonObject;
     }
-  /** A dry-run create of the intent under another name. */
+  /** A dry-run create under a generated name. */
   | {
       readonly ask: "probe";
       readonly ref: ObjectRef;
@@ -64,18 +64,22 @@ export type Query =
       readonly digest?: string | undefined;
     };
 
-/** One intended write: first the transfer when there is one, then the apply. */
+/** One planned write: the ownership transfer if there is one, then the apply. */
 export interface WriteStep {
   readonly ref: ObjectRef;
   /**
-   * `create`: nothing is there; `change`: Git moved on; `revert`: back to the last applied intent; `recreate`: it is deleted, and
-   * created by a later pass; `release`: paths that we own are given up, without an apply; `restart`: a source changed, and Git did
-   * not; `record`: what is known of the sources is noted, which the pods do not see.
+   * - `create`: the object is absent.
+   * - `change`: Git changed it.
+   * - `revert`: back to the last applied state.
+   * - `recreate`: a delete. A later pass creates the object.
+   * - `release`: gives up ownership of unmanaged paths, without an apply.
+   * - `restart`: a Secret or ConfigMap changed, and Git did not.
+   * - `record`: writes restart marks outside the pod template.
    */
   readonly why: "create" | "change" | "revert" | "recreate" | "release" | "restart" | "record";
-  /** The intent, without uid and resourceVersion. */
+  /** The body to apply, without uid and resourceVersion. */
   readonly desired: JsonObject;
-  /** What the object sets once the step is done, with what is live at released paths. */
+  /** The body plus the live values at unmanaged paths. */
   readonly expected: JsonObject;
   readonly desiredHash: string;
   readonly revision: string;
@@ -83,21 +87,26 @@ export interface WriteStep {
   readonly live: JsonObject | undefined;
   /** Moves foreign paths into our entry; empty when nothing has to move. */
   readonly transfer: readonly TransferOperation[];
-  /** Paths (text of `formatPath`) that it gives up. */
+  /** The paths whose ownership it gives up, formatted by `formatPath`. */
   readonly releases: readonly string[];
-  /** What the intent drops and the cluster keeps: allowed managers own it as well. */
+  /** Fields that Git drops and that stay, because allowed managers also own them. */
   readonly stays: readonly Drift[];
   /** Steps of this plan that must have succeeded before. */
   readonly after: readonly ObjectKey[];
-  /** Sources whose change restarts the pods with this step. */
+  /** The Secrets and ConfigMaps for which this step restarts the pods. */
   readonly restartsFor: readonly ObjectKey[];
-  /** It leaves out what others changed: afterwards the object is not known to carry the intent. */
+  /**
+   * It omits fields that others changed, so the object may still differ from the last applied state
+   * afterwards.
+   */
   readonly isPartial?: boolean;
   /** With `recreate`: its pods keep running, and the new object adopts them. */
   readonly keepsPods?: boolean;
 }
 
-/** A request on the live object is answered: its annotation goes, after the object's step where there is one. */
+/**
+ * Removes the annotation of a fulfilled revert request, after the object's step if there is one.
+ */
 export interface AcknowledgeStep {
   readonly ref: ObjectRef;
   /** The live object that the decision was made on. */
@@ -109,7 +118,7 @@ export interface PendingChange {
   /** Only in a single pass such as a preview: the write, also if it is held, with the body to dry-run. */
   readonly step: WriteStep | undefined;
   readonly live: JsonObject | undefined;
-  /** The last applied intent, if it is known. */
+  /** The last applied body, if it is known. */
   readonly applied: JsonObject | undefined;
   readonly wanted: JsonObject;
   readonly isSensitive: boolean;
@@ -130,86 +139,97 @@ export interface ObjectPlan {
   readonly version: { readonly declared: string | undefined; readonly running: readonly string[] };
   readonly appliedRevision: string;
   readonly takesOver: readonly string[];
-  /** The step changes the pod template; left out where that is not known, or nothing of it runs. */
+  /** Whether the step replaces pods; `undefined` if that is unknown or the object has none. */
   readonly restartsPods?: boolean | undefined;
   readonly pending?: PendingChange | undefined;
   readonly refusal: WriteError | undefined;
   readonly cause: StallCause | undefined;
   readonly mode: ChosenMode;
-  /** A person's word on the live object that nobody writes it. */
+  /** Set while a label or annotation on the live object stops all writes. */
   readonly skip: Skip | undefined;
   readonly step: WriteStep | undefined;
   readonly answer: AcknowledgeStep | undefined;
-  /** What the step takes back from others. */
+  /** The foreign changes that the step reverts. */
   readonly revertedChanges: readonly ForeignChange[];
-  /** What is fought for and nobody takes back any more. */
+  /** The fought-over paths that are no longer reverted. */
   readonly left: UnenforcedPaths;
-  /** It has no step only because its target is made again in this pass: the next look, at once, plans it. */
+  /**
+   * Its write waits only for another step of this plan. The next pass follows at once and plans it.
+   */
   readonly waitsForNextPass: boolean;
-  /** Somebody writes it faster than it can be judged: it may differ, and nobody knows how. */
+  /** Another client wrote during the drift check, so the drift is unknown. */
   readonly isDriftUnknown: boolean;
   /** When time alone may change this decision. */
   readonly requeueAtMs: number | undefined;
-  /** What this look taught; to be kept for the next pass. */
+  /** The object's history, updated with this pass's observations. */
   readonly nextHistory: ObjectHistory;
 }
 
 export interface PlannedDrift {
   readonly drift: Drift;
-  /** What becomes of it when the plan's steps succeed. */
+  /** What happens to it if the plan's steps succeed. */
   readonly action: DriftAction;
-  /** The mode that leaves it as it is (`observed`). */
+  /** For `observed`: the mode that leaves it unreverted. */
   readonly mode?: NonEnforcingMode;
   /** Its revert changes the pod template, so that the workload rolls. */
   readonly rollsPods?: true;
-  /** Why no edit of Git can say the live value, as far as it can be told without its files. */
+  /**
+   * Why the live value cannot be adopted into Git, as far as that is known without reading the
+   * files.
+   */
   readonly unadoptable?: Unadoptable;
 }
 
-/** The decision of a pass. While `questions` is not empty nothing else of it may be acted on. */
+/** The plan of one pass. While it has queries, nothing else in it may be acted on. */
 export interface Plan {
   readonly revision: string;
   readonly queries: readonly Query[];
   /** Sorted by tier, then by object key. */
   readonly objects: readonly ObjectPlan[];
-  /** Those of `objects` that are not at rest (`isActive`), ask something, or learned something new; in the same order. */
+  /**
+   * Those of `objects` that are not at rest (`isActive`), have queries, or have a history update;
+   * in the same order.
+   */
   readonly active: readonly ObjectPlan[];
   readonly orphans: readonly OrphanPlan[];
-  /** Keys of `Look.memory` that are neither in Git nor orphans. */
+  /** Keys in the history that are neither in Git nor orphans. */
   readonly forgotten: readonly ObjectKey[];
   /** The hook state to record before any step is executed; `undefined` keeps the recorded one. */
   readonly hookState?: string | undefined;
-  /** Targets outside the cluster on whose answers the decision rests. */
+  /** The external targets that the plan depends on. */
   readonly outside: readonly ExternalTarget[];
-  /** What authors should know of released paths. */
+  /** Warnings about manifests and configuration. */
   readonly lints: readonly Warning[];
   /** Epoch milliseconds at which time alone may change the decision; `undefined`: only events can. */
   readonly requeueAtMs: number | undefined;
 }
 
-/** One intended delete. It is guarded by uid and resourceVersion: what somebody changed meanwhile is looked at again. */
+/**
+ * One planned delete. Its uid and resourceVersion are preconditions, so an object that changed in
+ * the meantime is planned again.
+ */
 export interface DeleteStep {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** Deletes of this plan that must have succeeded before. */
+  /** Deletes of this plan that must succeed first. */
   readonly after: readonly ObjectKey[];
 }
 
 /** The decision for one orphan: a member of the stack that Git no longer has. */
 export interface OrphanPlan {
   readonly ref: ObjectRef;
-  /** `prune`: it is deleted, or goes already; `hold`: it waits; `keep`: it stays as it is. */
+  /** `prune`: it is deleted, or is already terminating. `hold`: it waits. `keep`: it stays. */
   readonly action: "prune" | "hold" | "keep";
-  /** One sentence: what it waits for, why it stays, or that it goes. */
+  /** One sentence: what it waits for, why it stays, or why it is deleted. */
   readonly reason: string;
-  /** The revision that a person may confirm, where only that is missing. */
+  /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
   /** A hook that is still in Git, and that its delete policy or TTL removes. */
   readonly hook?: true;
   /** Which data is deleted with it, unless it is kept. */
   readonly dataLoss?: string;
-  /** What its annotation said when Git last had it, as far as that is remembered. */
+  /** The mode annotation of its last manifest in Git, if it is known. */
   readonly ownMode?: Mode | "none";
   readonly unappliedMark?: string;
   /** Other stacks of the config for which it waits. */
@@ -224,19 +244,19 @@ export interface OrphanPlan {
   readonly deadlock?: { readonly with: ObjectKey; readonly message: string } | undefined;
   /** When time alone may change this decision. */
   readonly requeueAtMs: number | undefined;
-  /** `undefined` also for what goes already. */
+  /** Also `undefined` for an orphan that is already terminating. */
   readonly step: DeleteStep | undefined;
 }
 
-/** In place of an intent's hash, where a refused delete is remembered: there is only one way to delete. */
+/** Stands in for the desired object's hash in the history of a rejected delete. */
 export const DELETE_HASH = "delete";
 
-/** A step that neither changes nor takes back anything of the object: paths are given up, or sources noted. */
+/** Whether the step only gives up ownership or records restart marks. */
 export function isBookkeeping({ why }: Pick<WriteStep, "why">): boolean {
   return why === "release" || why === "record";
 }
 
-/** A step after which the object wants what it wanted before: nothing of Git is rolled out by it. */
+/** Whether the step rolls out no change from Git and no restart. */
 export function keepsDesiredState({ why }: Pick<WriteStep, "why">): boolean {
   return why === "revert" || isBookkeeping({ why });
 }
@@ -258,7 +278,7 @@ export function isActive(plan: ObjectPlan): boolean {
   );
 }
 
-/** The requests of a step, in their order. What is deleted to be made anew is created by a later pass. */
+/** The requests of a step, in order. A recreate only deletes; a later pass creates the object. */
 export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[] {
   if (!("why" in step)) return ["delete"];
   if (step.live === undefined) return ["create"];
@@ -267,7 +287,7 @@ export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[
   return step.transfer.length > 0 ? ["transfer", "apply"] : ["apply"];
 }
 
-/** The first of the times that are known. */
+/** The earliest of the defined times. */
 export function earliest(timesMs: readonly (number | undefined)[]): number | undefined {
   const known = timesMs.filter((each) => each !== undefined);
   return known.length === 0 ? undefined : known.reduce((a, b) => Math.min(a, b));

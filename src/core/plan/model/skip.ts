@@ -12,29 +12,29 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { findOwners, metadataPath } from "../inventory/membership.ts";
 
-/** A person's word on a live object: hands off. */
+/** A label or annotation on a live object that stops all writes to it. */
 export interface Skip {
   /** The key of the skip label, or of another tool's label or annotation. */
   readonly label: string;
-  /** The field manager that set the label; empty when nobody is recorded. */
+  /** The field manager that set the label; empty if unknown. */
   readonly by: string;
   /** RFC 3339, when its entry was last written; empty when unknown. */
   readonly at: string;
-  /** The annotation `skip-until` as it stands, cut where it is long; empty: until the label goes. */
+  /** The value of `skip-until`, shortened if it is long; empty if the skip does not expire. */
   readonly until: string;
-  /** When it ends by itself. */
+  /** When it expires. */
   readonly endsAtMs: number | undefined;
 }
 
 export interface SkipFinding {
-  /** The one in force. */
+  /** The skip that is in effect. */
   readonly skip: Skip | undefined;
-  /** What looks like a skip and is none, or not quite the one that was meant, each in words. */
+  /** Messages about skip labels and annotations that are invalid, expired or ignored. */
   readonly notes: readonly string[];
 }
 
 export interface SkipRules {
-  /** Whether a label on a live object keeps us from writing it. */
+  /** Whether a label on a live object may stop writes to it. */
   readonly allowSkip: boolean;
   /** Keys of further labels that mean the same. */
   readonly skipLabels: readonly string[];

@@ -31,28 +31,28 @@ import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
 import type { ModeRules } from "./mode.ts";
 import type { SkipRules } from "./skip.ts";
 
-/** Who we are and how this stack is to be treated. The same for every pass until the config changes. */
+/** The identity and settings of a stack. They change only with the configuration. */
 export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly name: string;
   /** Value of the part-of label: the id of the stack's ApplySet. */
   readonly applySetId: string;
-  /** The ids under earlier names of the stack: what carries one of them becomes ours. */
+  /** The ApplySet ids of the stack's earlier names. Objects that carry one are taken over. */
   readonly earlierSets: ReadonlySet<string>;
   /** Our field manager, and its earlier names. */
   readonly manager: string;
   readonly renamedFrom: readonly string[];
   readonly isPreflighted: boolean;
-  /** The pull request offers RBAC and admission webhooks, too. */
+  /** Pull requests may also propose changes to RBAC objects and admission webhooks. */
   readonly proposesPermissions: boolean;
   readonly progressDeadlineMs: number;
   readonly unknownVersion: "hold" | "allow";
   readonly allow: readonly AllowRule[];
-  /** Paths that are reverted although the never-touched list names them. */
+  /** Paths that are reverted although Lockstep leaves them alone by default. */
   readonly revertPaths: readonly string[];
-  /** What others may set whatever Git says. */
+  /** Paths that other clients may set whatever Git says. */
   readonly ignore: readonly IgnoreRule[];
   readonly associations: readonly Association[];
-  /** The health of kinds, and where they say their versions, as the config says it. */
+  /** The configured health rules and version paths, by kind. */
   readonly health: HealthRules;
   readonly versionPaths: VersionPaths;
   readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
@@ -61,7 +61,10 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly restarts: RestartRules;
   readonly prune: {
     readonly isEnabled: boolean;
-    /** The brake: more than this many and more than this part of the members at once need a person's word. */
+    /**
+     * The prune limit. A prune needs confirmation if it exceeds both this count and this percentage
+     * of the members.
+     */
     readonly objectsMax: number;
     readonly percentMax: number;
     /** Protected kinds (`PersistentVolumeClaim`) that may be deleted all the same. */
@@ -79,28 +82,35 @@ export interface StackWait {
 export interface OtherStack {
   readonly name: string;
   readonly applySetId: string;
-  /** The ids under its earlier names. */
+  /** The ApplySet ids of its earlier names. */
   readonly earlierSets: ReadonlySet<string>;
-  /** What Git has of it; `undefined` while nobody knows. */
+  /** The keys of its manifests; `undefined` until they are loaded. */
   readonly keys: ReadonlySet<ObjectKey> | undefined;
-  /** The same, whole. */
   readonly manifests: readonly Manifest[];
   readonly associations: readonly Association[];
-  /** What its last look at the cluster saw: `undefined` before the first, empty where it is not open in this process. */
+  /**
+   * The rollout statuses from its last pass: `undefined` before the first, and empty if this
+   * process does not run it.
+   */
   readonly readings: ReadonlyMap<ObjectKey, RolloutStatus> | undefined;
   /** The keys of `readings` whose objects may refer to others. If undefined, all readings are searched. */
   readonly referring?: ReadonlySet<ObjectKey> | undefined;
-  /** Its orphans that went at its last pass but for these objects; empty while a person holds it still. */
+  /**
+   * For each orphan, the objects that blocked its deletion in the last pass. Empty while suspended.
+   */
   readonly waiting: ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 }
 
-/** When the other stacks' repositories were asked about an object, and whether that was for this very decision. */
+/**
+ * When the other stacks' repositories were checked for an object, and whether that was in this
+ * pass.
+ */
 export interface StackCheck {
   readonly atMs: number;
   readonly isFromThisPass: boolean;
 }
 
-/** What Git says at one commit. */
+/** The desired state of a stack at one commit. */
 export interface DesiredState {
   readonly revision: string;
   /** Sorted by object key; ids unique. */
@@ -110,7 +120,10 @@ export interface DesiredState {
   readonly skipped?: ReadonlySet<ObjectKey>;
 }
 
-/** Everything that a decision may know. A pass asks for what is missing (`Question`) and decides again. */
+/**
+ * All inputs of the planner. If something is missing, the plan returns a query, and the agent adds
+ * the result and plans again.
+ */
 export interface Snapshot {
   readonly nowMs: number;
   readonly rules: StackRules;
@@ -120,27 +133,39 @@ export interface Snapshot {
   readonly desired: DesiredState;
   /** From the state ConfigMap: the recorded hook runs, and the value of the retry annotation. */
   readonly hooks?: { readonly state: string; readonly retry: string | undefined };
-  /** Objects in Git, members of the stack, and targets outside it; a missing key means "not looked at yet". */
+  /**
+   * Objects in Git, members of the stack, and targets outside it. A missing key means that the
+   * object was not read yet.
+   */
   readonly observations: ReadonlyMap<ObjectKey, Observation>;
-  /** How Jobs were when they were deleted, as far as that was seen. */
+  /** The last state of deleted Jobs, if the watch delivered it. */
   readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
-  /** What single writes made of objects while they were watched; without the field nothing was seen. */
+  /** The individual edits that the watch observed. */
   readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
-  /** Answers to `pods`, by namespace. Only pruning reads them. */
+  /** Results of `pods` queries, by namespace. Only pruning reads them. */
   readonly pods?: ReadonlyMap<string, ListedPods>;
   /** By orphan, the user that an earlier pass found and that is still there. */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
-  /** Answers to `warning`, by its key: the quoted Event, or empty. Without the field no Events are read. */
+  /**
+   * Results of `warning` queries, by key: the quoted Event, or empty. Without this field no Events
+   * are read.
+   */
   readonly warnings?: ReadonlyMap<string, string>;
   /** Keys of objects that carry our part-of label, owned by our own Apply entry. */
   readonly members: ReadonlySet<ObjectKey>;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
   readonly unlisted: ReadonlyMap<string, string>;
-  /** Kinds that may have members, are not in Git, and that nobody lets us list, with the reason. */
+  /**
+   * Kinds that are not in Git, may have members, and that the agent is forbidden to list, with the
+   * reason.
+   */
   readonly listForbidden: ReadonlyMap<string, string>;
-  /** Files of the revision that do not parse and look like no manifest: nobody knows what they are meant to hold. */
+  /**
+   * Files of the revision that do not parse and do not look like manifests. They may still define
+   * objects.
+   */
   readonly unparsed: readonly string[];
-  /** Live autoscalers in the stack's namespaces, whoever made them. */
+  /** All live autoscalers in the stack's namespaces, including those outside the stack. */
   readonly autoscalers: {
     readonly live: readonly JsonObject[];
     /** By kind key, the pointer behind the scale subresource of a CRD. */
@@ -148,48 +173,54 @@ export interface Snapshot {
     /** Namespaces in which they cannot be listed, with the reason. */
     readonly unlisted: ReadonlyMap<string, string>;
   };
-  /** Secrets and ConfigMaps that workloads of the stack use; without the field nothing is known of them. */
+  /** The Secrets and ConfigMaps that the stack's workloads use. */
   readonly sources?: ConfigSourceView;
-  /** No other look of this process follows: what comes together with a change is not waited for. */
+  /** No further pass follows in this process, so a restart does not wait for further changes. */
   readonly isSinglePass?: boolean;
-  /** A person holds the whole stack still: what is decided is told and not done. */
+  /** The stack is suspended: the plan is reported but not executed. */
   readonly isSuspended?: boolean;
   /** The stacks of `dependsOn` that have not rolled out. */
   readonly stackWaits?: readonly StackWait[] | "unread";
   /** The other stacks of the config. */
   readonly siblings: readonly OtherStack[];
-  /** Objects of which the other stacks' repositories were asked since this revision is in force. */
+  /**
+   * The objects for which the other stacks' repositories were checked since this revision became
+   * active.
+   */
   readonly heard: ReadonlyMap<ObjectKey, StackCheck>;
-  /** Who in the whole cluster may depend on an object whose version is about to go down, as far as this pass asked. */
+  /**
+   * Results of this pass's `dependents` queries: the objects that may depend on one that is about
+   * to be downgraded.
+   */
   readonly dependents: ReadonlyMap<ObjectKey, FoundDependents>;
-  /** The revision for which a person confirmed that much is deleted; empty: none. */
+  /** The revision for which a user confirmed the prune, or empty. */
   readonly confirmedPrune: string;
-  /** Readings of objects that were seen; fresh ones replace those from the cache. */
+  /** The rollout status of observed objects. A fresh read replaces the cached one. */
   readonly readings: ReadonlyMap<ObjectKey, RolloutStatus>;
-  /** What targets outside the cluster answered, by `externalKey`. */
+  /** The results of external targets, by `externalKey`. */
   readonly external: ReadonlyMap<string, ExternalStatus>;
-  /** Objects whose sighting is a GET of this very pass. */
+  /** Objects that were read with a GET in this pass. */
   readonly freshlyRead: ReadonlySet<ObjectKey>;
   /**
-   * What earlier commits, named by live objects, said of them, by `manifestAtKey`; `"unreachable"` while the repository
-   * does not answer, so that nobody knows whether the commit is ahead of ours; `"lost"` when the commit cannot be had
-   * or does not have the object.
+   * Manifests at the earlier commits that live objects name, by `manifestAtKey`. `"unreachable"`:
+   * the repository does not answer, so the commit may be newer than ours. `"lost"`: the commit is
+   * not available or lacks the object.
    */
   readonly earlier: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
-  /** By `answerKey`. */
+  /** Results of `dry-run` queries, by key. */
   readonly dryRuns: ReadonlyMap<string, DryRunResult>;
-  /** By `answerKey`: what a clean object of that intent holds. */
+  /** Results of `probe` queries, by key: what a newly created object would hold. */
   readonly probes: ReadonlyMap<string, ProbeResult>;
-  /** By the key of the question: objects as they read at another API version than the one that is followed. */
+  /** Results of `at-version` queries, by key. */
   readonly versions: ReadonlyMap<string, Observation>;
   readonly memory: ReadonlyMap<ObjectKey, ObjectHistory>;
-  /** Whether an earlier run of the agent verified an object with these very values. */
+  /** Whether an earlier run of the agent verified an object with these values. */
   readonly hasReceipt?: ReceiptCheck;
 }
 
 export type EarlierManifest = Manifest | "lost" | "unreachable";
 
-/** Key of `Look.earlier`. */
+/** The key of a manifest at an earlier commit. */
 export function manifestAtKey(key: ObjectKey, commit: string, digest?: string): string {
   return `${key}\n${commit}${digest === undefined ? "" : `\n${digest}`}`;
 }
@@ -206,10 +237,10 @@ export type ProbeResult =
       readonly message: string;
     };
 
-/** How keys of dry runs begin that are made before a change is written. */
+/** The key prefix of the dry runs that precede a change. */
 const PREFLIGHT_PREFIX = "preflight";
 
-/** Key of `Look.dryRuns`: what the server makes of an intent before it is written. */
+/** The key of the dry run that precedes a change. */
 export function preflightKey(key: ObjectKey, desiredHash: string): string {
   return `${PREFLIGHT_PREFIX}\n${key}\n${desiredHash}`;
 }
@@ -218,35 +249,43 @@ export function isPreflightKey(key: string): boolean {
   return key.startsWith(PREFLIGHT_PREFIX);
 }
 
-/** How keys of probes begin on whose answer a delete rests: they count for one pass. */
+/** The key prefix of the probes that a delete relies on. They are valid for one pass. */
 export const RECREATE_PROBE_PREFIX = "recreation";
 
-/** A refusal of the API server as a value. `message` is redacted by the adapter. */
+/** An API error as a value. The adapter has redacted `message`. */
 export interface WriteError {
   readonly code: string;
   readonly message: string;
   readonly retry: "after-wait" | "after-change" | "never";
-  /** The object could be made anew, but the server would refuse the new one as well. */
+  /** The object may be recreated, but the API server would reject the replacement too. */
   readonly isReplacementRejected?: true;
 }
 
-/** What is remembered of an object between passes. Losing it costs one dry run, never a wrong write. */
+/**
+ * What is kept about an object between passes. Losing it costs one dry run, never a wrong write.
+ */
 export interface ObjectHistory {
-  /** Hash of the intent that the live object was last found to carry, and the digest of the owned values then. */
+  /**
+   * The hash of the desired object that the live one last matched, and the digest of our owned
+   * values at that time.
+   */
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
   /** How `verified` may be stored. */
   readonly receipt?: Verification["receipt"];
   /** uid when last applied or verified. */
   readonly uid: string;
-  /** The commit at which the intent was last applied, for an object that is gone meanwhile. */
+  /** The commit of the last apply, for when the object is gone. */
   readonly appliedRevision: string;
   /** The digest of the manifest that was applied then, if it had one. */
   readonly appliedDigest?: string | undefined;
-  /** Outcome of the preflight of an intent. `unverified`: a webhook did not answer the dry run. */
+  /** The outcome of the dry run before a change. `unverified`: the dry run was inconclusive. */
   readonly preflight:
     | { readonly desiredHash: string; readonly outcome: "passed" | "unverified" | WriteError }
     | undefined;
-  /** The last refused write: not tried again before `retryAtMs`, nor counted once the intent changed. */
+  /**
+   * The last rejected write. It is not retried before `retryAtMs`, unless the desired object
+   * changes.
+   */
   readonly refused:
     | {
         readonly desiredHash: string;
@@ -259,39 +298,52 @@ export interface ObjectHistory {
         readonly isOutdated?: true;
       }
     | undefined;
-  /** Fingerprint of the rollout when it last moved, for the progress deadline. */
+  /** The fingerprint of the rollout at its last progress, for the progress deadline. */
   readonly progress:
     | {
         readonly fingerprint: string;
         readonly sinceMs: number;
-        /** When the failure that it reports counts, if it lasts. */
+        /** When its reported failure makes it `Stalled`, unless it recovers first. */
         readonly failsAtMs?: number;
         readonly reaction?: AwaitedReaction;
       }
     | undefined;
-  /** Of a Job: how it ended at an intent. */
+  /** How a Job ended, and for which manifest. */
   readonly ended: JobEnd | undefined;
-  /** What its annotation in Git said of its mode when Git last had it; `undefined`: nobody knows. */
+  /** The mode annotation of its last manifest in Git; `undefined` if unknown. */
   readonly ownMode: Mode | "none" | undefined;
-  /** A mark against deletion that Git last had, and that had not reached the live object. */
+  /** A protection against deletion that its last manifest had, and that was never applied. */
   readonly unappliedMark?: string | undefined;
-  /** Epoch milliseconds at which it was first seen that a source changed and the pods do not know it yet. */
+  /**
+   * When a changed Secret or ConfigMap was first observed, until the pods restart. In epoch
+   * milliseconds.
+   */
   readonly sourcesChangedAtMs: number | undefined;
-  /** What its sources held, where it is not written on it; a restart of the agent forgets it, and sees all for the first time. */
+  /**
+   * Restart marks that are not written to the workload. They are lost when the agent restarts,
+   * which then takes the current content as its baseline.
+   */
   readonly recordedSources: RecordedSources | undefined;
-  /** Looks and writes in a row that came to nothing because somebody else wrote meanwhile. */
+  /**
+   * Consecutive drift checks and writes that failed because another client wrote at the same time.
+   */
   readonly conflictCount: number;
-  /** The manager whom a request for a revert named that was understood and stands still; empty: none. */
+  /** The manager named by an accepted revert request that is still on the object, or empty. */
   readonly acceptedRevertManager: string;
-  /** What a revert moved to our entry and did not take away yet, and from whom. */
+  /**
+   * The fields that a revert transferred to us and has not removed yet, with their previous owners.
+   */
   readonly transferred: readonly TransferredAddition[];
-  /** Kept by the stack's parent as well: a restart forgets no fight. */
+  /** Also stored in the state ConfigMap, so that fights survive a restart. */
   readonly fights: ObjectFights;
-  /** How often its sources restarted its pods; kept by the parent, too. */
+  /** How often Secrets and ConfigMaps restarted its pods. Also stored in the state ConfigMap. */
   readonly restarts: RestartRateLimit;
 }
 
-/** Races lost in a row from which on they are told: one is nothing, controllers write, too. */
+/**
+ * The number of consecutive conflicts at which they are reported. Single ones are normal, because
+ * controllers write too.
+ */
 export const CONFLICTS_MAX = 3;
 
 export const NO_HISTORY: ObjectHistory = {
@@ -315,18 +367,18 @@ export const NO_HISTORY: ObjectHistory = {
   restarts: NO_FIGHTS,
 };
 
-/** What fresh lists of the whole cluster show of those that may depend on one object, whoever made them. */
+/** The objects that may depend on one object, from fresh cluster-wide lists. */
 export interface FoundDependents {
   readonly objects: readonly JsonObject[];
   readonly unseen: readonly UnlistedKind[];
 }
 
-/** A kind whose objects may depend on it, and that could not be listed. */
+/** A kind that may have dependents and could not be listed. */
 export interface UnlistedKind {
   readonly group: string;
   readonly kind: string;
   readonly reason: string;
-  /** The server lets us not: only a person ends that. */
+  /** The agent lacks permission, which only a user can fix. */
   readonly isForbidden: boolean;
 }
 
@@ -354,7 +406,10 @@ function withRule(rollout: RolloutStatus, rule: HealthRule): RolloutStatus {
   return { ...rollout, rule };
 }
 
-/** A repeated preflight counts as news even with the same outcome, because a refusal extends the backoff. */
+/**
+ * A repeated dry run counts as a change even with the same outcome, because each rejection extends
+ * the backoff.
+ */
 export function isSameHistory(a: ObjectHistory | undefined, b: ObjectHistory): boolean {
   return a?.preflight === b.preflight && dequal(a, b);
 }
@@ -377,9 +432,9 @@ export interface PodUser {
   readonly isTerminating: boolean;
 }
 
-/** What is known of a workload's sources and stands nowhere in the cluster, because nothing of the workload is written. */
+/** Restart marks that are kept in memory, because the workload is not written. */
 export interface RecordedSources {
-  /** The text of what the workload carried then: once that is another one, it counts. */
+  /** The marks that the workload carried at the time. If those change, they replace `marks`. */
   readonly carried: string;
   readonly marks: RestartMarks;
 }

@@ -9,7 +9,7 @@ import { explainSkip } from "../../report/messages/outcomes.ts";
 import { findSkip } from "../model/skip.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 
-/** Why an orphan stays although nothing hinders its deletion; `undefined`: it may go. */
+/** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(
   object: JsonObject,
   { desired, memory: history, nowMs, rules, siblings: otherStacks }: Snapshot,
@@ -36,7 +36,7 @@ export function findKeepReason(
   return undefined;
 }
 
-/** Deleting one of these takes more with it than the object: everything in it, or data that nothing brings back. */
+/** Deleting one of these also deletes other objects, or data that cannot be restored. */
 const PROTECTED_KINDS: ReadonlySet<string> = new Set([
   "CustomResourceDefinition.apiextensions.k8s.io",
   "Namespace",
@@ -46,7 +46,7 @@ const PROTECTED_KINDS: ReadonlySet<string> = new Set([
 
 const PROTECTING_EFFECTS: readonly Effect[] = ["keep", "hands-off", "unmanaged"];
 
-/** Whether an object of the kind is deleted by nobody's mere silence. */
+/** Whether pruning this kind needs an explicit opt-in. */
 export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
   return PROTECTED_KINDS.has(kindKey(id));
 }

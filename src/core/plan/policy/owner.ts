@@ -15,16 +15,16 @@ import {
   type StackRules,
 } from "../model/snapshot.ts";
 
-/** Whose object this is, by its labels. */
+/** Which stack owns an object, according to its labels. */
 export type Owner =
   | { readonly kind: "ours" }
-  /** No stack's labels: it is taken over by the first apply. */
+  /** It has no stack's labels, so the first apply takes it over. */
   | { readonly kind: "nobody" }
   | { readonly kind: "other"; readonly name: string; readonly partOf: string };
 
 /**
- * Reads the owner from the live object's labels. The part-of label decides: whoever takes an object over writes both, so the
- * name alone was changed by somebody who would end its protection.
+ * The part-of label decides. A take-over writes both labels, so a change of only the stack label is
+ * drift, and must not end the object's protection.
  */
 export function findOwner(live: JsonObject, rules: StackRules): Owner {
   const partOf = labelOf(live, CONTROL_KEYS.partOf);
@@ -35,7 +35,7 @@ export function findOwner(live: JsonObject, rules: StackRules): Owner {
   return { kind: "other", name: stack ?? partOf ?? "", partOf: partOf ?? "" };
 }
 
-/** An object as it is seen and remembered, with its owner. */
+/** A live object with its owner and history. */
 export interface OwnedObject {
   readonly live: JsonObject | undefined;
   readonly owner: Owner;
@@ -43,17 +43,18 @@ export interface OwnedObject {
 }
 
 /**
- * Whether Git takes an object over from the stack that owns it now. `asking`: these commits have to be known first; `unheard`:
- * whether that stack still has it.
+ * Whether Git takes an object over from the stack that owns it. `asking`: the manifests at these
+ * commits are needed first. `unheard`: the other stack's repository has to be checked first.
  */
 export type TakeOver =
   | { readonly kind: "not-wanted" | "wanted" | "done" | "unheard" }
   | { readonly kind: "asking"; readonly commits: readonly string[] };
 
 /**
- * The annotation names the present owner, and moves the object once: a commit that was applied with it, by us or by
- * another agent of this repository, has used it up. Else two owners that both say "take over" would take it from each
- * other for ever. Without the annotation the memory of it ends, so that it can be asked for anew.
+ * The take-over annotation names the current owner and works once. It is used up by any commit that
+ * was applied with it, by this agent or by another that reads this repository. Otherwise two stacks
+ * with the annotation would take the object from each other for ever. Removing the annotation
+ * resets this.
  */
 export function findTakeOver(
   manifest: Manifest,
@@ -64,7 +65,7 @@ export function findTakeOver(
   const move = findMove(manifest, owner.partOf, snapshot);
   if (move !== "stays") return { kind: move };
   if (takeOverIn(manifest) !== owner.name) return { kind: "not-wanted" };
-  // A stack of our name is that of another agent, which may read this very repository.
+  // A stack with our name belongs to another agent, which may read this same repository.
   const hasSameName = owner.name === snapshot.rules.name;
   const theirs = hasSameName ? (annotationOf(live, CONTROL_KEYS.revision) ?? "") : "";
   const commits = [...new Set([history.appliedRevision, theirs])].filter((commit) => commit !== "");
@@ -78,8 +79,9 @@ export function findTakeOver(
 }
 
 /**
- * Whether it moves here: it carries an earlier name of ours, or another stack of this agent has it in the cluster and no longer in
- * Git. That one may have dropped it in this very commit, and not have looked since.
+ * Whether the object moves to this stack without an annotation: it carries an earlier name of this
+ * stack, or its owner is another stack of this agent that no longer has it in Git. That stack may
+ * not have fetched the commit yet.
  */
 function findMove(
   { id }: Manifest,
@@ -87,7 +89,7 @@ function findMove(
   { rules, siblings: otherStacks, heard }: Snapshot,
 ): "wanted" | "unheard" | "stays" {
   if (rules.earlierSets.has(partOf)) return "wanted";
-  // Objects of a stack that was renamed may carry its earlier name still.
+  // Objects of a renamed stack may still carry its earlier name.
   const otherStack = otherStacks.find(
     (each) => each.applySetId === partOf || each.earlierSets.has(partOf),
   );
@@ -111,10 +113,11 @@ function manifestAt(
 }
 
 /**
- * Who owns an object whose labels somebody took off, as far as that can be told: an agent applied it, this stack never did, and another
- * stack of the configuration has it in Git. It puts its labels back; whoever took the object meanwhile would keep it.
+ * The owner of an object whose labels were removed: an agent applied it, this stack never did, and
+ * another stack of the configuration has it in Git. That stack will restore the labels, so this one
+ * must not take the object in the meantime.
  *
- * @returns `undefined`: nobody is known to.
+ * @returns `undefined` if no owner is known.
  */
 export function findUnlabelledOwner(
   seen: { readonly key: ObjectKey; readonly live: JsonObject; readonly memory: ObjectHistory },
@@ -130,16 +133,17 @@ export function findUnlabelledOwner(
   return { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
 }
 
-/** A tool that syncs objects by itself, and whose mark is on this one. */
+/** Another GitOps tool that has marked the object as its own. */
 interface OtherAgent {
-  /** In words: `Flux (Kustomization flux-system/apps)`. */
+  /** For messages: `Flux (Kustomization flux-system/apps)`. */
   readonly name: string;
-  /** What ends that, as a command; empty where the mark does not say enough. */
+  /** The command that suspends it; empty if its labels do not say enough. */
   readonly command: string;
 }
 
 /**
- * Finds the agent that says on a live object that the object is its own. A mark that Git sets says nothing.
+ * Finds the GitOps tool that has marked a live object as its own. A mark that the manifest sets
+ * does not count.
  *
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
@@ -183,7 +187,7 @@ function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefine
   };
 }
 
-/** Many tools set that label: only Argo CD's own tells of it. */
+/** Many tools set the instance label, so it counts only if Argo CD's field manager owns it. */
 function findArgoInstanceLabel(live: JsonObject): string | undefined {
   const label = labelOf(live, INSTANCE);
   if (label === undefined) return undefined;
@@ -194,7 +198,7 @@ function findArgoInstanceLabel(live: JsonObject): string | undefined {
   return isSetByArgo ? label : undefined;
 }
 
-/** Other people's text: only a plain name goes into a command. */
+/** The text is untrusted, so only a plain name may go into a suggested command. */
 function isName(text: string): boolean {
   return /^[a-z0-9][a-z0-9._-]{0,252}$/.test(text);
 }

@@ -10,16 +10,16 @@ import { findOwners, metadataPath } from "../inventory/membership.ts";
 import type { ChosenMode } from "../model/mode.ts";
 import type { ObjectHistory, StackRules } from "../model/snapshot.ts";
 
-/** What a revert takes back: all that differs, or what one field manager owns or changed. */
+/** What a revert covers: all drift, or what one field manager owns or changed. */
 export type RevertScope = "all" | { readonly manager: string };
 
-/** A person asks on a live object that it is reverted once. */
+/** A one-off revert, requested by an annotation on the live object. */
 export interface RevertRequest {
-  /** `undefined`: the annotation says nothing, or names nobody. */
+  /** `undefined` if the annotation is invalid. */
   readonly scope: RevertScope | undefined;
-  /** What is wrong with it then, and what is expected; empty: nothing. */
+  /** Why it is invalid, and what is expected; otherwise empty. */
   readonly fault: string;
-  /** The field manager that asks; empty when nobody is recorded. */
+  /** The field manager that set the annotation; empty if unknown. */
   readonly by: string;
 }
 
@@ -28,13 +28,13 @@ const PATH = metadataPath("annotations", CONTROL_KEYS.revert);
 interface RevertInputs {
   readonly rules: Pick<StackRules, "manager">;
   readonly mode: Pick<ChosenMode, "mode">;
-  /** Whom it named when it was understood: his entry may be gone since he was taken back. */
+  /** An accepted request stays valid after the revert has removed the named manager's entry. */
   readonly memory: Pick<ObjectHistory, "acceptedRevertManager">;
 }
 
 /**
- * Reads `lockstep.dev/revert: all | <manager>` of a live object. Whoever names a manager that owns nothing of the object meant
- * another one: that is no request. Under `enforce` everything is taken back anyway.
+ * Parses `lockstep.dev/revert: all | <manager>` on a live object. Naming a manager that owns none
+ * of its fields is an error, except in mode `enforce`, which reverts everything anyway.
  */
 export function findRevertRequest(
   live: JsonObject | undefined,
@@ -66,7 +66,10 @@ function describeInvalidRequest(text: string, names: readonly string[]): string 
 
 const NAMES_SHOWN_MAX = 8;
 
-/** Whether the difference is one that the revert takes back. What nobody is recorded for is only in `all`. */
+/**
+ * Whether a revert with this scope covers the drift. Only `all` covers drift with an unknown
+ * manager.
+ */
 export function isInScope({ drift, moves }: FoundDrift, scope: RevertScope): boolean {
   if (scope === "all") return true;
   const { manager } = scope;

@@ -56,8 +56,9 @@ function hostPortsOf(workload: JsonObject): readonly number[] {
 }
 
 /**
- * The deadlock between an orphan and the workload that it waits for, if the orphan's pods take the quota or the nodes that
- * the workload needs. More room would avoid an outage, so the choice is left to a person.
+ * The deadlock between an orphan and the workload that it waits for, if the orphan's pods take the
+ * quota or the nodes that the workload needs. More capacity would avoid an outage, so the user
+ * decides.
  */
 export function findCapacityDeadlock(
   plan: ObjectPlan,

@@ -7,7 +7,10 @@ import { describeCycles } from "../../rollout/graph/order/cycles.ts";
 import type { OtherStack } from "../model/snapshot.ts";
 import type { Dependents } from "./dependents.ts";
 
-/** Orphans each of which depends on all others by some way: none can go first, so they go together. */
+/**
+ * Orphans that all depend on each other, directly or not. None can go first, so they are deleted
+ * together.
+ */
 export interface OrphanCycle {
   /** Sorted. */
   readonly keys: readonly ObjectKey[];
@@ -52,15 +55,15 @@ export function findOrphanCycles(
   );
 }
 
-/** By orphan that would go but for these: what it waits for. */
+/** For each prunable orphan, the objects that it waits for. */
 type Waiting = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 
 /**
- * Orphans that go although orphans of other stacks depend on them: each of those waits, by whatever way, for this one, and for nobody
- * else. Of such a knot the first in text order goes, then the next: each stack comes to that by itself, from what the others' last
- * passes waited for.
+ * The orphans that are deleted first to break a cycle across stacks, whose members wait only for
+ * each other. The one with the lowest key goes first. Each stack computes this alone, from the
+ * waits of the others' last passes.
  *
- * @param own All orphans of this stack that nothing keeps.
+ * @param own All orphans of this stack that are not kept.
  */
 export function findCycleBreakers(
   own: Waiting,
@@ -78,7 +81,7 @@ export function findCycleBreakers(
   return new Set(breakers.filter((key) => (own.get(key) ?? []).length > 0));
 }
 
-/** What Git has there by now does not go, whatever its stack's last pass said. */
+/** Leaves out objects that are back in that stack's Git since its last pass. */
 function findWaiting({ keys, waiting, readings }: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
   if (keys === undefined) return [];
   return [...waiting].filter(([key]) => !keys.has(key) && readings?.has(key) === true);

@@ -27,16 +27,16 @@ export interface Orphan {
   readonly key: ObjectKey;
   readonly ref: ObjectRef;
   readonly object: JsonObject;
-  /** Why it stays. */
+  /** Why it is kept; `undefined` if it may be pruned. */
   readonly keep: string | undefined;
 }
 
-/** Somebody who depends on an orphan. */
+/** An object that depends on an orphan. */
 export interface LiveDependent {
   readonly id: ObjectId;
-  /** Git says so, of this stack or another one of the config; else only the live object does. */
+  /** The dependency is in Git, in this stack or another. Otherwise only the live object has it. */
   readonly isInGit: boolean;
-  /** The other stack whose Git says so; empty for this one. */
+  /** The other stack whose manifest has the dependency; empty for this stack. */
   readonly stack: string;
   readonly origin: string;
 }
@@ -44,16 +44,16 @@ export interface LiveDependent {
 /** By orphan. */
 export type Dependents = ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
 
-/** Who depends on the orphans. */
+/** The dependents of all orphans. */
 export interface LiveDependents {
   readonly of: Dependents;
-  /** What a live orphan says of its order cannot be read, so that nobody knows what it depends on. */
+  /** Set if an order annotation of a live orphan is invalid, so that its targets are unknown. */
   readonly problem: string | undefined;
 }
 
 /**
- * Who depends on each orphan: by the references and annotations of what is live, and by those of Git. The live ones know what
- * Git has forgotten: the order in which the orphans were made.
+ * Finds each orphan's dependents from the references and annotations of live objects and of
+ * manifests. Only the live objects still show the order among the orphans.
  */
 export function findLiveDependents(
   context: PlanContext,
@@ -95,7 +95,8 @@ function indexDependents(
     [...live.values()].filter(({ isFinished }) => !isFinished),
     options,
   );
-  // Waves join neighbours only: those of the orphans are found as if nothing stayed between them.
+  // Edges join only neighbouring waves, so the orphans' edges are also computed without the objects
+  // that stay.
   const among = dependentsOf(orphanObjects, options);
   const liveOnly = [...ofLive.pairs, ...among.pairs].filter((each) => !known.has(pairOf(each)));
   const found = [...ofGit, ...liveOnly];
@@ -112,7 +113,7 @@ interface WantedSet {
   readonly associations: readonly Association[];
 }
 
-/** What Git wants, of this stack and of the others, each with the edges that its config adds. */
+/** The manifests of this stack and of the others, each with its configured associations. */
 function wantedSets({ snapshot }: PlanContext): readonly WantedSet[] {
   const { desired, rules, siblings: otherStacks } = snapshot;
   const own = new Set(desired.manifests.map(({ id }) => objectKey(id)));
@@ -169,7 +170,7 @@ interface LiveObject extends GraphObject {
   readonly isFinished: boolean;
 }
 
-/** Without the fields that a status update changes, none of which makes an edge. */
+/** Leaves out the fields that a status update changes, none of which creates an edge. */
 function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | undefined {
   const live = findLive(key, snapshot);
   if (live === undefined) return undefined;
@@ -217,7 +218,8 @@ export function waitForFinalizers(dependents: Dependents, prunable: readonly Orp
   for (const key of earlier) {
     for (const { id } of dependents.get(key) ?? []) earlier.add(objectKey(id));
   }
-  // What has to go before some of these resources can only wait for one that waits for nothing.
+  // An orphan that must go before some of these resources may wait only for one that has no
+  // dependents.
   const free = finalized.find(({ key }) => (dependents.get(key) ?? []).length === 0);
   const namespaces = new Set(
     prunable

@@ -93,7 +93,7 @@ export function buildPruneInputs(
   };
 }
 
-/** It and those that go together with it. */
+/** The members of the orphan's dependency cycle, or only the orphan if it is in none. */
 export function findCycleMembers(
   key: ObjectKey,
   { cyclicComponents: cycles, orphans }: PruneInputs,

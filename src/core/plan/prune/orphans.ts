@@ -45,8 +45,9 @@ function toSet(uids: ReadonlyMap<ObjectKey, string>): ReadonlySet<string> {
 }
 
 /**
- * Why the mode keeps an orphan from being deleted; `undefined`: it is enforced. Git no longer has its annotation: what it said is
- * remembered, or read from the commit at which the object was last applied. Where nobody knows, kind and stack decide.
+ * Why the orphan's mode forbids pruning; `undefined` in mode `enforce`. Git no longer has its mode
+ * annotation, so that comes from the history or from the last applied commit. If it is unknown, the
+ * mode of the kind or stack applies.
  */
 function explainKeptByMode(
   orphan: Omit<Orphan, "keep">,

@@ -15,7 +15,7 @@ import { belongsToStack, type OtherStack } from "../model/snapshot.ts";
 import type { Orphan } from "./dependents.ts";
 import { USED_BY_PODS } from "./pod-use.ts";
 
-/** A live object of another stack that uses an orphan, or may do so. */
+/** A live object of another stack that uses an orphan, or may use it. */
 export interface OtherStackUse {
   readonly target: ObjectKey;
   readonly by: ObjectKey;
@@ -25,8 +25,9 @@ export interface OtherStackUse {
 }
 
 /**
- * Who of the other stacks uses the orphans, by what their last looks saw. One commit may drop an object here and its use there; until
- * that is rolled out there, it is in use.
+ * The objects of other stacks that use the orphans, according to those stacks' last passes. One
+ * commit may remove both an object here and its use there; it is in use until that change has
+ * rolled out.
  */
 export function findOtherStackUses(
   { snapshot, states }: PlanContext,

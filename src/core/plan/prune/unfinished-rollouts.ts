@@ -41,12 +41,13 @@ import { needsResourceOf } from "./contention.ts";
 import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 
 /**
- * A workload or custom resource whose change is not rolled out may use an orphan in a way that no pod spec shows: its older
- * pods may connect to it, or read it through the API. The cache may say so; of what this commit changed, only a fresh read
- * denies it. Those are asked for in one round, once the cache shows no such use.
+ * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no
+ * pod spec shows: its older pods may connect to it, or read it through the API. The cache can show
+ * such a use. For objects that this commit changed, only fresh reads rule it out, and they are
+ * queried in one round.
  *
  * @param waiting Objects whose change waits for a delete, and so cannot hold it.
- * @returns the object that an orphan waits for.
+ * @returns A function that gives the object that an orphan waits for.
  */
 export function findUnfinishedRollout(
   context: PlanContext,
@@ -87,7 +88,10 @@ const RESTRICTIONS: ReadonlySet<string> = new Set([
   "ResourceQuota",
 ]);
 
-/** What is not there, or belongs to somebody else, has no pods of ours; what is made again as an earlier commit had it will have. */
+/**
+ * An absent object or one of another stack has no pods of ours, unless this plan restores it from
+ * an earlier commit.
+ */
 function hasOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext): boolean {
   const item = states.get(objectKey(ref.id));
   if (item === undefined || item.isOwnedByOther) return false;
@@ -171,7 +175,7 @@ export function findFirstUnread(
   return { value: plans.find((_, index) => reads[index]?.length !== 0), queries: reads.flat() };
 }
 
-/** Its change never comes: what it uses is what its live object says. */
+/** Its change is never applied, so the live object shows what it uses. */
 function isOnlyObserved({ mode, step }: ObjectPlan): boolean {
   return mode.mode === "observe" && step === undefined;
 }

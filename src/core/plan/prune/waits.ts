@@ -5,10 +5,10 @@ import type { OrphanCycle } from "./cycles.ts";
 import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
 import type { OtherStackUse } from "./other-stacks.ts";
 
-/** Objects that are named in one reason. */
+/** The most objects that one reason names. */
 const WAITS_MAX = 5;
 
-/** Who may need an orphan. */
+/** The dependencies on the orphans, and the cycles among them. */
 export interface OrphanGraph {
   readonly context: PlanContext;
   /** All orphans. */
@@ -18,17 +18,17 @@ export interface OrphanGraph {
   readonly cyclicComponents: ReadonlyMap<ObjectKey, OrphanCycle>;
 }
 
-/** What has to happen before an orphan goes. */
+/** What has to happen before an orphan is deleted. */
 export interface OrphanWait {
   readonly reason: string;
   readonly behind: readonly string[];
-  /** The objects that have to go, or to let go of it. */
+  /** The objects that must be deleted or stop using it. */
   readonly waits: readonly ObjectKey[];
 }
 
 /**
- * Dependents go before their targets, and who stays has to live without it. The members of a knot wait for whatever one of them
- * waits for.
+ * An orphan waits until its dependents are deleted or no longer refer to it. The members of a cycle
+ * share all their waits.
  */
 export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait | undefined {
   const cycle = graph.cyclicComponents.get(key);

@@ -36,8 +36,9 @@ import { phaseOfRollout } from "../result/phase.ts";
 import { findSource, type ObservedSource } from "./sources.ts";
 
 /**
- * A workload with what its Secrets and ConfigMaps mean for it: its intents carry the contents that its pods know, the wanted one
- * the new contents once changes that come together are over, or as soon as Git changes it anyway.
+ * Adds the restart state and marks to a workload. The last applied state gets the marks of the
+ * content that its pods started with. The desired object gets those of the new content once the
+ * wait for further changes is over, or at once if Git changes it anyway.
  */
 export function withRestartState(item: ObjectState, context: PlanContext): ObjectState {
   const { manifest, live } = item;
@@ -71,7 +72,7 @@ function isUnmarked({ bySlot, uids }: RestartMarks): boolean {
 interface RestartInputs {
   readonly item: ObjectState;
   readonly template: readonly string[];
-  /** `undefined`: it is not there. */
+  /** `undefined` if the workload is absent. */
   readonly present: RestartMarks | undefined;
   readonly seen: readonly ObservedSource[];
   readonly labelOnly: readonly ConfigSource[];
@@ -103,8 +104,8 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
 }
 
 /**
- * What another content means to a workload that Git has and that was never applied: nothing for its first apply, which restarts
- * nothing. Where nothing is written, it is told all the same what changed since it was seen first.
+ * The first apply of a workload restarts nothing. For one that was never applied and is not
+ * enforced, this still reports the sources that changed since they were first observed.
  */
 function observeSources(
   inputs: RestartInputs,
@@ -129,7 +130,10 @@ const NOT_DUE = {
   deferredUntilMs: undefined,
 } as const;
 
-/** What Git changes takes the contents along, as this pass makes them; else changes that come together are waited for. */
+/**
+ * A change from Git includes the new content at once, as this pass will leave it. Otherwise the
+ * restart waits for further changes.
+ */
 function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const { item, seen } = inputs;
   const isAlone = isGitUnchanged(item);
@@ -157,13 +161,16 @@ function findRestartDeferral(
   return findDeferredUntil(history.restarts, changed, at);
 }
 
-/** What was never applied gets what its sources hold by then: nothing that was noted before counts. */
+/** A workload that was never applied takes the current content as its baseline. */
 function findKnownMarks({ item, present }: RestartInputs): RestartMarks | undefined {
   if (item.lastApplied.kind === "known") return recallSources(item.memory.recordedSources, present);
   return item.lastApplied.kind === "none" ? present && withoutBaselines(present) : present;
 }
 
-/** This very pass writes a source: what it takes back was never meant, and what it changes comes together with the rest. */
+/**
+ * Whether this pass writes a source. The restart then waits: reverted content must not cause one,
+ * and changed content joins the same restart.
+ */
 function isSourceBeingWritten(seen: readonly ObservedSource[]): boolean {
   return seen.some(({ predicted, isOpen }) => isOpen || predicted !== undefined);
 }
@@ -207,7 +214,10 @@ function decide(
   });
 }
 
-/** Sources that count as absent. A list by label shows none that came without its label. */
+/**
+ * The sources that are recorded as absent. A list by label would not show one that was since
+ * created without the label.
+ */
 function findMissing(
   { item, present, seen }: RestartInputs,
   { snapshot }: PlanContext,
@@ -221,7 +231,7 @@ function findMissing(
   });
 }
 
-/** Sources that change with this very pass, of a workload that nothing else changes. */
+/** The sources that this pass changes, for a workload without a change of its own. */
 function findPredictedChanges(inputs: RestartInputs, context: PlanContext): readonly ObjectKey[] {
   const predictions = inputs.seen.flatMap(({ predicted }) => predicted ?? []);
   if (predictions.length === 0) return [];
@@ -258,8 +268,8 @@ function isTemplateChanging(item: ObjectState, template: readonly string[]): boo
 }
 
 /**
- * Whether the config lets the rollout of a workload end before its pods restart for a source's sake. One that stands still is not
- * waited for: the new content may be what it needs; nor is one that rests until a person acts.
+ * Whether a restart waits for the current rollout, as the configuration may ask. It does not wait
+ * for a stalled rollout, which the new content may fix, or for one that waits for a user.
  */
 function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
   const { readings, rules } = context.snapshot;
@@ -269,7 +279,9 @@ function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
   return phaseOfRollout(item, rollout, context).phase === "ApplyingChanges";
 }
 
-/** What counts as known: what was noted on top of what the workload carries, else that. */
+/**
+ * The marks from the history if the workload's own have not changed since, and else the workload's.
+ */
 function recallSources(
   noted: RecordedSources | undefined,
   present: RestartMarks | undefined,
@@ -278,7 +290,7 @@ function recallSources(
   return noted.carried === marksText(present) ? noted.marks : present;
 }
 
-/** What is to be remembered, since the workload does not carry it; `undefined`: it carries all. */
+/** The marks to keep in the history; `undefined` if the workload carries them all. */
 function recordSources(
   marks: RestartMarks,
   present: RestartMarks | undefined,

@@ -14,22 +14,22 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { isBookkeeping, type Query, type WriteStep } from "../model/plan.ts";
 import { preflightKey } from "../model/snapshot.ts";
 
-/** A source of one workload, as it is and as this pass makes it. */
+/** A Secret or ConfigMap of one workload, before and after this pass. */
 export interface ObservedSource {
   readonly now: ConfigSource;
-  /** What it will hold once this pass has written it; `undefined`: this pass does not write it. */
+  /** Its content after this pass; `undefined` if this pass does not write it. */
   readonly predicted: ConfigSource | undefined;
-  /** This pass writes it, and nobody knows what it will hold. */
+  /** This pass writes it, and the resulting content is unknown. */
   readonly isOpen: boolean;
 }
 
 interface Consumer {
   readonly item: ObjectState;
-  /** What the workload carries; `undefined`: it is not there. */
+  /** The workload's restart marks; `undefined` if it is absent. */
   readonly mark: RestartMarks | undefined;
 }
 
-/** What is known of one source; asks for what has to be known. */
+/** The state of one source. Requests a read if the cache cannot tell whether it exists. */
 export function findSource(
   used: UsedConfigSource,
   consumer: Consumer,
@@ -51,7 +51,7 @@ export function findSource(
   return { now, predicted: { ...source, state: next }, isOpen: false };
 }
 
-/** What the server said a write makes of it; of a create that it was not asked about, what Git says. */
+/** The object after a step: the result of its dry run, or the manifest for a create without one. */
 function predictContent(step: WriteStep, { snapshot }: PlanContext): JsonObject | undefined {
   const answer = snapshot.dryRuns.get(preflightKey(objectKey(step.ref.id), step.desiredHash));
   const isCurrent = answer?.kind === "accepted" && step.why !== "revert";
@@ -73,7 +73,7 @@ function findState(
   const key = objectKey(id);
   const read = sources.read.get(key);
   const cached = findWatched(key, context);
-  // A refused read says nothing against what is followed.
+  // A failed read does not override the cache.
   const isFreshlyRead = read?.isFresh === true && read.observation.kind !== "unreadable";
   if (cached !== undefined && !isFreshlyRead) return stateOfObject(cached, consumer.item, context);
   return read === undefined
@@ -81,12 +81,15 @@ function findState(
     : stateOfRead(read.observation, consumer.item, context);
 }
 
-/** One of Git is followed anyway, whatever its labels are, and what was once read of it is the past. */
+/** A source that is in Git is watched whatever its labels are. */
 function findWatched(key: ObjectKey, { states, snapshot }: PlanContext): JsonObject | undefined {
   return snapshot.sources?.followed.get(key) ?? states.get(key)?.live;
 }
 
-/** No list shows it: a list of all says that it is gone, one by label says nothing. */
+/**
+ * The state of a source that no list shows. An unfiltered list proves its absence, and a list by
+ * label does not.
+ */
 function stateOfUnlisted(
   used: UsedConfigSource,
   id: ObjectId,
@@ -129,7 +132,10 @@ function stateOfObject(
     : { kind: "unwatched" };
 }
 
-/** The source says so, or the workload, or the config for all. */
+/**
+ * Whether restarts are enabled for the source: by its label, by the workload's annotation, or for
+ * the whole stack.
+ */
 function isWatched(object: JsonObject, item: ObjectState, { snapshot }: PlanContext): boolean {
   return (
     snapshot.rules.restarts.watch === "all" ||
@@ -139,8 +145,8 @@ function isWatched(object: JsonObject, item: ObjectState, { snapshot }: PlanCont
 }
 
 /**
- * A list by label does not tell "gone" from "not labelled": that is asked once where it makes a difference, of a source that was
- * watched, and of one that pods may start without.
+ * A list by label cannot tell a deleted source from an unlabelled one. A direct read is worthwhile
+ * for a source that was watched before, and for an optional one.
  */
 function needsDirectRead(
   used: UsedConfigSource,

@@ -24,7 +24,7 @@ import type { Decision } from "./decision.ts";
 import type { PhaseDecision } from "./phase.ts";
 import { describeRestart } from "./restarts.ts";
 
-/** What is to be known of an object beside its phase. */
+/** The conditions that accompany an object's phase. */
 export function describeConditions(
   item: ObjectState,
   decision: Decision,
@@ -63,7 +63,7 @@ export function describeStuckPod(
   return cause === undefined ? [] : [{ type: "Waiting", message: explainCause(cause) }];
 }
 
-/** Who set it and until when; and what was meant to skip it and does not. */
+/** Reports who set a skip and when it expires, and any skip that has no effect. */
 function skipConditions(item: ObjectState, rules: StackRules): readonly Condition[] {
   if (item.mode.mode === "off") return [];
   const { skip, notes } = item.skipping;
@@ -76,7 +76,9 @@ function skipConditions(item: ObjectState, rules: StackRules): readonly Conditio
   return [{ type, message: messages.join("; ") }];
 }
 
-/** Two agents on one object write against each other: the other one has to be told to stop. */
+/**
+ * Warns that another GitOps tool manages the object, because the two would overwrite each other.
+ */
 function otherAgentConditions({ live, manifest, mode, owner }: ObjectState): readonly Condition[] {
   if (mode.mode === "off" || live === undefined) return [];
   const agent = findOtherAgent(live, manifest.body);
@@ -87,13 +89,13 @@ function otherAgentConditions({ live, manifest, mode, owner }: ObjectState): rea
   return [{ type: "OtherAgent", message }];
 }
 
-/** What does not carry our label is no member: when Git drops it nobody would know of it. */
+/** Without our label an object is not a member, and would not be pruned. */
 function unmarkedConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { lastApplied, live, mode, owner, skipping } = item;
   const isUnenforced =
     mode.mode !== "enforce" || skipping.skip !== undefined || owner.kind === "other";
   if (live === undefined || isUnenforced || lastApplied.kind !== "known") return [];
-  // Somebody took it off, and it is put back: that is told as a difference.
+  // A label that was removed later is restored, and reported as drift.
   const isRestored = decision.step !== undefined || decision.drift.found.length > 0;
   if (isRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
   const message =
@@ -112,7 +114,7 @@ function unprotectedConditions(
   return [{ type: "Unprotected", message }];
 }
 
-/** Why a request that stands on the live object is not answered in this pass, or that it is, in words. */
+/** The status of a revert request on the live object. */
 function requestConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { mode, request } = item;
   if (mode.mode === "off" || request?.scope === undefined) return [];
@@ -122,14 +124,14 @@ function requestConditions(item: ObjectState, decision: Decision): readonly Cond
   return [{ type: "RevertRequested", message }];
 }
 
-/** A word of ours that is not understood must not look as if it were heeded. */
+/** Reports control keys that have no effect, so that they do not appear to work. */
 function invalidKeyConditions(item: ObjectState): readonly Condition[] {
   if (item.mode.mode === "off") return [];
   const messages = findInvalidKeys(item);
   return messages.length === 0 ? [] : [{ type: "NotUnderstood", message: messages.join("; ") }];
 }
 
-/** Gates on it count the version of its spec: nobody should have to guess why they are open. */
+/** Explains why gates on a workload without pods are open. */
 function scaledToZeroConditions(versions: VersionStatus | undefined): readonly Condition[] {
   if (versions?.isScaledDown !== true) return [];
   const message = "it is scaled to 0; gates use the version in its live spec";
@@ -143,7 +145,7 @@ function overrideConditions(decision: Decision): readonly Condition[] {
   }));
 }
 
-/** What nobody writes stays as it is, also when Git has moved on: that is to be seen. */
+/** Reports a pending change of an object that Lockstep does not update. */
 function outdatedConditions(item: ObjectState): readonly Condition[] {
   const { live, mode, restart, skipping } = item;
   const isSkipped = skipping.skip !== undefined;
@@ -153,7 +155,10 @@ function outdatedConditions(item: ObjectState): readonly Condition[] {
   return [{ type: "Drifted", message: `it differs from Git; ${why}` }];
 }
 
-/** What keeps it out of sync although nothing of it is known to differ. Race after race lost says more (`describeFight`). */
+/**
+ * Explains why an object without known drift is not in sync. Repeated conflicts are reported by
+ * `describeFight` instead.
+ */
 function unsettledConditions(
   { memory: history }: ObjectState,
   { drift }: Decision,
@@ -176,8 +181,8 @@ function driftConditions(decision: Decision): readonly Condition[] {
 }
 
 /**
- * The decision with the answer to a request for a revert: the annotation goes with the write that takes everything back that was
- * asked for, or alone when there is nothing to take back. Else it stays, so that a request is never lost.
+ * Plans the removal of a revert request's annotation: with the write that fulfils it, or alone if
+ * there is nothing to revert. Otherwise it stays, so that a request is never lost.
  */
 export function acknowledgeRevertRequest(item: ObjectState, decision: Decision): Decision {
   const { live, ref, request } = item;
@@ -189,7 +194,7 @@ export function acknowledgeRevertRequest(item: ObjectState, decision: Decision):
 
 function isRequestFulfilled(item: ObjectState, { drift, step }: Decision): boolean {
   if (step !== undefined && !isBookkeeping(step)) return step.why !== "recreate";
-  // Nobody knows what there would be to go back to, or whether anything differs.
+  // The request stays while the last applied state or the drift is unknown.
   const isKnown = item.lastApplied.kind === "known" && drift.refusal === undefined;
   return isKnown && !drift.isDriftUnknown && findReverted(drift, revertScopeOf(item)).length === 0;
 }
@@ -214,8 +219,8 @@ const GIT_ONLY = [after, mode, recreate, restart, takeOver, version];
 const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
 
 /**
- * What somebody wrote on the live object under a key of ours and what says nothing as it stands there, each in words with what is
- * expected. None of it is drift, so nothing else would ever tell. Skips have notes of their own (`findSkip`).
+ * Messages about Lockstep's labels and annotations that are invalid or have no effect on a live
+ * object. They are not drift, so nothing else reports them. `findSkip` covers skips.
  */
 function findInvalidKeys(item: ObjectState): readonly string[] {
   const { live, request, isOwnedByOther } = item;
@@ -231,7 +236,7 @@ function findInvalidKeys(item: ObjectState): readonly string[] {
 }
 
 function findGitOnly({ manifest, lastApplied }: ObjectState, live: JsonObject): readonly string[] {
-  // What an earlier commit of ours says there is not known.
+  // The annotation may come from our last apply, whose manifest is unknown.
   if (lastApplied.kind === "lost" || lastApplied.kind === "unreachable") return [];
   const ours = [manifest.body, ...(lastApplied.kind === "known" ? [lastApplied.desired.body] : [])];
   return GIT_ONLY.flatMap((key) => {

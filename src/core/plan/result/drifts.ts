@@ -26,7 +26,7 @@ import { isInScope } from "../policy/revert-request.ts";
 import type { Decision } from "./decision.ts";
 import { rollsPods } from "./pod-replacement.ts";
 
-/** The drifts of one object, each with what becomes of it when the decision's step succeeds. */
+/** The drifts of one object, each with what happens to it if the step succeeds. */
 export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {
   if (item.mode.mode === "off") return [];
   const found = markPodRollouts(
@@ -45,7 +45,7 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
     drift,
     action: "ignored" as const,
   }));
-  // What could not be read is not gone.
+  // An unreadable object does not count as deleted.
   const isGone = item.observation?.kind === "absent";
   const isOver = item.ended !== undefined;
   if (!isGone || isOver || item.lastApplied.kind === "none") return [...found, ...stays];
@@ -54,8 +54,9 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
 }
 
 /**
- * Whoever set a value before Git adopted it keeps co-owning the field, which is not drift. A tool that applies the same
- * fields is still reported. Either way, the field is taken over when Git drops it.
+ * A client that set a value before Git adopted it keeps co-owning the field, which is not drift. A
+ * tool that applies the same fields is still reported. Either way, the field is taken over when Git
+ * drops it.
  */
 function isFormerEditor({ class: kind, operation, manager }: Drift): boolean {
   return kind === "coowned" && (operation === "Update" || isPersonLike(manager, []));
@@ -67,8 +68,9 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
 }
 
 /**
- * Git says the live value by now: nothing is taken back. Only where the commit that says it is applied, or nothing would be: an
- * object that is held keeps what was last applied.
+ * Whether Git now has the live value, so that it is no longer drift. That holds only if the commit
+ * is being applied or the object is not enforced: a held object is still reverted to the last
+ * applied state.
  */
 function isAdopted(
   { drift, location: place, concerns }: FoundDrift,
@@ -82,8 +84,8 @@ function isAdopted(
 }
 
 /**
- * Of what nobody writes the last applied intent may be long past: what Git says by now is what the cluster differs from, and what
- * an answer in Git would change.
+ * For an object that is not enforced, the last applied state may be long outdated. Its drift is
+ * described against the current manifest, which is also what adopting it would edit.
  */
 function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
   const git = findGitBaseline(item);
@@ -105,7 +107,10 @@ function classOf(desired: Json | undefined, live: Json | undefined): Drift["clas
   return desired === undefined ? "added" : "changed";
 }
 
-/** What else is taken back may decide whether pods are replaced: that a Deployment is paused, for one. */
+/**
+ * Marks the reverts that replace pods. That may depend on other reverted fields, such as a
+ * Deployment's `paused`.
+ */
 function markPodRollouts(
   { live }: ObjectState,
   step: WriteStep | undefined,
@@ -122,14 +127,14 @@ function markPodRollouts(
   );
 }
 
-/** What is only looked at says which mode it is that leaves it. */
+/** An observed drift names the mode that leaves it unreverted. */
 function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): PlannedDrift {
   const { mode } = item.mode;
   const isUnenforced = action === "observed" && (mode === "observe" || mode === "create-only");
   return isUnenforced ? { drift, action, mode } : { drift, action };
 }
 
-/** `create-only` makes again what is gone. */
+/** Mode `create-only` also recreates a deleted object. */
 function actionOfMissing(decision: Decision, item: ObjectState): DriftAction {
   if (decision.isSkipped) return "skipped";
   if (item.mode.mode === "observe") return "observed";
@@ -154,19 +159,19 @@ function isReverted(found: FoundDrift, { step, scope }: Decision): boolean {
   return needsRevert(found) || found.moves.length > 0;
 }
 
-/** What the fights for one object mean for its plan. */
+/** What the fights over one object add to its plan. */
 interface FightDescription {
   readonly conditions: readonly Condition[];
-  /** When time alone changes something. */
+  /** When time alone may change this. */
   readonly requeueAtMs: number | undefined;
   readonly nextHistory: ObjectHistory["fights"];
-  /** What of it nobody takes back any more. */
+  /** The paths that are no longer reverted. */
   readonly left: UnenforcedPaths;
 }
 
 /**
- * Whether somebody fights for the object. Once a budget is spent the warning stays until it was quiet for a window: it does not
- * matter whether this very look finds the place taken.
+ * Reports the fights over an object. Once a revert budget is spent, the warning stays until a whole
+ * window passes without a foreign change, even if this pass finds no drift.
  */
 export function describeFight(
   item: ObjectState,
@@ -205,7 +210,7 @@ function fightMessage(contested: readonly ListedFight[]): readonly string[] {
   return [others.length === 0 ? text : `${text}; and ${others.length} more fields`];
 }
 
-/** Nothing that is done helps, because somebody always writes between our look and our write. */
+/** Reports that another client always writes between our read and our write. */
 function conflictMessage({ conflictCount: lostRaces }: ObjectHistory): readonly string[] {
   if (lostRaces < CONFLICTS_MAX) return [];
   return ["another client updates it faster than Lockstep can revert; retrying"];

@@ -6,7 +6,7 @@ import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { explainOutdatedClaims } from "../statefulsets/claims.ts";
 
-/** Something that Kubernetes leaves to a person. */
+/** A step that Kubernetes leaves to a user. */
 export interface ManualStep {
   /** Names the objects and the command. */
   readonly message: string;

@@ -36,7 +36,9 @@ import { choosePhase } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
 
-/** The plan of one object from what was decided on it, with its phase and what is to be remembered. */
+/**
+ * Turns the decision for one object into its plan, with its phase, conditions and updated history.
+ */
 export function describePlan(
   item: ObjectState,
   context: PlanContext,
@@ -54,7 +56,7 @@ export function describePlan(
   };
   const versions = versionsOf(item, context);
   const drifts = planDrifts(item, effective);
-  // Also where the mode keeps it from being written: a plan says what it would do.
+  // Computed even if the mode prevents the write, because a plan shows what it would do.
   const rolls = restartsPods(item, decision.step, {
     snapshot: context.snapshot,
     drifts: effective === decision ? drifts : planDrifts(item, decision),
@@ -127,7 +129,7 @@ function versionsOf(item: ObjectState, { snapshot }: PlanContext): VersionStatus
   );
 }
 
-/** What this look taught. */
+/** The object's history, updated with this pass's observations. */
 function updateHistory(
   item: ObjectState,
   decision: Decision,
@@ -155,7 +157,7 @@ function updateHistory(
   };
 }
 
-/** Since when sources differ from what the pods know. */
+/** When a changed Secret or ConfigMap was first observed. */
 function findChangeTime(
   { memory: history, restart }: ObjectState,
   nowMs: number,
@@ -171,7 +173,7 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
   return item.restart.waitsForSource ? "apply" : "revert";
 }
 
-/** Its sources are written in this pass, and it restarts in the next. */
+/** This pass writes its Secrets or ConfigMaps, and the next one restarts it. */
 function restartAfter({ mode, restart }: ObjectState): ObjectAction | undefined {
   return mode.mode === "enforce" && restart.predicted.length > 0 ? "restart" : undefined;
 }
@@ -196,17 +198,21 @@ function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);
   const written =
     live === undefined ? undefined : readWrittenRevision(live, item.memory.appliedRevision, rules);
-  // What Git does not take over is forgotten; what it took over once is not taken a second time.
+  // The revision of another stack's object is kept only while Git has a take-over annotation, which
+  // must not be used twice.
   const isForgotten = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
   return written ?? (isForgotten ? "" : item.memory.appliedRevision);
 }
 
-/** The live object that is ours. One that is going teaches nothing: where we deleted it to make it anew, it is forgotten already. */
+/**
+ * Our live object, unless it is terminating. After the delete of a recreate its history is already
+ * cleared, and must stay so.
+ */
 function findOwnLiveObject({ live, owner }: ObjectState): JsonObject | undefined {
   return live === undefined || owner.kind !== "ours" || isTerminating(live) ? undefined : live;
 }
 
-/** Who owned an object that this sync writes for the first time. */
+/** The previous field managers of an object that this sync applies for the first time. */
 function findPreviousManagers(
   item: ObjectState,
   decision: Decision,
@@ -221,7 +227,10 @@ function findPreviousManagers(
   return [...new Set(managers)].toSorted();
 }
 
-/** The drift with why no edit of its manifest can say it. Of what a rule lets be, and of a fault of ownership, nobody asks that. */
+/**
+ * Adds the reason why a drift cannot be adopted into Git. Ignored drift and ownership-only drift
+ * get none.
+ */
 export function markUnadoptable(
   planned: PlannedDrift,
   { manifest, includesRights }: { readonly manifest: Manifest; readonly includesRights: boolean },

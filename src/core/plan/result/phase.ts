@@ -31,7 +31,10 @@ export interface PhaseDecision {
   readonly requeueAtMs: number | undefined;
 }
 
-/** The phase of an object, as people read it. A held object never stalls; only one that was applied and stands still. */
+/**
+ * The phase that users see. A held object never stalls; only one that was applied and makes no
+ * progress does.
+ */
 export function choosePhase(
   item: ObjectState,
   decision: Decision,
@@ -54,7 +57,10 @@ export function choosePhase(
   );
 }
 
-/** A step without which nothing moves is the cause of a stall, unless a pod of the new template has failed. */
+/**
+ * A manual step that blocks the rollout becomes the cause of a stall, unless a pod of the new
+ * template has failed.
+ */
 function withManualSteps(decision: PhaseDecision, steps: readonly ManualStep[]): PhaseDecision {
   if (steps.length === 0) return decision;
   const hasFailedPod = (decision.cause?.pod ?? "") !== "";
@@ -72,7 +78,7 @@ function plainPhase(phase: Phase): PhaseDecision {
   return { phase, cause: undefined, conditions: [], progress: undefined, requeueAtMs: undefined };
 }
 
-/** A failed Job opens no gate; another intent is the way on. */
+/** A failed Job opens no gate until its manifest changes. */
 function endedPhase(ended: NonNullable<ObjectState["ended"]>): PhaseDecision {
   if (ended === "complete") return plainPhase("Done");
   const message = "it failed and was deleted; it runs again when its manifest changes in Git";
@@ -86,7 +92,7 @@ function refusedPhase(refusal: NonNullable<Decision["refusal"]>): PhaseDecision 
   };
 }
 
-/** How far its rollout is, whatever is to be written. */
+/** The phase of the live rollout, regardless of pending changes. */
 export function phaseOfRollout(
   item: ObjectState,
   rollout: RolloutStatus,

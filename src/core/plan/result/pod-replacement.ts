@@ -8,8 +8,8 @@ import type { PlannedDrift, WriteStep } from "../model/plan.ts";
 import { preflightKey, type Snapshot } from "../model/snapshot.ts";
 
 /**
- * Whether a step changes the pod template of a workload, so that its controller replaces the pods: by the dry run that was made
- * of it, and by what is taken back. `undefined`: it runs no pods, is new, or was not dry-run in this pass.
+ * Whether a step replaces a workload's pods, judged by its dry run and by the drift that it
+ * reverts. `undefined` if the object has no pods, is new, or was not dry-run in this pass.
  */
 export function restartsPods(
   { key, live, ref }: Pick<ObjectState, "key" | "live" | "ref">,
@@ -33,18 +33,18 @@ export function restartsPods(
   return isReplacing && (isReverted || !isJsonEqual(now, then));
 }
 
-/** A write to a live object, as far as it decides which settings the object has afterwards. */
+/** The parts of a write that determine the object's settings afterwards. */
 interface SettingWrite {
   readonly live: JsonObject;
   readonly desired: JsonObject | undefined;
-  /** Pointers of what is taken back from others. */
+  /** JSON Pointers of the reverted fields. */
   readonly takenBack: readonly string[];
 }
 
 /**
- * Whether the controller of a workload replaces pods by itself once the template has changed, by the settings that the object
- * has after the write: a paused Deployment, the strategy OnDelete and a partition above all pods leave them as they are.
- * `undefined`: no controller does that for this kind.
+ * Whether the controller replaces pods when the template changes, given the settings after the
+ * write. A paused Deployment, the strategy OnDelete and a partition above all pods prevent that.
+ * `undefined` for a kind without rolling updates.
  */
 export function replacesPods(id: ObjectId, write: SettingWrite): boolean | undefined {
   const kind = kindKey(id);
@@ -70,7 +70,10 @@ function settingAfter(
   return isReverted ? undefined : valueAt(live, "spec", ...path);
 }
 
-/** Whether taking a drift back replaces pods: people who see pods restart shall find here why. */
+/**
+ * Whether reverting a drift replaces pods. It is reported, so that users can see why their pods
+ * restarted.
+ */
 export function rollsPods({ id, path }: Drift, write: SettingWrite): boolean {
   const isOfTemplate = path === "/spec/template" || path.startsWith("/spec/template/");
   return isOfTemplate && replacesPods(id, write) === true;

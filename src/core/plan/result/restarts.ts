@@ -12,7 +12,7 @@ import { type Condition, earliest } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import type { Decision } from "./decision.ts";
 
-/** That its pods are to restart because a source changed, and what that waits for. */
+/** The condition for a restart that a changed Secret or ConfigMap causes, and what it waits for. */
 export function describeRestart(
   item: ObjectState,
   decision: Decision,
@@ -30,7 +30,7 @@ export function describeRestart(
 
 const SUSPENDED_TEXT = "its pods are not restarted while the stack is suspended";
 
-/** Sources that are named; the last one counts the others. */
+/** The most sources that one message names. */
 const NAMES_MAX = 3;
 
 function listNames(names: readonly string[]): string {
@@ -53,15 +53,18 @@ function explainTime({ mode, restart }: ObjectState, decision: Decision): string
     : "its pods restart now";
 }
 
-/** What it means for a workload's plan that its sources change too often. */
+/** What the restart rate limit adds to a workload's plan. */
 interface RateLimitDescription {
   readonly conditions: readonly Condition[];
-  /** When time alone changes something. */
+  /** When time alone may change this. */
   readonly requeueAtMs: number | undefined;
   readonly nextHistory: RestartRateLimit;
 }
 
-/** Whether a source restarts the workload too often: told until it was quiet for a window. */
+/**
+ * Reports sources that restart the workload too often, until a whole window passes without a
+ * change.
+ */
 export function describeRestartRateLimit(
   { memory: history, restart }: ObjectState,
   { rules, nowMs }: Snapshot,

@@ -9,7 +9,7 @@ import { escapedSegments } from "../../model/object/pointer.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { StackRules } from "../model/snapshot.ts";
 
-/** Maps of free keys: that nobody has written one yet is no fault of a rule. */
+/** Maps with arbitrary keys. A rule for a key that is not set yet is not a mistake. */
 const FREE_MAPS: readonly string[] = [
   "annotations",
   "binaryData",
@@ -20,7 +20,7 @@ const FREE_MAPS: readonly string[] = [
   "stringData",
 ];
 
-/** What a rule of the configuration says about objects of the stack. */
+/** An ignore or allow rule, for one path. */
 interface PathRule {
   readonly where: string;
   readonly kinds: readonly string[];
@@ -34,8 +34,9 @@ interface PathRule {
 type Matches = readonly (boolean | undefined)[];
 
 /**
- * Rules of `ignore` and `ownership.allow` with a path that nothing of the stack has, in Git or in the cluster: most likely it is
- * written otherwise. Nothing is said while an object or a kind of the stack could not be seen.
+ * Warns about rules of `ignore` and `ownership.allow` whose path no object has, in Git or in the
+ * cluster. They are probably misspelt. There is no warning while any object or kind of the stack is
+ * unreadable.
  */
 export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
   const { rules, desired, nowMs, listForbidden: unlistable, unparsed, memos } = context.snapshot;
@@ -103,7 +104,7 @@ function appliesTo({ kinds, names }: PathRule, id: ObjectId): boolean {
   );
 }
 
-/** Whether a body has a place that the pattern names. Which item of a list it names is not judged. */
+/** Whether the body has a path that matches the pattern. Any item of a list matches. */
 function hasMatchingPath(here: Json, [segment, ...rest]: readonly string[]): boolean {
   if (segment === undefined) return true;
   if (isJsonList(here)) {

@@ -20,7 +20,7 @@ import { type PlanContext, resolveEndpoint } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { WriteError } from "../model/snapshot.ts";
 
-/** Claims in one message. The others are named once these are dealt with. */
+/** The most claims that one message names. The others are named once these are fixed. */
 const NAMES_MAX = 10;
 
 const SIZE = ["spec", "resources", "requests", "storage"] as const;
@@ -91,7 +91,10 @@ export function explainOutdatedClaims(
 /** Fields that the API server does not let change, with their defaults. */
 const IDENTITY = { selector: null, serviceName: "", podManagementPolicy: "OrderedReady" };
 
-/** Whether the pods of a StatefulSet fit its replacement, which then adopts them: it has claim templates, with the same names. */
+/**
+ * Whether the replacement of a StatefulSet can adopt its pods: it has claim templates with the same
+ * names, and the same identity fields.
+ */
 export function canKeepPods({ live, wanted }: ObjectState): boolean {
   if (live === undefined) return false;
   const [before = [], after = []] = [live, wanted.expected].map((each) =>
@@ -198,7 +201,10 @@ function classOf(claim: Json): string {
   );
 }
 
-/** The API server lets a claim grow only if it is bound and its class allows that. A class that is not seen may. */
+/**
+ * The API server lets a claim grow only if it is bound and its class allows that. An unknown class
+ * is assumed to allow it.
+ */
 function withRemedy(
   claim: JsonObject,
   { text, size }: Difference,

@@ -49,7 +49,9 @@ function selectConfiguration(key: ObjectKey, { snapshot }: PlanContext): JsonObj
   return live !== undefined && isWebhookConfiguration(idOf(live)) ? live : undefined;
 }
 
-/** The webhook's Service, or a workload behind it, that is rejected or waits for what is. */
+/**
+ * The webhook's Service, or a workload behind it, that is rejected or waits for a rejected object.
+ */
 function findBlockedBackend(
   rejection: Rejection,
   configuration: JsonObject | undefined,
@@ -91,7 +93,10 @@ function mayRecover(key: ObjectKey, context: PlanContext): boolean {
   );
 }
 
-/** `undefined`: this plan changes or deletes the configuration, which may end the deadlock. */
+/**
+ * How a user can end the deadlock; `undefined` if this plan changes or deletes the configuration,
+ * which may end it.
+ */
 function findRemedy(
   { webhook }: Rejection,
   configuration: JsonObject | undefined,
@@ -116,8 +121,8 @@ function findRemedy(
 }
 
 /**
- * Nothing is pruned while a kind of the stack cannot be listed, not even the APIService or the CRD whose dead backend is the cause.
- * Its objects may hold data, so only a person may give them up.
+ * Nothing is pruned while a kind of the stack cannot be listed, not even the APIService or the CRD
+ * whose dead backend is the cause. Its objects may hold data, so only a user may give them up.
  */
 function findUnlistedDeadlock(
   { ref, action }: OrphanPlan,

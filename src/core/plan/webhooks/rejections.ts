@@ -72,7 +72,9 @@ function findRejection(key: ObjectKey, context: PlanContext): Rejection | undefi
   return { key, webhook, service: serviceKey(name, namespace), request, isOfPods };
 }
 
-/** Of its last write, or of the dry run, which is all that a preview knows. */
+/**
+ * The webhook error of the object's last write, or of its dry run, which is all that a preview has.
+ */
 function findWriteError(
   { key, memory: history, wanted }: ObjectState,
   { snapshot }: PlanContext,

@@ -30,7 +30,7 @@ function refusedAt(attempts: number, desiredHash = "hash"): NonNullable<ObjectHi
   return { desiredHash, refusal: refusalOf("after-wait"), attempts, retryAtMs: NOW_MS };
 }
 
-/** What is remembered of `a` after its step came to that. */
+/** The history of `a` after its step had this result. */
 function learnt(
   result: StepResult & { readonly object?: ReturnType<typeof appliedAt> },
   before: Partial<ObjectHistory> = {},
@@ -43,7 +43,7 @@ function learnt(
   );
 }
 
-describe("learnOutcomes, how long a refused write waits", () => {
+describe("the backoff of a rejected write", () => {
   test.each<{
     readonly retry: WriteError["retry"];
     readonly before: number;
@@ -59,7 +59,7 @@ describe("learnOutcomes, how long a refused write waits", () => {
     { retry: "after-change", before: 5, seconds: 600 },
     { retry: "never", before: 0, seconds: 600 },
     { retry: "never", before: 3, seconds: 600 },
-  ])("$retry after $before refusals: $seconds s", ({ retry, before, seconds }) => {
+  ])("$retry after $before rejections: $seconds s", ({ retry, before, seconds }) => {
     const refusal = refusalOf(retry);
     const known = before === 0 ? undefined : refusedAt(before);
     expect(learnt({ kind: "refused", refusal }, { refused: known })?.refused).toEqual({
@@ -70,14 +70,14 @@ describe("learnOutcomes, how long a refused write waits", () => {
     });
   });
 
-  test("another intent begins anew", () => {
+  test("starts again when the desired object changes", () => {
     const refused = refusedAt(5, "another");
     const learned = learnt({ kind: "refused", refusal: refusalOf("after-wait") }, { refused });
     expect(learned?.refused).toMatchObject({ attempts: 1, retryAtMs: NOW_MS + 1_000 });
   });
 });
 
-describe("learnOutcomes, a refused preflight", () => {
+describe("the backoff of a rejected dry run", () => {
   const outcome = refusalOf("after-change");
   const preflight = { desiredHash: "hash", outcome };
 
@@ -89,11 +89,11 @@ describe("learnOutcomes, a refused preflight", () => {
     return learnOutcomes(plan, new Map(), snapshot).get(keyFrom(ID))?.refused;
   }
 
-  test("asked in this pass: it waits like a refused write", () => {
+  test("starts like that of a rejected write", () => {
     expect(learntFrom({}, preflight)).toMatchObject({ attempts: 1, retryAtMs: NOW_MS + 30_000 });
   });
 
-  test("asked again in a later pass: it waits twice as long", () => {
+  test("doubles when a later dry run is rejected too", () => {
     const before = { preflight: { ...preflight }, refused: refusedAt(1) };
     expect(learntFrom(before, preflight)).toMatchObject({
       attempts: 2,
@@ -101,20 +101,20 @@ describe("learnOutcomes, a refused preflight", () => {
     });
   });
 
-  test("only remembered: its time does not move", () => {
+  test("does not move without a new dry run", () => {
     const before = { preflight, refused: refusedAt(1) };
     expect(learntFrom(before, preflight)).toEqual(refusedAt(1));
   });
 
-  test("passed: nothing waits", () => {
+  test("is absent after a dry run that passed", () => {
     expect(learntFrom({}, { desiredHash: "hash", outcome: "passed" })).toBeUndefined();
   });
 });
 
-describe("learnOutcomes, what a write teaches", () => {
+describe("the history after a write", () => {
   const object = appliedAt(a, NEW);
 
-  test("written: what we own now is verified, and nothing is refused any more", () => {
+  test("written: our owned values count as verified, and the error is cleared", () => {
     const before = { refused: refusedAt(3), progress: { fingerprint: "f", sinceMs: 1 } };
     expect(learnt({ kind: "written", object }, before)).toMatchObject({
       verified: { desiredHash: "hash" },
@@ -129,7 +129,7 @@ describe("learnOutcomes, what a write teaches", () => {
     { result: { kind: "conflict" }, conflictCount: 3 },
     { result: { kind: "skipped" }, conflictCount: 2 },
   ])(
-    "$result.kind: what the look taught, and whether a race was lost",
+    "$result.kind: the observations are kept, and only a conflict is counted",
     ({ result, conflictCount: lostRaces }) => {
       const before: Partial<ObjectHistory> = {
         uid: "u",
@@ -144,7 +144,7 @@ describe("learnOutcomes, what a write teaches", () => {
     },
   );
 
-  test("races that were lost are over with a write, or with a look that could judge", () => {
+  test("a write or a completed drift check resets the count of conflicts", () => {
     const learned = { ...NO_HISTORY, conflictCount: 2 };
     const snapshot = snapshotOf({ git: [a] });
     function racesAfter(isUnsettled: boolean): number | undefined {
@@ -158,7 +158,7 @@ describe("learnOutcomes, what a write teaches", () => {
   });
 });
 
-test("learnOutcomes: a delete for a new one that is refused waits as such, and not as the change that was refused before", () => {
+test("a rejected delete for a recreate backs off with its own error, not that of the update", () => {
   const refusal = refusalOf("after-change");
   const immutable = { ...refusal, code: "immutable" };
   const learned = { ...NO_HISTORY, preflight: { desiredHash: "hash", outcome: immutable } };
@@ -172,7 +172,7 @@ test("learnOutcomes: a delete for a new one that is refused waits as such, and n
   expect(after.get(keyFrom(ID))?.refused).toMatchObject({ refusal, retryAtMs: NOW_MS + 30_000 });
 });
 
-describe("learnOutcomes, a refusal that a predecessor may have caused", () => {
+describe("a rejection that a target's write may fix", () => {
   const refused = { ...refusedAt(3), retryAtMs: 9e9 };
   const B = "ConfigMap/shop/b";
   const memory = memoryOf({ [B]: { refused } });
@@ -185,9 +185,12 @@ describe("learnOutcomes, a refusal that a predecessor may have caused", () => {
     { result: { kind: "written" }, retryAtMs: 0 },
     { result: { kind: "conflict" }, retryAtMs: 9e9 },
     { result: { kind: "refused", refusal: refusalOf("after-wait") }, retryAtMs: 9e9 },
-  ])("the predecessor came to $result.kind: tried again at $retryAtMs", ({ result, retryAtMs }) => {
-    const snapshot = snapshotOf({ git: [a, b], memory });
-    const learned = learnOutcomes(plan, resultsOf({ [ID]: result }), snapshot);
-    expect(learned.get(keyFrom(B))?.refused).toEqual({ ...refused, retryAtMs });
-  });
+  ])(
+    "if the target's result is $result.kind, the retry time is $retryAtMs",
+    ({ result, retryAtMs }) => {
+      const snapshot = snapshotOf({ git: [a, b], memory });
+      const learned = learnOutcomes(plan, resultsOf({ [ID]: result }), snapshot);
+      expect(learned.get(keyFrom(B))?.refused).toEqual({ ...refused, retryAtMs });
+    },
+  );
 });

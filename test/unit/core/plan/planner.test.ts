@@ -33,7 +33,7 @@ const a = manifest(ID, { rest: "data: {x: '1'}" });
 const a2 = manifest(ID, { rest: "data: {x: '2'}" });
 const live = appliedAt(a, NEW);
 
-/** A look at an object at rest, decided once before. */
+/** The snapshot of an object at rest, after one pass. */
 function restedSnapshot(object: JsonObject): Snapshot {
   const first = decide(snapshotOf({ git: [a], live: [object] }));
   const snapshot = {
@@ -43,7 +43,7 @@ function restedSnapshot(object: JsonObject): Snapshot {
   return snapshot;
 }
 
-/** Another look at the same cluster: other maps, the same objects in them. */
+/** A later snapshot with new maps that hold the same objects. */
 function again(snapshot: Snapshot): Snapshot {
   return {
     ...snapshot,
@@ -86,7 +86,7 @@ describe("an object at rest", () => {
     { what: "the live object", change: (snapshot) => withLive(snapshot, edited()) },
     { what: "Git", change: (snapshot) => ({ ...snapshot, desired: desiredOf([a2]) }) },
     {
-      what: "the commit in force",
+      what: "the active commit",
       change: (snapshot) => ({
         ...snapshot,
         desired: desiredOf([a], OLD),
@@ -94,7 +94,7 @@ describe("an object at rest", () => {
       }),
     },
     { what: "the mode", change: (snapshot) => ({ ...snapshot, rules: rulesOf({ mode: "off" }) }) },
-    { what: "the memory", change: (snapshot) => ({ ...snapshot, memory: new Map() }) },
+    { what: "the history", change: (snapshot) => ({ ...snapshot, memory: new Map() }) },
     {
       what: "its pods",
       change: (snapshot) => withReading(snapshot, { pods: [yaml("kind: Pod")] }),
@@ -104,25 +104,25 @@ describe("an object at rest", () => {
       change: (snapshot) => withFacts(snapshot, { hasStatusSubresource: true }),
     },
     {
-      what: "whether its status is to name the generation",
+      what: "whether its status must have observedGeneration",
       change: (snapshot) => withFacts(snapshot, { declaresObservedGeneration: true }),
     },
     {
-      what: "the graph: the object is refused",
+      what: "the graph's validation errors",
       change: (snapshot) => {
         const { desired } = snapshot;
         const refused = new Map([[keyFrom(ID), [{ where: ID, what: "bad", expected: "good" }]]]);
         return { ...snapshot, desired: { ...desired, graph: { ...desired.graph, refused } } };
       },
     },
-  ])("$what changed: the decision is that of a look that knows no earlier one", ({ change }) => {
+  ])("after $what changed, the plan equals one made from scratch", ({ change }) => {
     const snapshot = restedSnapshot(live);
     const planner = new Planner();
     planWith(planner, snapshot, "all");
     const changed = change(snapshot);
     const plan = planWith(planner, changed, findChangedKeys(snapshot, changed));
     expect(plan).toEqual(planPass(changed));
-    // Clones have never been decided on.
+    // No memo can know a clone.
     expect(planLines(plan)).toEqual(planLines(planPass(cloned(changed))));
   });
 });

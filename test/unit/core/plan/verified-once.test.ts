@@ -7,7 +7,7 @@ import { manifest } from "../../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
 import { endpointOf, workload } from "../../../support/rollout/rollout-builders.ts";
 
-/** A copy that counts how often a member is looked at. */
+/** A copy that counts the reads of one member. */
 function counting(object: JsonObject, member: string): { object: JsonObject; count: () => number } {
   let looks = 0;
   const counted = Object.defineProperty({ ...object }, member, {
@@ -20,7 +20,7 @@ function counting(object: JsonObject, member: string): { object: JsonObject; cou
   return { object: counted, count: () => looks };
 }
 
-test("a target is judged once a reading, however many edges end at it", () => {
+test("a target's status is assessed once, however many edges end at it", () => {
   const reading = workload("Deployment", "9.1.0", { pods: [{ version: "9.1.0" }] });
   const { object, count } = counting(reading.object, "status");
   const target = endpointOf({ ...reading, object });
@@ -30,7 +30,7 @@ test("a target is judged once a reading, however many edges end at it", () => {
   expect([assessRolledOut(target, options), looks > 0, count()]).toEqual([first, true, looks]);
 });
 
-test("whether others made an object what Git wants is compared once a look", () => {
+test("an observed object is compared with its manifest once for each snapshot", () => {
   const settings = manifest("ConfigMap/shop/settings", { rest: "data: {size: '2'}" });
   const { object, count } = counting(appliedAt(settings), "data");
   const snapshot = snapshotOf({ git: [settings], live: [object], rules: { mode: "observe" } });

@@ -24,7 +24,10 @@ export function checkWriteBackoff({
   );
 }
 
-/** A refused write is not tried again before its time, unless the intent changed. */
+/**
+ * The error of the last write, until its retry time. A change of the desired object or the removal
+ * of an orphan ends the wait.
+ */
 export function findBackoff(
   item: ObjectState,
   write: CandidateWrite,
@@ -38,7 +41,10 @@ export function findBackoff(
   return isWaiting ? refused.refusal : undefined;
 }
 
-/** That it cannot be changed is why it is made anew; only when the new one was refused, too, does it wait. */
+/**
+ * An immutable field is the reason to recreate the object, so it causes no backoff unless the
+ * replacement was rejected too.
+ */
 function leadsToRecreate({ code, isReplacementRejected: keepsOld }: WriteError): boolean {
   return code === "immutable" && keepsOld !== true;
 }

@@ -24,7 +24,7 @@ export function checkFreshReads({ item, write, edges, context }: GateSubject): A
   ]);
 }
 
-/** A revert that leaves the version alone can neither raise a ceil nor lower a floor. */
+/** A revert that leaves the version alone cannot cause version skew. */
 function movesVersion(item: ObjectState, write: GatedWrite, context: PlanContext): boolean {
   if (write.kind === "change" || item.live === undefined) return true;
   const paths = context.snapshot.rules.versionPaths;
@@ -32,8 +32,9 @@ function movesVersion(item: ObjectState, write: GatedWrite, context: PlanContext
 }
 
 /**
- * Everything whose reading the decision rests on: the other ends, and the object itself where versions are compared. What this
- * pass writes as well is read only where its pods count: they go on running what they ran.
+ * The objects whose status the gates depend on: the other ends of the edges, and the object itself
+ * if versions are compared. An object that this pass also writes is read only if the versions of
+ * its running pods count.
  */
 function refsOf(
   item: ObjectState,

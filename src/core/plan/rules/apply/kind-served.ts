@@ -20,7 +20,10 @@ export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
   );
 }
 
-/** A kind whose CRD is in Git comes when the server has taken the CRD in; for any other kind somebody has to do something. */
+/**
+ * If the CRD is in Git, the wait ends once the API server has loaded it. Otherwise a user has to
+ * act.
+ */
 function notServed(item: ObjectState, context: PlanContext): Blocker {
   const want = item.ref.apiVersion;
   const edge = (context.edgesFrom.get(item.key) ?? []).find(({ origin }) => origin === CRD_ORIGIN);

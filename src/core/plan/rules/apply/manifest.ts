@@ -18,7 +18,10 @@ export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
   );
 }
 
-/** Taking an object over from Flux must not replace its values with the expressions that Flux filled in. */
+/**
+ * Taking an object over from Flux must not replace substituted values with their `${…}`
+ * expressions.
+ */
 function findUnsubstitutedVariables({
   key,
   manifest,

@@ -14,13 +14,13 @@ import { phaseOfRollout } from "../../result/phase.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
 
-/** The origin of a blocker that is a workload which rolls for a source's sake. */
+/** The origin of a blocker that names another restarting workload. */
 const ORIGIN = "limit:secrets.rollAtOnce";
 
 /**
- * What keeps a restart waiting: no more workloads than the config says roll at the same time for the sake of a source. Those that do
- * not come up with a content hold up the others that are to get it, too. One that is not rolled out itself waits for nobody: the new
- * content may be what it needs, and no more of them roll than before.
+ * Holds a restart while `secrets.rollAtOnce` workloads are already restarting. A stalled one counts
+ * only if it shares a changed Secret or ConfigMap, so bad content does not spread. A workload that
+ * is not rolled out itself never waits, because the new content may be its fix.
  */
 export function checkRestartLimit(subject: GateSubject): ApplyCheck {
   const { item, context } = subject;
@@ -48,7 +48,9 @@ function isRestarting({ step }: ObjectPlan): boolean {
   return step?.why === "restart";
 }
 
-/** The first ones by key, up to the limit. */
+/**
+ * The other restarting workloads that count against the limit: the first by key, up to the limit.
+ */
 function findCompetingRollouts(item: ObjectState, context: PlanContext): readonly ObjectKey[] {
   const found: ObjectKey[] = [];
   for (const [key, state] of context.shared(findRolling)) {
@@ -66,7 +68,10 @@ function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {
   return phase === undefined || phase === "Ready" ? undefined : true;
 }
 
-/** The workloads that were given a content and are not rolled out. What rests until a person acts does not roll. */
+/**
+ * The workloads that were restarted and have not rolled out. One whose strategy waits for a user,
+ * such as a paused Deployment, does not count.
+ */
 function findRolling(context: PlanContext): ReadonlyMap<ObjectKey, "moves" | "stalled"> {
   return new Map(
     [...context.select(selectRolling).keys()].flatMap((key) => {

@@ -26,12 +26,12 @@ const boats = manifest(BOATS, {
   spec: "{group: sea.example, names: {kind: Boat}, versions: [{name: v1, served: true}]}",
 });
 const boat = manifest("Boat.sea.example/shop/b");
-/** Waits for an object of nobody's. */
+/** Waits for an object outside the stack. */
 const late = manifest("ConfigMap/shop/late", { after: "ConfigMap/shop/other@exists" });
 const OTHER = { "ConfigMap/shop/other": { kind: "absent" } } as const;
 const on = { isPreflighted: true } as const;
 
-/** What the namespace's own converged state costs: one dry run after a restart. */
+/** After a restart, the converged Namespace costs one dry run. */
 const seen = ["ask dry-run Namespace/shop"];
 
 interface Row {
@@ -42,8 +42,8 @@ interface Row {
   readonly lines: readonly string[];
 }
 
-describe("planPass, objects that are not there yet", () => {
-  test("nothing is decided before every object was looked at, and each is asked for once", () => {
+describe("objects that do not exist yet", () => {
+  test("every object is read once before anything is decided", () => {
     expect(planLines(planPass(snapshotOf({ git: [b, a, shop] })))).toEqual([
       "ask object ConfigMap/shop/b",
       "ask object ConfigMap/shop/a",
@@ -54,7 +54,7 @@ describe("planPass, objects that are not there yet", () => {
   test.each<Row>([
     {
       title:
-        "without preflight everything that exists-gates allow goes in one pass, namespaces first",
+        "without preflight, all objects behind exists gates are created in one pass, Namespaces first",
       snapshot: {
         git: [b, a, shop],
         absent: ["ConfigMap/shop/a", "ConfigMap/shop/b", "Namespace/shop"],
@@ -68,7 +68,7 @@ describe("planPass, objects that are not there yet", () => {
     },
     {
       title:
-        "with preflight what lies in a namespace follows it in the same plan, its own apply being its first check",
+        "with preflight, an object in a new Namespace follows it in the same plan, without a dry run",
       snapshot: { git: [a, shop], rules: on, absent: ["ConfigMap/shop/a", "Namespace/shop"] },
       asked: ["ask preflight Namespace/shop"],
       lines: [
@@ -77,13 +77,13 @@ describe("planPass, objects that are not there yet", () => {
       ],
     },
     {
-      title: "once the namespace is there its objects are dry-run and then written",
+      title: "once the Namespace exists, its objects are dry-run and then written",
       snapshot: { git: [a, shop], rules: on, live: [shopIsThere], absent: ["ConfigMap/shop/a"] },
       asked: [...seen, "ask rollout Namespace/shop", "ask preflight ConfigMap/shop/a"],
       lines: ["keep Namespace/shop [Ready]", "apply ConfigMap/shop/a create [Pending]"],
     },
     {
-      title: "a kind that is not served yet is held by that, its CRD goes",
+      title: "an object whose kind is not served yet is held while its CRD is applied",
       snapshot: {
         git: [boat, boats],
         rules: on,
@@ -106,20 +106,20 @@ describe("planPass, objects that are not there yet", () => {
       ],
     },
     {
-      title: "an absence that only the cache knows is asked again before a create",
+      title: "a cached absence is confirmed by a GET before a create",
       snapshot: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
       asked: ["ask object ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c create [Pending]"],
     },
     {
-      title: "an object that the fresh GET finds without our label is taken over, no create",
+      title: "an unlabelled object that the GET finds is taken over, not created",
       snapshot: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
       answers: { live: [applyObject(undefined, c.body, "kubectl")] },
       asked: ["ask object ConfigMap/shop/c", "ask rollout ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c change: takes over from kubectl [ApplyingChanges]"],
     },
     {
-      title: "what is held is dry-run before the first write",
+      title: "a held object is dry-run before the first write",
       snapshot: { git: [late], rules: on, absent: ["ConfigMap/shop/late"], seen: OTHER },
       asked: ["ask preflight ConfigMap/shop/late"],
       lines: [
@@ -127,7 +127,7 @@ describe("planPass, objects that are not there yet", () => {
       ],
     },
     {
-      title: "while a webhook configuration changes, what is held is dry-run later",
+      title: "while a webhook configuration changes, a held object is dry-run later",
       snapshot: {
         git: [late, judge],
         rules: on,
@@ -149,13 +149,13 @@ describe("planPass, objects that are not there yet", () => {
   });
 });
 
-describe("planPass, preflight", () => {
+describe("dry runs before a change", () => {
   const absent = ["ConfigMap/shop/a", "ConfigMap/shop/b", "ConfigMap/shop/c"];
   const all = ["a", "c"].map((name) => `ask preflight ConfigMap/shop/${name}`);
 
   test.each<Row>([
     {
-      title: "a refusal holds the object and what depends on it, and nothing else",
+      title: "a rejection holds only the object and its dependents",
       snapshot: { git: [a, b, c], rules: on, absent },
       answers: { refuse: { "ask preflight ConfigMap/shop/a": "invalid" } },
       asked: [...all, "ask preflight ConfigMap/shop/b"],
@@ -173,7 +173,7 @@ describe("planPass, preflight", () => {
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
     {
-      title: "an intent that passed once is not asked again",
+      title: "a dry run that passed is not repeated",
       snapshot: {
         git: [a],
         rules: on,
@@ -186,7 +186,7 @@ describe("planPass, preflight", () => {
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
     {
-      title: "another intent is",
+      title: "a changed manifest is dry-run again",
       snapshot: {
         git: [a],
         rules: on,
@@ -207,28 +207,28 @@ describe("planPass, preflight", () => {
   });
 });
 
-describe("planPass, back-off after a refused write", () => {
+describe("backoff after a rejected write", () => {
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
   const refused = { desiredHash: hashOf(a), refusal, attempts: 3, retryAtMs: NOW_MS + 1 };
 
   test.each([
     {
-      title: "before its time nothing is tried, nor asked",
+      title: "before the retry time, nothing is written or queried",
       refused,
       line: "hold ConfigMap/shop/a: refused forbidden [Stalled]",
     },
     {
-      title: "a refusal that a wait may end does not look like a stall",
+      title: "a temporary error is not reported as a stall",
       refused: { ...refused, refusal: { ...refusal, retry: "after-wait" } as const },
       line: "hold ConfigMap/shop/a: refused forbidden [Pending]",
     },
     {
-      title: "when its time has come it is tried",
+      title: "at the retry time, the write is tried again",
       refused: { ...refused, retryAtMs: NOW_MS },
       line: "apply ConfigMap/shop/a create [Pending]",
     },
     {
-      title: "another intent is tried at once",
+      title: "a changed manifest is tried at once",
       refused: { ...refused, desiredHash: hashOf(c) },
       line: "apply ConfigMap/shop/a create [Pending]",
     },

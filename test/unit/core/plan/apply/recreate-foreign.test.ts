@@ -13,7 +13,7 @@ const ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const PREFLIGHT = `ask preflight ${ID}`;
 const DRY_RUN = `ask dry-run ${ID}`;
 
-/** Git changes the tag, which the server does not let be changed; somebody labelled the live object, or wrote it anew. */
+/** Git changes an immutable field, and another client has labelled or replaced the live object. */
 function change(annotations: Readonly<Record<string, string>>, answers: QueryResults): Decided {
   const before = manifest(ID, { annotations, spec: "{tag: '1'}" });
   const after = manifest(ID, { annotations, spec: "{tag: '2'}" });
@@ -27,19 +27,19 @@ function briefly({ plan }: Decided): readonly (string | undefined)[] {
   return [object?.step?.why, object?.phase, object?.refusal?.code];
 }
 
-describe("what Git may not change, and somebody else changed", () => {
-  test("B18: without leave the foreign change goes back, and no write is sent that the server refuses", () => {
+describe("an immutable change of an object that has drift", () => {
+  test("without the recreate annotation, the drift is reverted and the rejected change is not sent", () => {
     const decided = change({}, { refuse: { [PREFLIGHT]: "immutable" } });
     expect(briefly(decided)).toEqual(["revert", "Stalled", "immutable"]);
   });
 
-  test("B18: with leave, too, before anything is deleted", () => {
+  test("with the recreate annotation, the drift is reverted before anything is deleted", () => {
     const decided = change(ALLOWED, { refuse: { [PREFLIGHT]: "immutable" } });
     expect(briefly(decided)).toEqual(["revert", "Pending", undefined]);
     expect(decided.asked).not.toContain(`ask probe recreation ${ID}`);
   });
 
-  test("B18: with leave it is made anew at once where the foreign change cannot go back", () => {
+  test("with the recreate annotation, it is recreated at once if the drift cannot be reverted", () => {
     const refuse = { [PREFLIGHT]: "immutable", [DRY_RUN]: "immutable" };
     expect(briefly(change(ALLOWED, { refuse }))).toEqual([
       "recreate",
@@ -49,19 +49,19 @@ describe("what Git may not change, and somebody else changed", () => {
   });
 });
 
-describe("an object that has the name, and that this stack never applied", () => {
+describe("an existing object that this stack never applied", () => {
   const git = [manifest(ID, { annotations: ALLOWED, spec: "{tag: '2'}" })];
   const refuse = { [PREFLIGHT]: "immutable" };
   const bare = manifest(ID, { spec: "{tag: '1'}" });
   const ours = appliedAt(manifest(ID, { annotations: ALLOWED, spec: "{tag: '1'}" }), OLD);
 
   test.each<{ readonly what: string; readonly live: JsonObject }>([
-    { what: "somebody made it", live: editObject(bare.body, "anna", yaml("spec: {tag: '1'}")) },
+    { what: "created by hand", live: editObject(bare.body, "anna", yaml("spec: {tag: '1'}")) },
     {
-      what: "somebody made it as a copy of ours, with all labels and annotations",
+      what: "a hand-made copy of ours, with all labels and annotations",
       live: { ...ours, metadata: { ...objectAt(ours, "metadata"), managedFields: [] } },
     },
-  ])("B18: is never deleted, whatever Git allows: $what", ({ live }) => {
+  ])("is never deleted, even with the recreate annotation: $what", ({ live }) => {
     const rules = { isPreflighted: true };
     const before = [manifest(ID, { annotations: ALLOWED, spec: "{tag: '1'}" })];
     const { plan, asked } = decide(snapshotOf({ git, before, live: [live], rules }), { refuse });
@@ -74,19 +74,19 @@ describe("an object that has the name, and that this stack never applied", () =>
   });
 });
 
-describe("an object that we deleted to make it anew", () => {
+describe("an object that Lockstep deleted to recreate it", () => {
   const before = manifest(ID, { annotations: ALLOWED, spec: "{tag: '1'}" });
   const after = manifest(ID, { annotations: ALLOWED, spec: "{tag: '2'}" });
   const git = { git: [after], before: [before] };
 
-  /** As its delete left it, with a finalizer. */
+  /** The object after the delete, held by a finalizer. */
   function going(): JsonObject {
     const live = appliedAt(before, OLD);
     const deletionTimestamp = "2026-01-01T00:00:00Z";
     return { ...live, metadata: { ...objectAt(live, "metadata"), deletionTimestamp } };
   }
 
-  test("B18: was deleted by nobody else: once it is gone it is not missing", () => {
+  test("is not reported as missing once it is gone", () => {
     const { plan } = decide(snapshotOf({ ...git, live: [going()] }));
     const [object] = plan.objects;
     expect([object?.appliedRevision, object?.nextHistory.uid]).toEqual(["", ""]);
@@ -96,7 +96,7 @@ describe("an object that we deleted to make it anew", () => {
     expect(gone.plan.objects[0]?.step?.why).toBe("create");
   });
 
-  test("what somebody else deleted is missing once it is gone", () => {
+  test("is reported as missing if another client deleted it", () => {
     const remembered = memoryOf({ [ID]: { appliedRevision: OLD, uid: "u" } });
     const { plan } = decide(snapshotOf({ ...git, live: [going()], memory: remembered }));
     const memory = memoryOf({ [ID]: plan.objects[0]?.nextHistory ?? {} });
@@ -104,7 +104,7 @@ describe("an object that we deleted to make it anew", () => {
     expect(gone.plan.objects[0]?.drifts.map(({ drift }) => drift.class)).toEqual(["missing"]);
   });
 
-  test("B18: its status names no commit as applied, and what was foreign on it counts as reverted", () => {
+  test("has no applied commit in its status, and its drift counts as reverted", () => {
     const refuse = { [PREFLIGHT]: "immutable", [DRY_RUN]: "immutable" };
     const { plan } = change(ALLOWED, { refuse });
     const deleted: StepResult = { kind: "deleted" };

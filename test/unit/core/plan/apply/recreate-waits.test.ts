@@ -27,7 +27,7 @@ function service(tag: string): ReturnType<typeof manifest> {
   return manifest(SERVICE, { annotations: RECREATE, spec: `{tag: '${tag}'}` });
 }
 
-describe("what waits for an object that is made anew", () => {
+describe("the dependent of an object that is recreated", () => {
   const before = [service("1"), manifest("ConfigMap/shop/user", { after: `${SERVICE}@exists` })];
   const after = [
     service("2"),
@@ -35,7 +35,7 @@ describe("what waits for an object that is made anew", () => {
   ];
   const live = before.map((each) => appliedAt(each, OLD));
 
-  test("B3: a plan lists no write of a dependent: this pass only deletes its target", () => {
+  test("is held in the pass that only deletes its target", () => {
     const { lines } = decide(snapshotOf({ git: after, before, live }), { refuse: REFUSES });
     expect(lines).toEqual([
       `apply ${SERVICE} recreate [ApplyingChanges]`,
@@ -43,7 +43,7 @@ describe("what waits for an object that is made anew", () => {
     ]);
   });
 
-  test("O1: where the target is changed, its dependent goes after it in the same pass", () => {
+  test("is applied in the same pass if the target is updated instead", () => {
     const { lines } = decide(snapshotOf({ git: after, before, live }));
     expect(lines.at(-1)).toBe(
       `apply ConfigMap/shop/user change after ${SERVICE} [ApplyingChanges]`,
@@ -51,7 +51,7 @@ describe("what waits for an object that is made anew", () => {
   });
 });
 
-/** The changed Service alone. */
+/** A snapshot with only the changed Service. */
 function snapshot(memory?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_MS): Snapshot {
   return snapshotOf({
     git: [service("2")],
@@ -62,16 +62,16 @@ function snapshot(memory?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_MS
   });
 }
 
-/** A pass at the time at which it is asked about again. */
+/** A pass at the retry time. */
 function next(memory?: ReadonlyMap<ObjectKey, ObjectHistory>, probe?: ProbeResult): Decided {
   const nowMs = memory?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
   return decide(snapshot(memory, nowMs), { refuse: REFUSES, ...(probe && { probe }) });
 }
 
-describe("an object that cannot be made anew now", () => {
+describe("an object that cannot be recreated yet", () => {
   const REFUSED = { kind: "impossible", retry: "after-change", message: "no, policy" } as const;
 
-  test("B18: asks the server nothing before its time, and says the same", () => {
+  test("sends no dry run before its retry time, and keeps its error", () => {
     const first = next(undefined, REFUSED);
     const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
     const again = decide(snapshot(memory, NOW_MS + 1), { refuse: REFUSES });
@@ -80,13 +80,13 @@ describe("an object that cannot be made anew now", () => {
     expect(again.plan.objects[0]?.phase).toBe("Stalled");
   });
 
-  test("B18: is asked about again after its time, and goes once the new one is let in", () => {
+  test("is recreated at its retry time if the replacement is accepted", () => {
     const first = next(undefined, REFUSED);
     const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
     expect(next(memory).plan.objects[0]?.step?.why).toBe("recreate");
   });
 
-  test("B2: held until it could come back, it asks the server once", () => {
+  test("is dry-run only once while a gate would hold its replacement", () => {
     const target = manifest("Elasticsearch/shop/es", { spec: "version: 9.1.0" });
     const [old, lower] = ["9.0.0", "8.19.2"].map((version) =>
       manifest("Kibana/shop/kb", {

@@ -32,14 +32,14 @@ function change(probe?: ProbeResult): Decided {
   return decide(snapshot, probe === undefined ? answers : { ...answers, probe });
 }
 
-describe("a Job that may be made anew", () => {
-  test("B18: goes once the server would take the new one", () => {
+describe("a Job that may be recreated", () => {
+  test("is deleted once a dry run accepts its replacement", () => {
     const { asked, plan } = change();
     expect(asked).toEqual([`ask dry-run ${ID}`, `ask preflight ${ID}`, `ask probe ${ID}`]);
     expect(plan.objects[0]?.step?.why).toBe("recreate");
   });
 
-  test("B18: stays when the new one would be refused, and says so", () => {
+  test("is kept, with the reason, if its replacement would be rejected", () => {
     const { plan } = change({ kind: "impossible", retry: "after-change", message: "no, policy" });
     const [object] = plan.objects;
     expect([object?.step, object?.refusal?.code]).toEqual([undefined, "immutable"]);
@@ -48,7 +48,7 @@ describe("a Job that may be made anew", () => {
     );
   });
 
-  test("B18: nothing is deleted on an answer about something else: each of its probes is its own question", () => {
+  test("is not deleted on the result of a drift probe", () => {
     const { snapshot } = change();
     const [key = ""] = snapshot.probes.keys();
     expect(key).toMatch(/^recreation\n/);
@@ -62,7 +62,7 @@ describe("a Job that may be made anew", () => {
     ]);
   });
 
-  test("B18: a revert deletes nothing, whatever the server says of it", () => {
+  test("is never deleted for a revert, even if that fails on an immutable field", () => {
     const live = editObject(appliedAt(before, NEW), "kubectl-edit", yaml("spec: {tag: '9'}"));
     const first = decide(snapshotOf({ git: [before], live: [live] }));
     const desiredHash = first.plan.objects[0]?.step?.desiredHash ?? "";
@@ -81,14 +81,14 @@ describe("a Job that may be made anew", () => {
 interface Row {
   readonly title: string;
   readonly id?: string;
-  /** Of the spec, before and after. */
+  /** More fields of the spec, both before and after. */
   readonly more?: string;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Of the live object alone. */
+  /** Fields that only the live object has. */
   readonly live?: JsonObject;
   readonly code?: string;
   readonly neverRecreate?: readonly RecreateEntry[];
-  /** Action, phase, and the code of the refusal; `says`: a part of what it says. */
+  /** The expected action, phase and error code. `says` is a part of the expected message. */
   readonly is: string;
   readonly says?: string;
 }
@@ -97,10 +97,10 @@ const HELP =
   'this Service field is immutable; set lockstep.dev/recreate: "allowed" in Git to delete';
 const NEVER = "Lockstep will not recreate it: ";
 
-/** What a row leaves out. */
+/** Defaults for a row. */
 const SERVICE = { id: "Service/shop/x", annotations: {}, more: "", code: "immutable", live: {} };
 
-/** What is planned for the row's object, whose spec Git changed, and whose preflight is refused. */
+/** The plan for the row's object, after Git changed its spec and the dry run was rejected. */
 function refusedChange(row: Row): { readonly brief: string; readonly says: string } {
   const { id, annotations, more, code, live: edit } = { ...SERVICE, ...row };
   const old = manifest(id, { annotations, spec: `{tag: '1'${more}}` });
@@ -114,12 +114,16 @@ function refusedChange(row: Row): { readonly brief: string; readonly says: strin
   return { brief, says: object?.cause?.message ?? "" };
 }
 
-describe("a change that the server refuses", () => {
+describe("a change that the API server rejects", () => {
   test.each<Row>([
-    { title: "with leave", annotations: RECREATE, is: "recreate ApplyingChanges" },
-    { title: "without leave", is: "hold Stalled immutable", says: HELP },
     {
-      title: "with another word than allowed",
+      title: "with the recreate annotation",
+      annotations: RECREATE,
+      is: "recreate ApplyingChanges",
+    },
+    { title: "without the recreate annotation", is: "hold Stalled immutable", says: HELP },
+    {
+      title: "with an invalid recreate annotation",
       annotations: { "lockstep.dev/recreate": "true" },
       is: "hold Stalled refused-component",
       says: 'metadata.annotations["lockstep.dev/recreate"] is "true"; expected allowed, or none',
@@ -131,7 +135,7 @@ describe("a change that the server refuses", () => {
       is: "hold Stalled invalid",
     },
     {
-      title: "with leave, by right",
+      title: "with the annotation, but rejected for another reason",
       annotations: RECREATE,
       code: "forbidden",
       is: "hold Stalled forbidden",
@@ -144,27 +148,27 @@ describe("a change that the server refuses", () => {
       says: `${NEVER}deleting a ${id.split("/")[0]} also deletes other objects or data`,
     })),
     {
-      title: "with leave, of a CRD",
+      title: "with the annotation, on a CRD",
       id: "CustomResourceDefinition.apiextensions.k8s.io/things.example.com",
       annotations: RECREATE,
       is: "hold Stalled immutable",
       says: `${NEVER}deleting a CustomResourceDefinition also deletes other objects or data`,
     },
     {
-      title: "with leave, of what Git says stays",
+      title: "with the annotation, on an object that Git protects",
       annotations: { ...RECREATE, "lockstep.dev/prune": "disabled" },
       is: "hold Stalled immutable",
       says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
-      title: "with leave, of what says itself that it stays",
+      title: "with the annotation, on an object with a live protection",
       annotations: RECREATE,
       live: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
       is: "hold Stalled immutable",
       says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
-      title: "with leave, of a StatefulSet whose claims go with it",
+      title: "with the annotation, on a StatefulSet that deletes its claims",
       id: "StatefulSet.apps/shop/x",
       annotations: RECREATE,
       more: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}",
@@ -172,33 +176,33 @@ describe("a change that the server refuses", () => {
       says: `${NEVER}its PersistentVolumeClaims would be deleted too`,
     },
     {
-      title: "with leave, of an Elasticsearch whose claims go with it unless it says otherwise",
+      title: "with the annotation, on an Elasticsearch that deletes its claims by default",
       id: "Elasticsearch/shop/x",
       annotations: RECREATE,
       is: "hold Stalled immutable",
       says: `${NEVER}its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
     },
     {
-      title: "with leave, of an Elasticsearch whose claims stay",
+      title: "with the annotation, on an Elasticsearch that keeps its claims",
       id: "Elasticsearch/shop/x",
       annotations: RECREATE,
       more: ", volumeClaimDeletePolicy: DeleteOnScaledownOnly",
       is: "recreate ApplyingChanges",
     },
     {
-      title: "with leave, of a StatefulSet whose claims stay",
+      title: "with the annotation, on a StatefulSet that keeps its claims",
       id: "StatefulSet.apps/shop/x",
       annotations: RECREATE,
       more: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}",
       is: "recreate ApplyingChanges",
     },
-  ])("B18: $title: $is", (row) => {
+  ])("$title: $is", (row) => {
     const { brief, says } = refusedChange(row);
     expect(brief).toBe(row.is);
     expect(says).toContain(row.says ?? "");
   });
 
-  test("B18: of what is not there yet is a fault of the manifest", () => {
+  test("an immutable-field error on a create is reported as an invalid manifest", () => {
     const next = manifest("Service/shop/x", { annotations: RECREATE, spec: "{tag: '2'}" });
     const snapshot = snapshotOf({
       git: [next],
@@ -209,7 +213,7 @@ describe("a change that the server refuses", () => {
     expect(plan.objects[0]?.refusal?.code).toBe("invalid");
   });
 
-  test("B18: the server is asked before each delete, also where nothing else is dry-run", () => {
+  test("a dry run precedes each recreate, even with preflight off", () => {
     const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before, OLD)] });
     const { asked } = decide(snapshot, { refuse: { [PREFLIGHT]: "immutable" } });
     expect(asked).toContain(PREFLIGHT);
@@ -217,7 +221,7 @@ describe("a change that the server refuses", () => {
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
-  test("B18: what was refused before is no reason to delete what the server takes by now", () => {
+  test("an earlier rejection causes no recreate if the update is accepted now", () => {
     const refusal = { code: "immutable", message: "is immutable", retry: "after-change" } as const;
     const { plan: first } = change();
     const desiredHash = first.objects[0]?.step?.desiredHash ?? "";
@@ -228,7 +232,7 @@ describe("a change that the server refuses", () => {
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
-  test("B18: a held one tells what it waits for, and asks the server once", () => {
+  test("a held recreate reports its blocker, and is dry-run only once", () => {
     const target = manifest("Deployment.apps/shop/db");
     const annotations = { ...RECREATE, "lockstep.dev/after": "Deployment.apps/db@ready" };
     const held = manifest(ID, { annotations, spec: "{tag: '2'}" });

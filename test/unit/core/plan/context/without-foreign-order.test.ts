@@ -7,7 +7,7 @@ import { appliedAt, NEW } from "../../../../support/plan/snapshot-builder.ts";
 const AFTER = { metadata: { annotations: { "lockstep.dev/after": "ConfigMap/db@exists" } } };
 const OURS = { manager: "lockstep", renamedFrom: [] };
 
-test("an order counts on a live object only where our own Apply entry owns it", () => {
+test("an order annotation on a live object counts only if our Apply entry owns it", () => {
   const ordered = appliedAt(manifest("ConfigMap/shop/web", { after: "ConfigMap/db@exists" }), NEW);
   expect(withoutForeignOrder(ordered, OURS)).toBe(ordered);
   const plain = appliedAt(manifest("ConfigMap/shop/web"), NEW);

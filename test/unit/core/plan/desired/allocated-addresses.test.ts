@@ -15,7 +15,7 @@ const LIVE = service({
 
 test.each<{ title: string; desired: JsonObject; trial: JsonObject }>([
   {
-    title: "what the live one holds is left to the server",
+    title: "the live Service's address and ports are omitted",
     desired: {
       clusterIP: "10.0.0.7",
       clusterIPs: ["10.0.0.7"],
@@ -26,12 +26,12 @@ test.each<{ title: string; desired: JsonObject; trial: JsonObject }>([
     trial: { ports: [{ port: 80 }], type: "NodePort" },
   },
   {
-    title: "another address and port are tried",
+    title: "another address and port are kept",
     desired: { clusterIP: "10.0.0.8", ports: [{ port: 80, nodePort: 30081 }] },
     trial: { clusterIP: "10.0.0.8", ports: [{ port: 80, nodePort: 30081 }] },
   },
   {
-    title: "that there is to be no address is tried",
+    title: "clusterIP: None is kept",
     desired: { clusterIP: "None", ports: [{ port: 80 }] },
     trial: { clusterIP: "None", ports: [{ port: 80 }] },
   },
@@ -40,12 +40,12 @@ test.each<{ title: string; desired: JsonObject; trial: JsonObject }>([
   expect(withoutAllocatedAddresses(service(desired), LIVE)).toEqual(service(trial));
 });
 
-test("a headless Service holds nothing", () => {
+test("a headless Service has no allocated address to omit", () => {
   const desired = service({ clusterIP: "None" });
   expect(withoutAllocatedAddresses(desired, service({ clusterIP: "None" }))).toEqual(desired);
 });
 
-test("other kinds are tried as they are", () => {
+test("other kinds are unchanged", () => {
   const map = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, spec: { ports: [] } };
   expect(withoutAllocatedAddresses(map, map)).toBe(map);
 });

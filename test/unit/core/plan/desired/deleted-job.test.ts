@@ -13,7 +13,7 @@ import {
 
 const ID = "Job.batch/shop/migrate";
 
-describe("a Job that went before any look saw its end", () => {
+describe("a Job that was deleted before a pass saw it end", () => {
   const job = manifest(ID, { spec: "{tag: '1'}" });
   const live = appliedAt(job, NEW);
   const memory = memoryOf({ [ID]: { uid: uidOf(live), appliedRevision: NEW } });
@@ -25,21 +25,21 @@ describe("a Job that went before any look saw its end", () => {
   test.each([
     { title: "complete", gone: [ended("Complete")], step: undefined, is: "complete" },
     { title: "failed", gone: [ended("Failed")], step: undefined, is: "failed" },
-    { title: "running: somebody deleted it", gone: [live], step: "create", is: undefined },
-    { title: "nobody saw how", gone: [], step: "create", is: undefined },
+    { title: "deleted while running", gone: [live], step: "create", is: undefined },
+    { title: "its last state is unknown", gone: [], step: "create", is: undefined },
     {
-      title: "another one of that name",
+      title: "another Job with that name",
       gone: [{ ...ended("Complete"), metadata: { name: "migrate", uid: "other" } }],
       step: "create",
       is: undefined,
     },
-  ])("B18: $title", ({ gone, step, is }) => {
+  ])("$title", ({ gone, step, is }) => {
     const { plan } = decide(snapshotOf({ git: [job], absent: [ID], gone, memory }));
     const [object] = plan.objects;
     expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([step, is]);
   });
 
-  test("B18: of another text in Git it says nothing", () => {
+  test("runs again if its manifest changed", () => {
     const changed = manifest(ID, { spec: "{tag: '2'}" });
     const { plan } = decide(
       snapshotOf({

@@ -10,7 +10,7 @@ function hashAt(written: Parameters<typeof manifest>[1], more: Partial<typeof st
   return buildDesiredObject(manifest("ConfigMap/shop/a", written), { ...stamp, ...more }).hash;
 }
 
-describe("buildIntent", () => {
+describe("building the desired object", () => {
   test("the body is the manifest with our labels and the commit", () => {
     const written = { labels: { app: "a" }, annotations: { note: "n" }, rest: "data: {x: '1'}" };
     expect(buildDesiredObject(manifest("ConfigMap/shop/a", written), stamp)).toMatchObject({
@@ -59,11 +59,11 @@ describe("buildIntent", () => {
       same: false,
       hash: hashAt({}, { rules: rulesOf({ applySetId: "applyset-x-v1" }) }),
     },
-  ])("$title: the same intent? $same", ({ same, hash }) => {
+  ])("$title: the hash is the same: $same", ({ same, hash }) => {
     expect(hash === hashAt({})).toBe(same);
   });
 
-  test("one manifest under other rules is another intent", () => {
+  test("the same manifest has another hash in another stack", () => {
     const one = manifest("ConfigMap/shop/a");
     const hashes = ["shop", "other"].map(
       (name) => buildDesiredObject(one, { ...stamp, rules: rulesOf({ name }) }).hash,

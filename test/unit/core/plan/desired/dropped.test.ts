@@ -14,7 +14,7 @@ const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const live = appliedAt(before, OLD);
 
-/** The object with other entries than it has. */
+/** The object with changed `managedFields`. */
 function withEntries(
   change: (own: JsonObject) => readonly JsonObject[],
   object: JsonObject = live,
@@ -35,26 +35,26 @@ function dataAfter(object: JsonObject, answers: Parameters<typeof decide>[1] = {
 
 const bystander = { fieldsV1: { "f:data": { "f:z": {} } } };
 
-describe("what Git drops goes", () => {
+describe("a field that Git drops is removed", () => {
   test.each([
     {
-      what: "although somebody else applied all of it",
+      what: "although another manager applied the whole object",
       entries: (own: JsonObject) => [own, { ...own, manager: "peer" }],
     },
     {
-      what: "although our entry is lost, and nobody owns it",
+      what: "although our entry is lost and the field has no owner",
       entries: (own: JsonObject) => [{ ...own, ...bystander, manager: "peer" }],
     },
     {
-      what: "although our entry is lost, and somebody else owns it",
+      what: "although our entry is lost and another manager owns the field",
       entries: (own: JsonObject) => [{ ...own, manager: "peer" }],
     },
     {
-      what: "although somebody updated all of it under our own name",
+      what: "although an Update under our manager name owns the whole object",
       entries: (own: JsonObject) => [own, { ...own, operation: "Update" }],
     },
     {
-      what: "although it lies in the bucket of the oldest managers",
+      what: "although ancient-changes owns it",
       entries: (own: JsonObject) => [
         own,
         { ...own, manager: "ancient-changes", operation: "Update" },
@@ -64,7 +64,7 @@ describe("what Git drops goes", () => {
     expect(dataAfter(withEntries(entries))).toEqual({ x: "1" });
   });
 
-  test("from an entry at another API version, once it is known to mean the same there", () => {
+  test("if its co-owner uses another API version at which the path means the same", () => {
     const object = withEntries((own) => [own, { ...own, manager: "peer", apiVersion: "v0" }]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const atVersion = { kind: "present", object: { ...object, apiVersion: "v0" } } as const;
@@ -73,7 +73,7 @@ describe("what Git drops goes", () => {
     expect(dataAfter(object, { atVersion: { kind: "not-served" } })).toEqual({ x: "1", y: "2" });
   });
 
-  test("a preflight that is refused says nothing while co-owners keep what is dropped", () => {
+  test("although the dry run is rejected while co-owners keep the field", () => {
     const object = withEntries((own) => [own, { ...own, manager: "peer" }]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const refuse = { "ask dry-run ConfigMap/shop/a": "invalid" } as const;
@@ -81,7 +81,7 @@ describe("what Git drops goes", () => {
     expect([plan?.step?.why, plan?.step?.transfer.length]).toEqual(["change", 2]);
   });
 
-  test("in a converged pass nobody asks how an object reads at other versions", () => {
+  test("without reading other API versions in a converged pass", () => {
     const object = withEntries((own) => [own, { ...own, manager: "peer", apiVersion: "v0" }]);
     const snapshot = snapshotOf({ git: [before], before: [before], live: [object] });
     expect(decide(snapshot).asked.filter((asked) => asked.includes("at-version"))).toEqual([]);

@@ -3,7 +3,7 @@ import { withPreconditions } from "../../../../../src/core/plan/desired/request-
 
 const live = { metadata: { name: "a", uid: "u", resourceVersion: "7", labels: { theirs: "1" } } };
 
-test("the intent carries uid and resourceVersion of what was read, and nothing else of it", () => {
+test("the body gets the live uid and resourceVersion, and no other live field", () => {
   const desired = { kind: "ConfigMap", metadata: { name: "a", labels: { ours: "1" } } };
   expect(withPreconditions(desired, live)).toEqual({
     kind: "ConfigMap",

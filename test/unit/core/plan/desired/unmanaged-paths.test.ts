@@ -27,17 +27,17 @@ const a2 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2', y: '1'}" });
 const a3 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2', y: '2'}" });
 const rules = { ignore: [IGNORE] };
 const owning = appliedAt(a, NEW);
-/** As it is once the path was given up, and somebody changed it. */
+/** The object after we gave up the path and another client changed it. */
 const changed = editObject(appliedAt(a, OLD), "tool", yaml("data: {x: '9'}"));
 
-describe("planPass, released paths", () => {
-  test("what is created is sent whole", () => {
+describe("unmanaged paths", () => {
+  test("a create includes them", () => {
     const { plan, lines } = decide(snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], rules }));
     expect(lines).toEqual(["apply ConfigMap/shop/a create [Pending]"]);
     expect(valueAt(plan.objects[0]?.step?.desired, "data")).toEqual({ x: "1", y: "1" });
   });
 
-  test("what is still ours is given up by a step of its own, with the values as they are", () => {
+  test("our ownership is given up in a step that changes no value", () => {
     const { plan, lines } = decide(snapshotOf({ git: [a], live: [owning], rules }));
     const step = plan.objects[0]?.step;
     expect([step?.why, lines]).toEqual([
@@ -51,14 +51,14 @@ describe("planPass, released paths", () => {
     ]);
   });
 
-  test("a commit that changes nothing else is no change, and the difference is told with what Git wants now", () => {
+  test("a commit that changes only such a path applies nothing, and the difference is reported against Git", () => {
     const snapshot = snapshotOf({ git: [a2], before: [a], live: [changed], rules });
     const { plan, lines } = decide(snapshot);
     expect(lines).toEqual(["keep ConfigMap/shop/a: changed /data/x by tool ignored [Ready]"]);
     expect(plan.objects[0]?.drifts[0]?.drift.desired).toBe("2");
   });
 
-  test("a change of another path goes without the released one", () => {
+  test("a change of another path is applied without them", () => {
     const { plan } = decide(snapshotOf({ git: [a3], before: [a], live: [changed], rules }));
     const step = plan.objects[0]?.step;
     expect([step?.why, valueAt(step?.desired, "data"), valueAt(step?.expected, "data")]).toEqual([
@@ -68,7 +68,7 @@ describe("planPass, released paths", () => {
     ]);
   });
 
-  test("a rule that ends is looked at again when it ends, and no longer counts then", () => {
+  test("an ignore rule that expires requeues the stack, and then no longer applies", () => {
     const ending = { ignore: [{ ...IGNORE, untilMs: NOW_MS + 10 }] };
     const before = snapshotOf({ git: [a], before: [a], live: [changed], rules: ending });
     expect(decide(before).plan.requeueAtMs).toBe(NOW_MS + 10);
@@ -84,7 +84,7 @@ describe("planPass, released paths", () => {
     ]);
   });
 
-  test("gates count the version that runs where Git's is ignored", () => {
+  test("gates use the running version if Git's version is ignored", () => {
     const ignore = [{ ...IGNORE, kinds: [kindKey(es("1.0.0").id)], path: "/spec/version" }];
     const git = [es("8.19.2"), kb("9.1.0")];
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
@@ -101,7 +101,7 @@ describe("planPass, released paths", () => {
     expect(decide(snapshotOf(seen)).lines[1]).toContain("VersionUnsatisfiable");
   });
 
-  test("B18: a Job that ended and is gone is not run again, whatever was released while it lived", () => {
+  test("a Job that ended and was deleted is not run again, whichever paths were unmanaged", () => {
     const id = "Job.batch/shop/migrate";
     const job = manifest(id, { spec: "{tag: '1', note: a}" });
     const manager = { kind: "exact", text: "tool" } as const;

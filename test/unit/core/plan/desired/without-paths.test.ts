@@ -54,7 +54,7 @@ spec:
   expect(withoutPaths(BODY, [placeOf(place)])).toEqual(yaml(text));
 });
 
-test("a map that becomes empty is not set to an empty one", () => {
+test("a map that becomes empty is removed", () => {
   const places = ["spec/replicas", "spec/revisionHistoryLimit", "spec/template"].map(placeOf);
   expect(withoutPaths(BODY, places)).toEqual({ kind: "Deployment" });
 });

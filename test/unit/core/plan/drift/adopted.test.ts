@@ -27,17 +27,17 @@ function pair(version: string): readonly ReturnType<typeof manifest>[] {
   ];
 }
 
-describe("planPass, a commit that says what others made of an object", () => {
+describe("a commit that adopts a live edit", () => {
   const before = [settings("1")];
   const live = [editObject(appliedAt(settings("1"), OLD), "kubectl-edit", { data: { x: "2" } })];
 
-  test("is applied, and nothing counts as taken back", () => {
+  test("is applied, and reports no revert", () => {
     const { lines, plan } = decide(snapshotOf({ git: [settings("2")], before, live }));
     expect(lines).toEqual(["apply ConfigMap/shop/a change [ApplyingChanges]"]);
     expect(plan.objects[0]?.drifts).toEqual([]);
   });
 
-  test("takes back what it does not say", () => {
+  test("reverts the edits that it does not adopt", () => {
     const more = live.map((each) => editObject(each, "kubectl-edit", { data: { y: "3" } }));
     const { plan } = decide(snapshotOf({ git: [settings("2")], before, live: more }));
     expect(plan.objects[0]?.drifts.map(({ drift, action }) => `${drift.path} ${action}`)).toEqual([
@@ -45,7 +45,7 @@ describe("planPass, a commit that says what others made of an object", () => {
     ]);
   });
 
-  test("protects nothing while it is held: the value goes back to what was last applied", () => {
+  test("does not protect the edit while it is held", () => {
     const earlier = pair("8.19.2");
     const [es, kb] = earlier.map((each) => runningAt(each, OLD, "8.19.2"));
     const raised = editObject(kb ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
@@ -56,7 +56,7 @@ describe("planPass, a commit that says what others made of an object", () => {
     ]);
   });
 
-  test("under observe, what differs from it later is told against what Git says by now", () => {
+  test("is the baseline for later drift in mode observe", () => {
     const [edited] = live;
     const again = editObject(edited ?? {}, "kubectl-edit", { data: { x: "3" } });
     const { plan } = decide(

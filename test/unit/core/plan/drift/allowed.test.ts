@@ -21,7 +21,7 @@ function sea(data: string): Manifest {
 const before = sea("depth: '9', sky: blue");
 const tuned = editObject(appliedAt(before, OLD), "tuner", yaml("data: {depth: '11'}"));
 
-/** The data that is sent; `undefined`: nothing is. */
+/** The data that is applied; `undefined` if there is no write. */
 function sent(
   git: Manifest,
   live: JsonObject,
@@ -37,11 +37,11 @@ function sent(
   return decide(snapshot).plan.objects[0]?.step?.desired["data"];
 }
 
-test("what a rule lets somebody hold is no reason to write", () => {
+test("a value that an allow rule covers causes no write", () => {
   expect(sent(before, tuned)).toBeUndefined();
 });
 
-test("a revert of something else does not take it back", () => {
+test("reverting another field keeps an allowed value", () => {
   const edited = editObject(tuned, "anna", yaml("data: {sky: red}"));
   expect(sent(before, edited)).toEqual({ sky: "blue" });
   const snapshot = snapshotOf({ git: [before], before: [before], live: [edited], rules: RULES });
@@ -49,11 +49,11 @@ test("a revert of something else does not take it back", () => {
   expect(expected?.["data"]).toEqual({ depth: "11", sky: "blue" });
 });
 
-test("nor does a change of something else in Git", () => {
+test("changing another field in Git keeps an allowed value", () => {
   expect(sent(sea("depth: '9', sky: grey"), tuned)).toEqual({ sky: "grey" });
 });
 
-test("what the server is asked beforehand is what will be sent", () => {
+test("the dry run keeps an allowed value, like the apply", () => {
   const git = [sea("depth: '9', sky: grey")];
   const rules = { ...RULES, isPreflighted: true };
   const { snapshot } = decide(snapshotOf({ git, before: [before], live: [tuned], rules }));
@@ -63,11 +63,11 @@ test("what the server is asked beforehand is what will be sent", () => {
   expect(answers).toEqual([{ depth: "11", sky: "grey" }]);
 });
 
-test("where Git changes that very value, Git's word counts", () => {
+test("an allowed value is overwritten if Git changes that field", () => {
   expect(sent(sea("depth: '10', sky: blue"), tuned)).toEqual({ depth: "10", sky: "blue" });
 });
 
-test("what was never applied is taken over with all that Git says", () => {
+test("the first apply overwrites an allowed value", () => {
   const theirs = editObject(
     yaml("{apiVersion: v1, kind: ConfigMap, metadata: {name: sea, namespace: shop, uid: u1}}"),
     "tuner",

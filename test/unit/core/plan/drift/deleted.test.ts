@@ -24,7 +24,7 @@ function deployment(id: string, version: string, after?: string): Manifest {
   return manifest(id, { ...order, spec: written });
 }
 
-/** `web` runs at most what `api` runs, and that at most what `db` runs. */
+/** A lockstep chain: `web` must not run a higher version than `api`, nor `api` than `db`. */
 function chain(version: string): readonly [db: Manifest, api: Manifest, web: Manifest] {
   return [deployment(DB, version), deployment(API, version, DB), deployment(WEB, version, API)];
 }
@@ -32,7 +32,7 @@ function chain(version: string): readonly [db: Manifest, api: Manifest, web: Man
 const git = chain("1.4.0");
 const [db, api] = git;
 
-/** All were applied at a commit once. */
+/** A history in which all three were applied at this commit. */
 function appliedOnce(appliedRevision: string): ReturnType<typeof memoryOf> {
   return memoryOf({
     [DB]: { appliedRevision },
@@ -43,14 +43,14 @@ function appliedOnce(appliedRevision: string): ReturnType<typeof memoryOf> {
 
 const allGone: WrittenSnapshot = { git, absent: [DB, API, WEB], memory: appliedOnce(NEW) };
 
-describe("planPass, somebody deleted objects that depend on each other", () => {
+describe("restoring deleted objects that depend on each other", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: WrittenSnapshot;
     readonly lines: readonly string[];
   }>([
     {
-      title: "the first one comes back; the others are not held, they only have to see it first",
+      title: "the first is restored, and the others only wait for the next pass",
       snapshot: allGone,
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,
@@ -59,7 +59,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
       ],
     },
     {
-      title: "once it was seen the next one comes back at once, whatever its target's pods do",
+      title: "once it is observed, the next is restored without waiting for its target's pods",
       snapshot: { ...allGone, live: [appliedAt(db, NEW)], absent: [API, WEB] },
       lines: [
         `keep ${DB} [ApplyingChanges]`,
@@ -68,7 +68,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
       ],
     },
     {
-      title: "a target that is there with too low a version holds it",
+      title: "an existing target with too low a version holds it",
       snapshot: {
         ...allGone,
         before: chain("1.4.0"),
@@ -83,7 +83,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
       ],
     },
     {
-      title: "under observe nothing comes back, so the others are held",
+      title: "in mode observe nothing is restored, so the dependents are held",
       snapshot: { ...allGone, rules: { mode: "observe" } },
       lines: [
         `would apply ${DB}: missing observed [Pending]`,
@@ -92,7 +92,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
       ],
     },
     {
-      title: "a change of Git is held as ever, whatever becomes of the revert",
+      title: "a change from Git stays held, regardless of the revert",
       snapshot: {
         ...allGone,
         git: chain("1.5.0"),
@@ -109,7 +109,7 @@ describe("planPass, somebody deleted objects that depend on each other", () => {
     expect(decide(snapshotOf(snapshot)).lines).toEqual(lines);
   });
 
-  test("the pass tells what it made; of what waits to see it the next one tells", () => {
+  test("a pass reports the object that it restored, and leaves the dependents to the next", () => {
     const { plan } = decide(snapshotOf(allGone));
     const results = resultsOf<StepResult>({ [DB]: { kind: "written" } });
     const { status, drift } = summarizePass(passRecord(plan, { results }));

@@ -38,10 +38,10 @@ interface Row {
 const dryRun = ["ask dry-run ConfigMap/shop/a"];
 const dryRunAndProbe = [...dryRun, "ask probe ConfigMap/shop/a"];
 
-describe("planPass, drift of one object", () => {
+describe("drift of one object", () => {
   test.each<Row>([
     {
-      title: "what carries the intent is kept, after one dry run",
+      title: "a matching object is kept, after one dry run",
       snapshot: { git: [a], live: [live] },
       asked: dryRun,
       lines: ["keep ConfigMap/shop/a [Ready]"],
@@ -61,14 +61,14 @@ describe("planPass, drift of one object", () => {
       ],
     },
     {
-      title: "an added value that a clean object has, too, is a default",
+      title: "an added value that a new object also has is a default",
       snapshot: { git: [a], live: [byKubectl(live, "data: {y: '2'}")] },
       answers: { probe: { kind: "clean", object: yaml("data: {x: '1', y: '2'}") } },
       asked: dryRunAndProbe,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
-      title: "a removed value comes back, and nobody is blamed",
+      title: "a removed value is restored, without attribution",
       snapshot: { git: [a], live: [byKubectl(live, "{data: {x: null, y: '2'}}")] },
       asked: dryRunAndProbe,
       lines: [
@@ -76,7 +76,7 @@ describe("planPass, drift of one object", () => {
       ],
     },
     {
-      title: "a removed revision annotation comes back; what was applied is known from memory",
+      title: "a removed revision annotation is restored from the history",
       snapshot: {
         git: [a],
         live: [byKubectl(live, "metadata: {annotations: {lockstep.dev/revision: null}}")],
@@ -86,22 +86,22 @@ describe("planPass, drift of one object", () => {
       lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
-      title:
-        "somebody wrote while the dry run was asked, and again after a fresh look: nothing is known",
+      title: "if the dry run conflicts even after a fresh read, the drift is unknown",
       snapshot: { git: [a], live: [byKubectl()] },
       answers: { live: [byKubectl()], refuse: { "ask dry-run ConfigMap/shop/a": "conflict" } },
       asked: [...dryRun, "ask object ConfigMap/shop/a", ...dryRun],
       lines: ["keep ConfigMap/shop/a, unsettled [Ready]"],
     },
     {
-      title: "where the dry run is refused, what another entry holds of ours is a change",
+      title:
+        "if the dry run is rejected, a field of ours that another manager owns counts as changed",
       snapshot: { git: [a], live: [byKubectl()] },
       answers: { refuse: { "ask dry-run ConfigMap/shop/a": "invalid" } },
       asked: dryRun,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
     {
-      title: "when Git moves on, one apply makes the change and reverts the drift",
+      title: "one apply makes Git's change and reverts the drift",
       snapshot: { git: [a2], before: [a], live: [byKubectl(old, "data: {x: '9', y: '2'}")] },
       asked: dryRunAndProbe,
       lines: [
@@ -109,21 +109,20 @@ describe("planPass, drift of one object", () => {
       ],
     },
     {
-      title: "a commit that leaves the intent alone writes nothing",
+      title: "a commit that does not change the object writes nothing",
       snapshot: { git: [a], before: [a], live: [old] },
       asked: dryRun,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
-      title:
-        "the server no longer takes what was applied: that is the object's refusal, not silence",
+      title: "a rejected dry run of the last applied state is reported as the object's error",
       snapshot: { git: [a], live: [live] },
       answers: { refuse: { "ask dry-run ConfigMap/shop/a": "invalid" } },
       asked: dryRun,
       lines: ["hold ConfigMap/shop/a: refused invalid [Stalled]"],
     },
     {
-      title: "while the repository that knows the commit is silent nothing is written over it",
+      title: "nothing is written while the last applied commit is unreachable",
       snapshot: { git: [a], before: "unreachable", live: [byKubectl(old)] },
       asked: [],
       lines: [
@@ -131,7 +130,7 @@ describe("planPass, drift of one object", () => {
       ],
     },
     {
-      title: "a commit that cannot be had makes the object pending; what foreigners hold is told",
+      title: "a lost commit makes the object pending, and foreign fields are reported",
       snapshot: { git: [a], before: "lost", live: [byKubectl(old)] },
       asked: [],
       lines: [
@@ -139,7 +138,7 @@ describe("planPass, drift of one object", () => {
       ],
     },
     {
-      title: "what could not be read is not gone",
+      title: "an unreadable object does not count as deleted",
       snapshot: {
         git: [a],
         seen: { "ConfigMap/shop/a": { kind: "unreadable", reason: "no list" } },
@@ -151,13 +150,13 @@ describe("planPass, drift of one object", () => {
       ],
     },
     {
-      title: "an addition that cannot be moved to us is told, and no write is planned for it",
+      title: "an addition that cannot be transferred is reported, and no write is planned",
       snapshot: { git: [a], live: [editObject(live, "ancient-changes", yaml("data: {y: '2'}"))] },
       asked: dryRunAndProbe,
       lines: ["keep ConfigMap/shop/a: added /data/y by ancient-changes observed [Ready]"],
     },
     {
-      title: "an object that is gone is created again from what was last applied",
+      title: "a deleted object is restored from the last applied state",
       snapshot: {
         git: [a],
         absent: ["ConfigMap/shop/a"],
@@ -174,14 +173,14 @@ describe("planPass, drift of one object", () => {
     });
   });
 
-  test("an earlier commit that was not asked for yet is asked for, once for each object", () => {
+  test("the manifest at the last applied commit is queried once for each object", () => {
     expect(planLines(planPass(snapshotOf({ git: [a2], live: [old] })))).toEqual([
       "ask manifest-at ConfigMap/shop/a 1111111",
     ]);
   });
 });
 
-test("a transfer without its apply (a crash, a lost race): the next pass takes the field away", () => {
+test("if the apply after an ownership transfer fails, the next pass removes the field", () => {
   const edited = byKubectl(live, "data: {y: '2'}");
   const [first] = decide(snapshotOf({ git: [a], live: [edited] })).plan.objects;
   const moved = patchOwners(edited, first?.step?.transfer ?? []);
@@ -191,7 +190,7 @@ test("a transfer without its apply (a crash, a lost race): the next pass takes t
   expect(applyObject(moved, desired)["data"]).toEqual({ x: "1" });
 });
 
-describe("planPass, a converged stack", () => {
+describe("a converged stack", () => {
   const es = manifest("Elasticsearch/shop/es", { spec: "{version: 9.1.0}" });
   const kb = manifest("Kibana/shop/kb", {
     spec: "{version: 9.1.0, elasticsearchRef: {name: es}}",
@@ -201,7 +200,7 @@ describe("planPass, a converged stack", () => {
     live: [live, runningAt(es, NEW, "9.1.0"), runningAt(kb, NEW, "9.1.0")],
   };
 
-  test("the second look asks nothing and keeps everything", () => {
+  test("the second pass sends no query and changes nothing", () => {
     const first = decide(snapshotOf(written));
     const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
     expect(planLines(planPass(snapshotOf({ ...written, memory })))).toEqual([
@@ -211,7 +210,7 @@ describe("planPass, a converged stack", () => {
     ]);
   });
 
-  test("a foreign edit of a value that we own makes it ask about that object alone", () => {
+  test("an edit of a value that we own causes a dry run of only that object", () => {
     const first = decide(snapshotOf(written));
     const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
     const [, ...others] = written.live ?? [];

@@ -51,7 +51,7 @@ function rulesWith(more: Partial<FightRules>): { readonly fights: FightRules } {
 
 const CONTESTED = "changed /data/x by rival contested";
 
-describe("planPass, somebody fights", () => {
+describe("a fight over a field", () => {
   test.each<{
     readonly title: string;
     readonly nowMs: number;
@@ -60,19 +60,19 @@ describe("planPass, somebody fights", () => {
     readonly requeueAtMs: number | undefined;
   }>([
     {
-      title: "before its time nothing is written, and time alone wakes the next look",
+      title: "before the revert is due, nothing is written and the stack is requeued",
       nowMs: LAST_MS + 59_000,
       lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
       requeueAtMs: LAST_MS + MINUTE_MS,
     },
     {
-      title: "when its time has come it is reverted, and still contested",
+      title: "when the revert is due it is made, and the field stays contested",
       nowMs: LAST_MS + MINUTE_MS,
       lines: [`revert ${ID}: Contested + ${CONTESTED} [Ready]`],
       requeueAtMs: undefined,
     },
     {
-      title: "the warning stays while the place is as Git says, until it was quiet",
+      title: "the warning stays for a quiet window, even while the field matches Git",
       nowMs: LAST_MS + 9 * MINUTE_MS,
       written: { live: [live] },
       lines: [`keep ${ID}: Contested [Ready]`],
@@ -86,7 +86,7 @@ describe("planPass, somebody fights", () => {
       requeueAtMs: undefined,
     },
     {
-      title: "another difference of the object is reverted at once, and all of it with that",
+      title: "drift of another field is reverted at once, together with the contested one",
       nowMs: LAST_MS + 1_000,
       written: { live: [takenToo] },
       lines: [
@@ -95,7 +95,7 @@ describe("planPass, somebody fights", () => {
       requeueAtMs: undefined,
     },
     {
-      title: "a change of Git does not wait for a fight",
+      title: "a change from Git does not wait for a fight",
       nowMs: LAST_MS + 1_000,
       written: {
         git: [a2],
@@ -107,7 +107,7 @@ describe("planPass, somebody fights", () => {
       requeueAtMs: undefined,
     },
     {
-      title: "with onBudget: stop it is left, and no time ends that",
+      title: "with onBudget: stop, the field is left without a timer",
       nowMs: LAST_MS + 60 * MINUTE_MS,
       written: {
         rules: rulesWith({ onBudget: "stop" }),
@@ -117,7 +117,7 @@ describe("planPass, somebody fights", () => {
       requeueAtMs: undefined,
     },
     {
-      title: "where nothing is taken back nobody fights",
+      title: "there is no fight where nothing is reverted",
       nowMs: LAST_MS + 11 * MINUTE_MS,
       written: { rules: { mode: "observe" } },
       lines: [`would revert ${ID}: changed /data/x by rival observed [Ready]`],
@@ -129,7 +129,7 @@ describe("planPass, somebody fights", () => {
     expect(decided.plan.requeueAtMs).toBe(requeueAtMs);
   });
 
-  test("one Contested condition tells of a fight and of lost races", () => {
+  test("one Contested condition reports both a fight and repeated conflicts", () => {
     const memory = memoryOf({ [ID]: { fights, appliedRevision: NEW, conflictCount: 3 } });
     const { plan } = decide(lookAt(LAST_MS + 1_000, { memory }));
     const contested = plan.objects[0]?.conditions.filter(({ type }) => type === "Contested");
@@ -139,20 +139,20 @@ describe("planPass, somebody fights", () => {
   });
 });
 
-describe("learnOutcomes, what counts as a revert", () => {
+describe("which outcomes count as a revert", () => {
   const object = live;
 
   test.each<{ readonly what: string; readonly result: StepResult; readonly count: number }>([
-    { what: "one that was written", result: { kind: "written" }, count: 6 },
+    { what: "a successful write counts", result: { kind: "written" }, count: 6 },
     {
-      what: "one of which only the transfer was written",
+      what: "a transfer without its apply counts",
       result: { kind: "conflict", isHalfDone: true },
       count: 6,
     },
-    { what: "a lost race is none", result: { kind: "conflict" }, count: 5 },
-    { what: "one that was not begun is none", result: { kind: "skipped" }, count: 5 },
+    { what: "a conflict does not count", result: { kind: "conflict" }, count: 5 },
+    { what: "a skipped step does not count", result: { kind: "skipped" }, count: 5 },
     {
-      what: "one that was refused is none",
+      what: "a rejected write does not count",
       result: {
         kind: "refused",
         refusal: { code: "forbidden", message: "no", retry: "after-change" },
@@ -166,7 +166,7 @@ describe("learnOutcomes, what counts as a revert", () => {
   });
 });
 
-/** It is found taken by each look. */
+/** The same fights, with each path found changed in every pass. */
 function held(known: ObjectFights): ObjectFights {
   const paths = [...known.paths].map(
     ([path, fight]) => [path, { ...fight, isTaken: true }] as const,

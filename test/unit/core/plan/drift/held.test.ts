@@ -11,7 +11,7 @@ function byKubectl(object = old, patch = "data: {x: '9'}"): typeof old {
   return editObject(object, "kubectl-edit", yaml(patch));
 }
 
-describe("planPass, an object whose change is held stays protected", () => {
+describe("an object whose change is held is still protected from drift", () => {
   const held = manifest("ConfigMap/shop/a", {
     after: "ConfigMap/shop/none@exists",
     rest: "data: {x: '2'}",
@@ -20,7 +20,7 @@ describe("planPass, an object whose change is held stays protected", () => {
   const blocker =
     "ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists";
 
-  test("what was applied in another API version is not compared with what is read in this one", () => {
+  test("it is not compared with a manifest that was applied in another API version", () => {
     const beta = { ...a, apiVersion: "v1beta1", body: { ...a.body, apiVersion: "v1beta1" } };
     const { asked, lines } = decide(
       snapshotOf({ git: [held], before: [beta], live: [byKubectl(old)], seen: none }),
@@ -32,7 +32,7 @@ describe("planPass, an object whose change is held stays protected", () => {
     });
   });
 
-  test("unless its applied commit is lost: then it says so while it is held", () => {
+  test("it is reported as Unprotected if its last applied commit is lost", () => {
     const [whileHeld, whenFree] = [held, a].map(
       (each) =>
         decide(snapshotOf({ git: [each], before: "lost", live: [old], seen: none })).plan.objects[0]
@@ -49,7 +49,7 @@ describe("planPass, an object whose change is held stays protected", () => {
 
   test.each([
     {
-      title: "nobody touched it",
+      title: "without drift, nothing is written",
       object: old,
       line: `hold ConfigMap/shop/a: ${blocker} [DelayingChanges]`,
     },
@@ -59,7 +59,7 @@ describe("planPass, an object whose change is held stays protected", () => {
       line: `revert ConfigMap/shop/a: ${blocker} + changed /data/x by kubectl-edit reverted [DelayingChanges]`,
     },
     {
-      title: "somebody else already wrote what Git wants now: that is drift until the gate opens",
+      title: "an edit to the pending value is drift until the gate opens",
       object: byKubectl(old, "data: {x: '2'}"),
       line: `revert ConfigMap/shop/a: ${blocker} + changed /data/x by kubectl-edit reverted [DelayingChanges]`,
     },

@@ -23,7 +23,7 @@ function edit(object: JsonObject, manager: string, data: string): JsonObject {
   return editObject(object, manager, yaml(`data: ${data}`));
 }
 
-/** Two people changed and added something, one removed something. */
+/** Two users changed and added a field, and a third removed one. */
 const edited = edit(
   edit(edit(appliedAt(written, NEW), "anna", "{x: '8', a: '8'}"), "ben", "{y: '9', b: '9'}"),
   "carl",
@@ -35,7 +35,7 @@ function asking(live: JsonObject, what: string): JsonObject {
   return editObject(live, "kubectl-annotate", { metadata: { annotations } });
 }
 
-/** The step, the answer, what the apply says, and what becomes of each drift. */
+/** The step, its data, the status of the request, and the action for each drift. */
 function brief(plan: ObjectPlan | undefined): string {
   if (plan === undefined) return "no object";
   const { step, answer, drifts, conditions } = plan;
@@ -52,7 +52,7 @@ function briefSnapshot(snapshot: WrittenSnapshot): string {
   return brief(decide(snapshotOf(snapshot)).plan.objects[0]);
 }
 
-describe("planPass, a revert on demand", () => {
+describe("a revert request", () => {
   test.each<{ readonly title: string; readonly snapshot: WrittenSnapshot; readonly is: string }>([
     {
       title: "observe, all",
@@ -60,17 +60,17 @@ describe("planPass, a revert on demand", () => {
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
-      title: "observe, one manager: what others did stays, also what nobody is recorded for",
+      title: "observe, one manager: other and unattributed changes stay",
       snapshot: { git: [written], live: [asking(edited, "anna")], rules: { mode: "observe" } },
       is: 'revert {"x":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b observed | /data/x reverted | /data/y observed | /data/z observed',
     },
     {
-      title: "observe, somebody who did nothing",
+      title: "observe, a manager that owns nothing",
       snapshot: { git: [written], live: [asking(edited, "zoe")], rules: { mode: "observe" } },
       is: 'no step | stays | annotation lockstep.dev/revert is "zoe", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
-      title: "observe, somebody who wrote it and changed nothing of Git",
+      title: "observe, a manager that caused no drift",
       snapshot: {
         git: [written],
         live: [asking(appliedAt(written, NEW), "kubectl-annotate")],
@@ -79,12 +79,12 @@ describe("planPass, a revert on demand", () => {
       is: "no step | answered | kubectl-annotate requested a revert of the changes by kubectl-annotate: there is no drift to revert",
     },
     {
-      title: "enforce, somebody who did nothing: what differs is taken back anyway",
+      title: "enforce, a manager that owns nothing: all drift is reverted anyway",
       snapshot: { git: [written], live: [asking(appliedAt(written, NEW), "zoe")] },
       is: "no step | answered | kubectl-annotate requested a revert of the changes by zoe: there is no drift to revert",
     },
     {
-      title: "observe, with a change of Git that stays where it is",
+      title: "observe, with a change from Git that is not applied",
       snapshot: {
         git: [changed],
         before: [written],
@@ -94,7 +94,7 @@ describe("planPass, a revert on demand", () => {
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/y reverted',
     },
     {
-      title: "create-only goes back to how it was made",
+      title: "create-only reverts to the created state",
       snapshot: {
         git: [changed],
         before: [written],
@@ -104,7 +104,7 @@ describe("planPass, a revert on demand", () => {
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/x reverted',
     },
     {
-      title: "enforce reverts all anyway, whoever is named",
+      title: "enforce reverts everything, whichever manager is named",
       snapshot: { git: [written], live: [asking(edited, "anna")] },
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
@@ -114,12 +114,12 @@ describe("planPass, a revert on demand", () => {
       is: "no step | answered | kubectl-annotate requested a revert of everything: there is no drift to revert",
     },
     {
-      title: "off is not looked at",
+      title: "off ignores the request",
       snapshot: { git: [written], live: [asking(edited, "all")], rules: { mode: "off" } },
       is: "no step | stays | no request",
     },
     {
-      title: "skipped is not written",
+      title: "a skipped object is not written",
       snapshot: {
         git: [written],
         live: [
@@ -132,12 +132,12 @@ describe("planPass, a revert on demand", () => {
       is: "no step | stays | kubectl-annotate requested a revert of everything: deferred while the object is skipped",
     },
     {
-      title: "without words",
+      title: "an empty annotation",
       snapshot: { git: [written], live: [asking(edited, "")], rules: { mode: "observe" } },
       is: 'no step | stays | annotation lockstep.dev/revert is empty; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
-      title: "observe, when nobody knows what was applied",
+      title: "observe, when the last applied state is unknown",
       snapshot: {
         git: [written],
         before: "lost",
@@ -150,7 +150,7 @@ describe("planPass, a revert on demand", () => {
     expect(briefSnapshot(snapshot)).toBe(is);
   });
 
-  test("a request that was heard is answered although its manager owns nothing any more: the answer lost a race after the revert", () => {
+  test("an accepted request is still acknowledged after the revert has removed its manager", () => {
     const rules = { mode: "observe" } as const;
     const first = decide(snapshotOf({ git: [written], live: [asking(edited, "anna")], rules }));
     const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
@@ -161,7 +161,7 @@ describe("planPass, a revert on demand", () => {
     );
   });
 
-  test("after the revert of one manager's changes the others' are still looked for", () => {
+  test("after reverting one manager's changes, the others' are still detected", () => {
     const snapshot = {
       git: [written],
       live: [asking(edited, "anna")],

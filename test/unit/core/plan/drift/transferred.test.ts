@@ -17,7 +17,7 @@ const REFUSED: StepResult = {
   refusal: { code: "webhook-failed", message: "no", retry: "after-wait" },
 };
 
-/** What is decided after a revert that ended so, once what happened meanwhile is seen. */
+/** The plan after a revert with this result, and after the edits of `meanwhile`. */
 function linesAfter(
   result: StepResult,
   meanwhile: (live: JsonObject) => JsonObject = (live) => live,
@@ -37,18 +37,18 @@ function writeAsAnna(live: JsonObject): JsonObject {
 test.each<[string, StepResult]>([
   ["somebody wrote between transfer and apply", { kind: "conflict", isHalfDone: true }],
   ["the apply after the transfer was refused", REFUSED],
-])("%s: the addition, ours by now, is still known by whom it was", (_, result) => {
+])("%s: the transferred field is still attributed to its previous manager", (_, result) => {
   expect(linesAfter(result)).toEqual([
     `revert ${ID}: added /data/y by kubectl-edit reverted [Ready]`,
   ]);
 });
 
-test("who writes it again after the transfer is named instead", () => {
+test("a manager that writes the field after the transfer is named instead", () => {
   expect(linesAfter({ kind: "conflict", isHalfDone: true }, writeAsAnna)).toEqual([
     `revert ${ID} with transfer: added /data/y by anna reverted [Ready]`,
   ]);
 });
 
-test("after an apply that was done nothing of it is remembered", () => {
+test("a successful apply clears the record of the transfer", () => {
   expect(linesAfter({ kind: "written" })).toEqual([`revert ${ID}: added /data/y reverted [Ready]`]);
 });

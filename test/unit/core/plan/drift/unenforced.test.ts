@@ -27,7 +27,7 @@ function labelled(object: JsonObject, labels: JsonObject, until?: string): JsonO
 
 const SKIP = { "lockstep.dev/skip-reconciliation": "true" };
 
-/** The target has the mode; `note` changes something of both that is no version. */
+/** `mode` is set on the target. `note` changes both objects without changing a version. */
 function pair(
   version: string,
   more: { readonly mode?: string; readonly note?: string } = {},
@@ -45,14 +45,14 @@ function pair(
     }),
   ];
 }
-/** What holds the Kibana, in one line each with the note. */
+/** The Kibana's blockers, one line each, with their notes. */
 function heldBy(snapshot: Parameters<typeof snapshotOf>[0]): readonly string[] {
   const { plan } = decide(snapshotOf(snapshot));
   const [kibana] = plan.objects.filter(({ ref }) => ref.id.kind === "Kibana");
   return (kibana?.blockers ?? []).map(({ reason, have, note }) => `${reason} ${have}; ${note}`);
 }
 
-describe("planPass, who depends on what is left", () => {
+describe("the dependent of an object that is not enforced", () => {
   const before = pair("8.19.2");
   const running = before.map((each) => runningAt(each, OLD, "8.19.2"));
 
@@ -63,11 +63,11 @@ describe("planPass, who depends on what is left", () => {
       "VersionBehind 8.19.2; it is not updated in mode create-only (set by annotation)",
     ],
     ["off", "VersionBehind 8.19.2; its mode is off (set by annotation)"],
-  ])("a target in mode %s that would have to be raised", (mode, held) => {
+  ])("is held, with a note, by a target in mode %s that needs an upgrade", (mode, held) => {
     expect(heldBy({ git: pair("9.1.0", { mode }), before, live: running })).toEqual([held]);
   });
 
-  test("a skipped target that would have to be raised says who has it skipped", () => {
+  test("names the manager that skipped a target that needs an upgrade", () => {
     const [es, kb] = running;
     const live = [labelled(es ?? {}, SKIP), kb ?? {}];
     expect(heldBy({ git: pair("9.1.0"), before, live })).toEqual([
@@ -75,7 +75,7 @@ describe("planPass, who depends on what is left", () => {
     ]);
   });
 
-  test("a target does not go below a dependent that is only observed, and says so", () => {
+  test("holds the target's downgrade, with a note, if it is only observed itself", () => {
     const git = [
       manifest("Elasticsearch/shop/es", { spec: "version: 8.19.2" }),
       manifest("Kibana/shop/kb", {
@@ -98,7 +98,7 @@ describe("planPass, who depends on what is left", () => {
   });
 
   test.each(["create-only", "off"])(
-    "nothing waits for a change that mode %s never makes, when what runs is enough",
+    "does not wait for a change that mode %s never applies, if the running version suffices",
     (mode) => {
       const git = pair("8.19.2", { mode, note: "n" });
       const { lines } = decide(snapshotOf({ git, before, live: running }));
@@ -106,7 +106,7 @@ describe("planPass, who depends on what is left", () => {
     },
   );
 
-  test("once others have made an observed target what Git wants, nobody waits for it", () => {
+  test("proceeds once another client has made an observed target match Git", () => {
     const git = pair("9.1.0", { mode: "observe" });
     const [es, kb] = running;
     const raised = editObject(es ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
@@ -119,7 +119,7 @@ describe("planPass, who depends on what is left", () => {
     ]);
   });
 
-  test("an observed change is waited for, in words", () => {
+  test("waits for the pending change of an observed target, with a note", () => {
     expect(
       heldBy({ git: pair("8.19.2", { mode: "observe", note: "n" }), before, live: running }),
     ).toEqual([
@@ -133,7 +133,7 @@ function using(name: string): string {
   return `spec: {template: {spec: {containers: [{name: a, image: 'a:1', envFrom: [{configMapRef: {name: ${name}}}]}]}}}`;
 }
 
-describe("planPass, orphans that are left", () => {
+describe("orphans that are not enforced", () => {
   const other = manifest("ConfigMap/shop/b", { rest: "data: {x: '1'}" });
   const orphan = appliedAt(settings("1", "create-only"), OLD);
   const kept = appliedAt(other, NEW);
@@ -149,7 +149,7 @@ describe("planPass, orphans that are left", () => {
       line: "keep orphan ConfigMap/shop/a: mode create-only (set by annotation) disables pruning",
     },
     {
-      title: "its annotation came later and is remembered",
+      title: "its annotation was added later and is in the history",
       snapshot: {
         before: [settings("1")],
         memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "observe" } }),
@@ -157,7 +157,7 @@ describe("planPass, orphans that are left", () => {
       line: "keep orphan ConfigMap/shop/a: mode observe (set by annotation) disables pruning",
     },
     {
-      title: "its annotation went before it did",
+      title: "its annotation was removed before the object",
       snapshot: {
         before: [settings("1", "create-only")],
         memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "none" } }),
@@ -165,7 +165,7 @@ describe("planPass, orphans that are left", () => {
       line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
     {
-      title: "nobody knows, and its kind is enforced",
+      title: "its mode is unknown, and its kind is enforced",
       snapshot: { before: "lost" },
       line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
@@ -196,7 +196,7 @@ describe("planPass, orphans that are left", () => {
     expect(decide(seen).lines.at(-1)).toBe(line);
   });
 
-  test("an observed change that never comes is not waited for; what its live object uses stays", () => {
+  test("a prune does not wait for an observed change, but does wait for the live object's references", () => {
     const annotations = { "lockstep.dev/mode": "observe" };
     const used = manifest("Kibana/shop/u", { rest: "spec: {version: 9.1.0, secureSettings: []}" });
     const raised = manifest("Kibana/shop/u", { spec: "version: 9.2.0", annotations });
@@ -221,7 +221,7 @@ describe("planPass, orphans that are left", () => {
     expect(held.lines.at(-1)).toMatch(/^hold orphan ConfigMap\/shop\/a: waits for Deployment/);
   });
 
-  test("a skipped one goes when the skip ends, which is looked at again then", () => {
+  test("a skipped orphan requeues the stack for the end of the skip, and is pruned then", () => {
     const live = [labelled(orphan, SKIP, "1970-01-01T01:00:00Z"), kept];
     const snapshot = { git: [other], before: [settings("1")], live };
     const { plan } = decide(snapshotOf(snapshot));

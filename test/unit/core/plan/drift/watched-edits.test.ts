@@ -33,19 +33,19 @@ function namedAfter(resourceVersion: string): readonly string[] {
   return decideAfter(resourceVersion).lines;
 }
 
-test("W1: who was seen to remove it is counted by name when it is taken back", () => {
+test("a revert is attributed to the manager that the watch saw remove the field", () => {
   const { plan } = decideAfter(resourceVersionOf(live));
   expect(
     plan.objects.map(({ revertedChanges: takesBack }) => takesBack.map(({ managers }) => managers)),
   ).toEqual([[["ben"]]]);
 });
 
-test("the very version that was watched: who removed it is named", () => {
+test("the manager that removed a field is named for the watched resourceVersion", () => {
   expect(namedAfter(resourceVersionOf(live))).toEqual([
     "revert ConfigMap/shop/a: removed /data/x by ben reverted [Ready]",
   ]);
 });
 
-test("a version that was read since, newer than what was watched: nobody is named, for another may have removed it again", () => {
+test("no manager is named for a newer resourceVersion, because another may have removed the field again", () => {
   expect(namedAfter("1")).toEqual(["revert ConfigMap/shop/a: removed /data/x reverted [Ready]"]);
 });

@@ -23,7 +23,7 @@ import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const CIRCLE = [NEW_ONE, ES, KB];
 
-describe("planPass, a deadlock is told to each of its objects", () => {
+describe("a deadlock is reported on each of its objects", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: WrittenSnapshot;
@@ -36,7 +36,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
       message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
     },
     {
-      title: "an edge of one that waits for nothing else is loosened",
+      title: "the edge to loosen belongs to an object with no other blocker",
       snapshot: circle(
         {
           isNew: { after: `${RANGE}, ConfigMap/shop/none@exists` },
@@ -46,7 +46,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
       message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${NEW_ONE} in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
-      title: "of a longer way, through a change of what is there",
+      title: "in a longer cycle, through a change of an existing object",
       snapshot: circle(
         { kb: { after: "ConfigMap/shop/old" }, more: [settings("old", { after: NEW_ONE })] },
         { live: [...RUNNING, appliedAt(settings("old"))] },
@@ -55,7 +55,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
       message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, annotation:lockstep.dev/after) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
     },
     {
-      title: "and not to who waits behind them",
+      title: "but not on an object that only waits behind the cycle",
       snapshot: circle(
         { more: [settings("behind", { after: NEW_ONE })] },
         { absent: [NEW_ONE, "ConfigMap/shop/behind"] },
@@ -77,19 +77,19 @@ describe("planPass, a deadlock is told to each of its objects", () => {
       message: `ConfigMap/shop/user → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/user (its deletion); in Git, remove or relax ${ES} in lockstep.dev/after of ConfigMap/shop/user, at least until all of them are applied`,
     },
     {
-      title: "through a target of others that do not move",
+      title: "through a target whose other dependents cannot change",
       snapshot: beside("9.0.0"),
       ids: ["Elasticsearch/shop/es2", ES, KB],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Elasticsearch/shop/es2 (rolled-out, annotation:lockstep.dev/after) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Elasticsearch/shop/es2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
-      title: "through one that rises, behind its own target",
+      title: "through an upgrade that waits for its own target",
       snapshot: rising(),
       ids: ["Elasticsearch/shop/es2", ES, KB, "Kibana/shop/kb2"],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, annotation:lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, association:spec.elasticsearchRef) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
-      title: "without an edge that Git could drop: of a target and an orphan",
+      title: "between a target and an orphan, with no edge in Git to loosen",
       snapshot: circle(
         {},
         {

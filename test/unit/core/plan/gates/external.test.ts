@@ -34,7 +34,10 @@ function kibana(version: string): ReturnType<typeof manifest> {
   return manifest("Kibana/shop/kb", { spec });
 }
 
-/** Kibana is to go up; `cached` is what the Secret's target answered before, with the Secret at version 7. */
+/**
+ * An upgrade of Kibana. `cached` is the external target's earlier result, for resourceVersion 7 of
+ * the Secret.
+ */
 function upgrade(cached?: ExternalResult, more: Partial<WrittenSnapshot> = {}): WrittenSnapshot {
   const reading = { answer: cached ?? UNPOLLED, secretVersion: "7", source: "cache" } as const;
   return {
@@ -59,7 +62,7 @@ const AT_NEW = { kind: "version", version: "9.1.0" } as const;
 const AT_OLD = { kind: "version", version: "8.19.2" } as const;
 const REFUSED = { kind: "unreachable", fault: "unauthorized" } as const;
 
-describe("O12: a target outside the cluster", () => {
+describe("a target outside the cluster", () => {
   test.each<readonly [string, ExternalResult | undefined, ExternalResult, boolean, string]>([
     ["nothing known, new", undefined, AT_NEW, true, APPLIED],
     ["nothing known, old", undefined, AT_OLD, true, held("VersionBehind", "8.19.2")],
@@ -84,7 +87,7 @@ describe("O12: a target outside the cluster", () => {
     ]);
   });
 
-  test("a Secret that changed since is asked with anew", () => {
+  test("is queried again after its Secret changed", () => {
     const changed = {
       ...SECRET,
       metadata: { ...yaml(`{name: cloud, namespace: shop, resourceVersion: "8"}`) },
@@ -97,13 +100,13 @@ describe("O12: a target outside the cluster", () => {
     [{ kind: "absent" }, AT_NEW, held("TargetNotFound", "it is neither in the cluster nor in Git")],
     [{ kind: "unreadable", reason: "forbidden" }, AT_NEW, APPLIED],
     [{ kind: "unreadable", reason: "forbidden" }, { kind: "unpolled" }, "Unreadable"],
-  ])("its Secret is %j in what is followed, and the answer %j", (observation, answer, line) => {
+  ])("with its Secret cached as %j and the result %j", (observation, answer, line) => {
     const live = [runningAt(kibana("8.19.2"), OLD, "8.19.2")];
     const seen = { "Secret/shop/cloud": observation };
     expect(decided(upgrade(undefined, { live, seen }), answer).lines[0]).toContain(line);
   });
 
-  test("a Secret that this commit changes is applied first, and asked with afterwards", () => {
+  test("is not queried until a change of its Secret is applied", () => {
     const before = manifest("Secret/shop/cloud", { rest: "{data: {url: b2xk}}" });
     const after = manifest("Secret/shop/cloud", { rest: "{data: {url: bmV3}}" });
     const both: WrittenSnapshot = {
@@ -119,13 +122,13 @@ describe("O12: a target outside the cluster", () => {
     ]);
   });
 
-  test("whoever goes down asks nobody", () => {
+  test("is not queried for a downgrade", () => {
     const { asked, lines } = decided(upgrade(undefined, { git: [kibana("8.18.0")] }), REFUSED);
     expect(asked).not.toContain(ASK);
     expect(lines).toEqual([APPLIED]);
   });
 
-  test("nor does a revert that leaves the version alone", () => {
+  test("is not queried for a revert that keeps the version", () => {
     const live = runningAt(kibana("8.19.2"), OLD, "8.19.2");
     const edited = editObject(
       live,
@@ -138,7 +141,7 @@ describe("O12: a target outside the cluster", () => {
     expect(lines[0]).toContain("revert");
   });
 
-  test("nobody is asked for an object at rest", () => {
+  test("is not queried for an object at rest", () => {
     const rest = upgrade(undefined, {
       git: [kibana("9.1.0")],
       live: [SECRET, runningAt(kibana("9.1.0"), NEW, "9.1.0")],
@@ -147,7 +150,7 @@ describe("O12: a target outside the cluster", () => {
     expect([asked.filter((each) => each === ASK), plan.outside]).toEqual([[], []]);
   });
 
-  test("an answer of just now opens without another question", () => {
+  test("opens the gate without another query if its result is fresh", () => {
     const fresh = { answer: AT_NEW, secretVersion: "6", source: "fresh" } as const;
     const snapshot = snapshotOf(upgrade(undefined, { external: new Map([[KEY, fresh]]) }));
     expect(planLines(planPass(snapshot))).not.toContain(ASK);

@@ -14,7 +14,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
-describe("planPass, only a fresh reading opens a gate", () => {
+describe("only a fresh read opens a gate", () => {
   const written: WrittenSnapshot = {
     git: [es("9.1.0"), kb("9.1.0")],
     before: [es("9.1.0"), kb("8.19.2")],
@@ -22,14 +22,14 @@ describe("planPass, only a fresh reading opens a gate", () => {
   };
   const memory = remembered(written);
 
-  test("open by the cache: both ends are asked for, once each, and nothing is written", () => {
+  test("if the cache shows it open, both ends are read once and nothing is written yet", () => {
     expect(planLines(planPass(snapshotOf({ ...written, memory })))).toEqual([
       "ask rollout Elasticsearch/shop/es",
       "ask rollout Kibana/shop/kb",
     ]);
   });
 
-  test("open by fresh readings: it is written without another question", () => {
+  test("if fresh reads show it open, the write needs no further query", () => {
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
     expect(planLines(planPass(snapshotOf({ ...written, memory, fresh })))).toEqual([
       "keep Elasticsearch/shop/es [Ready]",
@@ -37,7 +37,7 @@ describe("planPass, only a fresh reading opens a gate", () => {
     ]);
   });
 
-  test("shut by the cache: nothing is asked", () => {
+  test("if the cache shows it closed, nothing is read", () => {
     const shut: WrittenSnapshot = {
       ...written,
       live: [runningAt(es("9.1.0"), OLD, "8.19.2"), runningAt(kb("8.19.2"), OLD, "8.19.2")],
@@ -48,7 +48,7 @@ describe("planPass, only a fresh reading opens a gate", () => {
     ]);
   });
 
-  test("a dependent that was absent long ago is looked for again before its target goes down", () => {
+  test("a dependent that is cached as absent is read again before its target is downgraded", () => {
     const down: WrittenSnapshot = {
       git: [es("8.19.2"), kb("8.19.2")],
       before: [es("9.1.0"), kb("8.19.2")],
@@ -63,7 +63,7 @@ describe("planPass, only a fresh reading opens a gate", () => {
     );
   });
 
-  test("a target that this pass writes, too, is read for what its pods run", () => {
+  test("a target that this pass also writes is read for the version of its pods", () => {
     const both = snapshotOf({
       git: [target(2), web(2)],
       before: [target(1), web(1)],
@@ -77,7 +77,7 @@ describe("planPass, only a fresh reading opens a gate", () => {
     ]);
   });
 
-  test("a cached reading that is too good: the fresh one shuts the gate", () => {
+  test("a fresh read closes a gate that the cache shows open", () => {
     const stale = snapshotOf({ ...written, memory });
     const { lines } = decide(stale, {
       fresh: [runningAt(es("9.1.0"), OLD, "8.19.2")],
@@ -98,7 +98,7 @@ function web(count: number): Manifest {
   return manifest("Deployment.apps/shop/web", { after, spec: `{ replicas: ${count} }` });
 }
 
-/** What an agent remembers that looked at the same before: no question about drift is left. */
+/** The history after an earlier pass over the same state, so that no drift query is left. */
 function remembered(written: WrittenSnapshot): Snapshot["memory"] {
   const { plan, snapshot } = decide(snapshotOf(written));
   return learnOutcomes(plan, new Map(), snapshot);

@@ -16,7 +16,7 @@ function valueOf<Value>(checked: Checked<Value>): Value {
   return checked.value;
 }
 
-/** What is planned for both when the cluster has the thing with this status. */
+/** The plan for both objects when the target has this status. */
 function linesWith(status: JsonObject, written: Partial<HealthConfig>): readonly string[] {
   const entry = { kind: "Thing.example.com", ready: undefined, failed: undefined };
   const rules = compileHealth([{ ...entry, version: undefined, ...written }]);
@@ -24,7 +24,7 @@ function linesWith(status: JsonObject, written: Partial<HealthConfig>): readonly
   return decide(snapshotOf({ git: [thing, after], live: [live], rules }), { fresh: [live] }).lines;
 }
 
-describe("planPass, kinds of which the config says something", () => {
+describe("configured health rules", () => {
   const rule = {
     ready: valueOf(checkExpression(`status.phase == "Up"`)),
     failed: valueOf(checkExpression(`status.phase == "Down"`)),
@@ -36,7 +36,7 @@ describe("planPass, kinds of which the config says something", () => {
 
   test.each([
     {
-      title: "a health rule that does not say ready",
+      title: "the ready expression is false",
       status: { phase: "Busy" },
       written: rule,
       lines: [
@@ -45,7 +45,7 @@ describe("planPass, kinds of which the config says something", () => {
       ],
     },
     {
-      title: "one that has just begun to say failed",
+      title: "the failed expression has just become true",
       status: { phase: "Down" },
       written: rule,
       lines: [
@@ -54,13 +54,13 @@ describe("planPass, kinds of which the config says something", () => {
       ],
     },
     {
-      title: "one that says ready",
+      title: "the ready expression is true",
       status: { phase: "Up" },
       written: rule,
       lines: ["keep Thing.example.com/shop/t [Ready]", "apply ConfigMap/shop/c create [Pending]"],
     },
     {
-      title: "a version at a place of its own that is behind",
+      title: "the version at a configured path is behind",
       status: { image: "1.4.0" },
       written: { version },
       lines: [
@@ -69,7 +69,7 @@ describe("planPass, kinds of which the config says something", () => {
       ],
     },
     {
-      title: "a version at a place of its own that is reached",
+      title: "the version at a configured path is reached",
       status: { image: "1.5.0" },
       written: { version },
       lines: ["keep Thing.example.com/shop/t [Ready]", "apply ConfigMap/shop/c create [Pending]"],
@@ -78,7 +78,7 @@ describe("planPass, kinds of which the config says something", () => {
     expect(new Set(linesWith(status, written))).toEqual(new Set(lines));
   });
 
-  test("a rule of another kind says nothing of this one", () => {
+  test("a rule for another kind does not apply", () => {
     const other = { ...rule, kind: "Thing.example.org" };
     expect(linesWith({ phase: "Ready" }, other)).toContain(
       "apply ConfigMap/shop/c create [Pending]",

@@ -6,12 +6,12 @@ import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder
 
 const ABSENT = { kind: "absent" } as const;
 
-/** Much longer than a pass has rounds of questions. */
+/** Much more than the rounds of queries in a pass. */
 const LENGTH = 50;
 
-describe("a chain of objects that wait for each other's presence is decided in one pass", () => {
+describe("a long chain of exists gates is planned in one pass", () => {
   test.each([{ isPreflighted: false }, { isPreflighted: true }])(
-    "a restarted agent finds none of it in its cache (preflight: $isPreflighted)",
+    "when none of it is cached (preflight: $isPreflighted)",
     (rules) => {
       const git = chain("x");
       const seen = Object.fromEntries(git.map(({ id }) => [`ConfigMap/shop/${id.name}`, ABSENT]));
@@ -23,7 +23,7 @@ describe("a chain of objects that wait for each other's presence is decided in o
   );
 
   test.each([{ isPreflighted: false }, { isPreflighted: true }])(
-    "all of it changes (preflight: $isPreflighted)",
+    "when all of it changes (preflight: $isPreflighted)",
     (rules) => {
       const before = chain("x");
       const git = chain("y");

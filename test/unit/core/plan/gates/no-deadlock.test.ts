@@ -29,17 +29,17 @@ import {
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const BEAT = "Beat/shop/b";
-/** Of `BEAT`, above what Git gives Elasticsearch. */
+/** The spec of `BEAT`, with a version above Elasticsearch's in Git. */
 const ABOVE = "{version: 9.5.0, elasticsearchRef: {name: es}}";
 
-describe("planPass, no deadlock is told", () => {
+describe("no deadlock is reported", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: WrittenSnapshot;
     readonly answers?: QueryResults;
   }>([
     {
-      title: "while one of the circle rolls out what it was given before",
+      title: "while a member is still rolling out an earlier change",
       snapshot: circle(
         {},
         {
@@ -51,25 +51,25 @@ describe("planPass, no deadlock is told", () => {
       ),
     },
     {
-      title: "while the status of one is older than its spec",
+      title: "while a member's status is older than its spec",
       snapshot: circle(
         {},
         { live: [RUNNING_ES, withStatus(RUNNING_KB, yaml("{observedGeneration: 0}"))] },
       ),
     },
     {
-      title: "where the write of one is free",
+      title: "if a member's write is not held",
       snapshot: circle({ isNew: { after: `${long(ES)}@>=9.1` } }),
     },
     {
-      title: "where the change of one goes down only once somebody outside does",
+      title: "if a member's downgrade waits for an object outside the cycle",
       snapshot: circle(
         { isNew: { after: "Deployment.apps/shop/outside@9.1 - 9.3" } },
         { live: [...RUNNING, outside("2.0.0")] },
       ),
     },
     {
-      title: "where the chain ends with one that hangs",
+      title: "if the chain ends at a stalled object",
       snapshot: circle(
         { isNew: { after: "Deployment.apps/shop/hangs" }, more: [hanging()] },
         {
@@ -79,27 +79,27 @@ describe("planPass, no deadlock is told", () => {
       ),
     },
     {
-      title: "where the chain ends with one that Git itself makes wait for another commit",
+      title: "if the chain ends at an object that needs another commit",
       snapshot: circle(
         { isNew: { after: long(BEAT) }, more: [manifest(BEAT, { spec: ABOVE })] },
         { absent: [NEW_ONE, BEAT] },
       ),
     },
     {
-      title: "where the server refused the change of one",
+      title: "if the API server rejected a member's change",
       snapshot: circle({}, { memory: refusedNow() }),
     },
     {
-      title: "where the server would refuse the change of one",
+      title: "if the API server rejects a member's dry run",
       snapshot: circle({}, { rules: { isPreflighted: true } }),
       answers: { refuse: { [`ask preflight ${KB}`]: "invalid" } },
     },
     {
-      title: "where one that is gone comes back as soon as another one moves",
+      title: "if a deleted member is restored once another object changes",
       snapshot: gone(),
     },
     {
-      title: "where only another commit lets an orphan go",
+      title: "if only another commit frees an orphan",
       snapshot: circle(
         {},
         {
@@ -111,18 +111,18 @@ describe("planPass, no deadlock is told", () => {
       ),
     },
     {
-      title: "where somebody changed one, and that is taken back",
+      title: "if a member has drift to revert",
       snapshot: circle(
         {},
         { live: [RUNNING_ES, editObject(RUNNING_KB, "kubectl", yaml("spec: {version: 9.3.0}"))] },
       ),
     },
     {
-      title: "where one is left as it is, by its mode",
+      title: "if a member's mode does not update it",
       snapshot: circle({ kb: { after: NEW_ONE, annotations: { "lockstep.dev/mode": "observe" } } }),
     },
     {
-      title: "where a person lets one be skipped",
+      title: "if a member is skipped",
       snapshot: circle(
         {},
         {
@@ -138,13 +138,14 @@ describe("planPass, no deadlock is told", () => {
       ),
     },
     {
-      // While that one rolls out, the target waits for it by (L), and Kibana need not wait for the target.
-      title: "while a dependent of one goes down, behind which others may pass",
+      // The target's downgrade waits for that dependent, and meanwhile Kibana need not wait for the
+      // target.
+      title: "while a member's dependent is downgraded, which may let others pass",
       snapshot: beside("8.19.0"),
     },
     { title: "while the stack is suspended", snapshot: circle({}, { isSuspended: true }) },
     {
-      title: "where a target that waits for its dependents lets the others by",
+      title: "if a target that waits for its dependents lets the others pass",
       snapshot: circle({ isNew: { after: long(ES) } }),
     },
   ])("$title", ({ snapshot, answers }) => {
@@ -152,7 +153,10 @@ describe("planPass, no deadlock is told", () => {
   });
 });
 
-/** In the place of the new object, a Kibana that was deleted: its own Elasticsearch runs less than it had. */
+/**
+ * Replaces the new object with a deleted Kibana whose own Elasticsearch runs a lower version than
+ * it last had.
+ */
 function gone(): WrittenSnapshot {
   const [deleted, other] = ["Kibana/shop/kb2", "Elasticsearch/shop/es2"];
   const es2 = manifest(other, { spec: "{version: 9.0.0}" });

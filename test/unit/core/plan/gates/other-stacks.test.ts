@@ -20,7 +20,7 @@ const DOWN: WrittenSnapshot = {
   live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
 };
 
-/** The target goes down here; the stack `billing` has seen this. */
+/** The plan for a downgrade of the target, while the stack `billing` has these live objects. */
 function lowered(seen: readonly JsonObject[], answers: QueryResults = {}): readonly string[] {
   const readings = new Map(seen.map((each) => [keyOf(each), readingOf(each, "cache")]));
   const { asked, lines } = decide(
@@ -47,27 +47,27 @@ function ofBilling(object: JsonObject): JsonObject {
   return { ...object, metadata: { ...objectAt(object, "metadata"), labels } };
 }
 
-describe("rule (L): a target waits for live dependents of other stacks, too", () => {
+describe("a downgrade waits for live dependents in other stacks", () => {
   test.each([
-    { title: "one that refers to it", lines: lowered([ahead]), want: [HELD] },
+    { title: "a dependent with a reference", lines: lowered([ahead]), want: [HELD] },
     {
-      title: "one whose annotation was applied",
+      title: "a dependent with an applied annotation",
       lines: lowered([ofBilling(runningAt(annotated, OLD, "9.1.0"))]),
       want: [
         "hold Elasticsearch/shop/es: Kibana/shop/user VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
       ],
     },
     {
-      title: "one that is low enough by the cache is read first",
+      title: "a dependent whose cached version is low enough is read first",
       lines: lowered([below], { fresh: [below] }),
       want: ["ask rollout Kibana/shop/kb", GOES],
     },
     {
-      title: "and holds when that read says otherwise",
+      title: "and holds the downgrade if that read shows a higher version",
       lines: lowered([below], { fresh: [ahead] }),
       want: ["ask rollout Kibana/shop/kb", HELD],
     },
-    { title: "one that depends on nothing here", lines: lowered([]), want: [GOES] },
+    { title: "no dependent", lines: lowered([]), want: [GOES] },
   ])("$title", ({ lines, want }) => {
     expect(lines).toEqual(want);
   });
@@ -82,7 +82,7 @@ describe("rule (L): a target waits for live dependents of other stacks, too", ()
   });
 });
 
-test("the stack of such a dependent is awaited: what it does is news here", () => {
+test("a downgrade is requeued by the stack of the dependent that holds it", () => {
   const readings = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
   const { plan, snapshot } = decide(snapshotOf({ ...DOWN, siblings: [billing({ readings })] }));
   expect([...findAwaitedStacks(plan, snapshot)]).toEqual(["billing"]);

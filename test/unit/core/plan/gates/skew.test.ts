@@ -19,10 +19,10 @@ interface Row {
   readonly lines: readonly string[];
 }
 
-describe("planPass, one commit moves both sides of a lockstep edge", () => {
+describe("one commit changes both ends of a lockstep edge", () => {
   test.each<Row>([
     {
-      title: "up: the target goes, the dependent waits for what it runs",
+      title: "upgrade: the target is applied, and the dependent waits for its running version",
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("8.19.2"), kb("8.19.2")],
@@ -34,7 +34,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
       ],
     },
     {
-      title: "down: the dependent goes, the target waits for what it runs",
+      title: "downgrade: the dependent is applied, and the target waits for its running version",
       snapshot: {
         git: [es("8.19.2"), kb("8.19.2")],
         before: [es("9.1.0"), kb("9.1.0")],
@@ -46,7 +46,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
       ],
     },
     {
-      title: "a first install waits as well: nobody runs what was only just applied",
+      title: "a first install also waits until the target runs",
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         absent: ["Elasticsearch/shop/es", "Kibana/shop/kb"],
@@ -57,7 +57,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
       ],
     },
     {
-      title: "a dependent above its target in Git can never go",
+      title: "a dependent above its target in Git is never applied",
       snapshot: {
         git: [es("8.19.2"), kb("9.1.0")],
         before: [es("8.19.2"), kb("8.19.2")],
@@ -94,7 +94,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
   });
 });
 
-describe("planPass, what is already there obeys the skew rule, too", () => {
+describe("reverts and live edges also respect version skew", () => {
   test.each<Row>([
     {
       title: "a dependent that is gone is not created again above its target",
@@ -143,7 +143,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
       ],
     },
     {
-      title: "a hand-made upgrade of a target is not taken back below its live dependent",
+      title: "a hand-made upgrade of a target is not reverted below its live dependent",
       snapshot: {
         git: [es("8.19.2"), kb("8.19.2")],
         before: [es("8.19.2"), kb("8.19.2")],
@@ -177,7 +177,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
       ],
     },
     {
-      title: "an orphan dependent still limits its target",
+      title: "an orphaned dependent still holds its target's downgrade",
       snapshot: {
         git: [es("8.19.2")],
         before: [es("9.1.0")],

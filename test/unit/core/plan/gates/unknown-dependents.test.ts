@@ -36,7 +36,7 @@ function annotated(gate: string): JsonObject {
   return runningAt(manifest("Kibana/shop/kb", { after, spec }), OLD, "9.1.0");
 }
 
-/** What an agent of another name applied. */
+/** The object as another agent applied it. */
 function byOther(object: JsonObject): JsonObject {
   const text = JSON.stringify(object).replaceAll('"manager":"lockstep"', '"manager":"other"');
   const copy: unknown = JSON.parse(text);
@@ -44,7 +44,7 @@ function byOther(object: JsonObject): JsonObject {
   return copy;
 }
 
-/** Nobody's: without labels and owners. */
+/** The object without labels and field managers. */
 function byHand(object: JsonObject): JsonObject {
   const { labels: _, managedFields: __, ...metadata } = objectAt(object, "metadata") ?? {};
   return { ...object, metadata };
@@ -60,31 +60,31 @@ function lowered(dependents: Partial<FoundDependents>): readonly string[] {
   return [...asked.filter((line) => line === ASK || line.includes("kb")), ...lines];
 }
 
-describe("rule (L): before a version goes down the cluster is asked who depends on the object", () => {
+describe("before a downgrade, the cluster is searched for dependents", () => {
   test.each([
-    { title: "nobody does", found: {}, want: [ASK, GOES] },
+    { title: "there is none", found: {}, want: [ASK, GOES] },
     {
       title: "an object of another agent that runs a higher version",
       found: { objects: [byOther(high)] },
       want: [ASK, "ask rollout Kibana/shop/kb", HELD],
     },
     {
-      title: "an object that somebody made by hand",
+      title: "an object that was created by hand",
       found: { objects: [byHand(high)] },
       want: [ASK, "ask rollout Kibana/shop/kb", HELD],
     },
     {
-      title: "one that is low enough",
+      title: "a dependent whose version is low enough",
       found: { objects: [byOther(low)] },
       want: [ASK, "ask rollout Kibana/shop/kb", GOES],
     },
     {
-      title: "the annotation of another agent's Git replaces a reference",
+      title: "an annotation that another agent applied replaces a reference",
       found: { objects: [byOther(annotated("none"))] },
       want: [ASK, GOES],
     },
     {
-      title: "one that somebody wrote replaces nothing",
+      title: "an annotation that was set by hand does not",
       found: { objects: [byHand(annotated("none"))] },
       want: [ASK, "ask rollout Kibana/shop/kb", HELD],
     },
@@ -102,9 +102,9 @@ describe("rule (L): before a version goes down the cluster is asked who depends 
 });
 
 test.each([
-  { title: "a version that goes up", from: "8.19.2", to: "9.1.0" },
-  { title: "another change of the same version", from: "9.1.0", to: "9.1.0" },
-])("nobody is asked for $title", ({ from, to }) => {
+  { title: "an upgrade", from: "8.19.2", to: "9.1.0" },
+  { title: "a change that keeps the version", from: "9.1.0", to: "9.1.0" },
+])("the cluster is not searched for $title", ({ from, to }) => {
   const before = es(from, { annotations: { note: "old" } });
   const snapshot = { git: [es(to)], before: [before], live: [runningAt(before, OLD, from)] };
   const { asked, lines } = decide(snapshotOf(snapshot));
@@ -112,7 +112,7 @@ test.each([
   expect(lines).toEqual([GOES]);
 });
 
-test("nobody is asked while a dependent that is known holds it anyway, nor for what is made", () => {
+test("the cluster is not searched while a known dependent holds the downgrade, or for a create", () => {
   const both = [runningAt(es("9.1.0"), OLD, "9.1.0"), runningAt(kb("9.1.0"), OLD, "9.1.0")];
   const held = snapshotOf({
     git: [es("8.19.2"), kb("9.1.0")],
@@ -123,7 +123,7 @@ test("nobody is asked while a dependent that is known holds it anyway, nor for w
   expect(decide(snapshotOf({ git: [es("8.19.2")] })).asked).not.toContain(ASK);
 });
 
-test("a kind that cannot be listed is asked for again by and by, and an outsider that holds is followed", () => {
+test("a failed list is retried after 30 s, and an unmanaged dependent that holds is watched", () => {
   const unseen = [{ ...KIBANAS, isForbidden: false }];
   const blind = decide(snapshotOf(DOWN), { dependents: { objects: [], unseen } });
   expect(blind.plan.requeueAtMs).toBe(NOW_MS + 30_000);

@@ -15,7 +15,7 @@ interface Row {
   readonly is: readonly string[];
 }
 
-/** In one line what is in force, then what is said about what is not. */
+/** One line for the skip in effect, followed by the notes. */
 function brief({ labels = {}, until, rules }: Row): readonly string[] {
   const annotations = until === undefined ? {} : { "lockstep.dev/skip-until": until };
   const applied = appliedAt(manifest("ConfigMap/shop/a"));
@@ -98,11 +98,11 @@ test.each<Row>([
   expect(brief(row)).toEqual(row.is);
 });
 
-test("what is not there is not skipped", () => {
+test("an absent object is not skipped", () => {
   expect(findSkip(undefined, rulesOf(), NOW_MS)).toEqual({ skip: undefined, notes: [] });
 });
 
-test("whoever applied the label later did not set it", () => {
+test("the skip names the manager that set the label, not one that applied it later", () => {
   const labels = { [SKIP]: "true" };
   const fields = { "f:metadata": { "f:labels": { [`f:${SKIP}`]: {} } } };
   const live = managed({ metadata: { labels } }, [

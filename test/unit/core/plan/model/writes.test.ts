@@ -17,17 +17,17 @@ const change = writeStep(ID);
 const goes = { ref: change.ref, uid: "uid-a", resourceVersion: "1", after: [] };
 
 test.each([
-  { what: "what is not there", step: writeStep(ID, { live: undefined }), writes: "create" },
+  { what: "an absent object", step: writeStep(ID, { live: undefined }), writes: "create" },
   {
-    what: "what others hold a part of",
+    what: "an object with foreign fields",
     step: writeStep(ID, { transfer: [move] }),
     writes: "transfer, apply",
   },
   { what: "a change", step: change, writes: "apply" },
   { what: "a revert", step: writeStep(ID, { why: "revert" }), writes: "apply" },
-  { what: "what is made anew", step: writeStep(ID, { why: "recreate" }), writes: "delete" },
+  { what: "a recreate", step: writeStep(ID, { why: "recreate" }), writes: "delete" },
   {
-    what: "what was to be made anew and is gone",
+    what: "a recreate whose object is gone",
     step: writeStep(ID, { why: "create", live: undefined }),
     writes: "create",
   },
@@ -61,7 +61,7 @@ function told(
   );
 }
 
-test("B3: a preview tells the requests of each object; what goes already is not deleted again", () => {
+test("a preview lists each object's requests, and no delete for a terminating orphan", () => {
   expect(told({})).toEqual([
     "ConfigMap/shop/a: apply",
     "ConfigMap/shop/kept: nothing",
@@ -70,17 +70,17 @@ test("B3: a preview tells the requests of each object; what goes already is not 
   ]);
 });
 
-test("the status of a pass tells none: what was sent is done, and what was not begun is planned anew", () => {
+test("the status after a pass lists no requests", () => {
   const done = told({ [ID]: { kind: "written" }, [OLD_ID]: { kind: "skipped" } });
   expect(done.filter((line) => !line.endsWith(": nothing"))).toEqual([]);
 });
 
-test("B3: the preview of a suspended stack tells none: its next pass sends nothing", () => {
+test("the preview of a suspended stack lists no requests", () => {
   const suspension = { reason: "freeze", until: "", since: "2026-01-01T00:00:00Z" };
   expect(told({}, { suspension }).filter((line) => !line.endsWith(": nothing"))).toEqual([]);
 });
 
-test("B3: what answers a request for a revert is told after the write that takes it back", () => {
+test("the removal of a revert request is listed after the revert", () => {
   const { ref, live = {} } = writeStep(ID, { why: "revert" });
   const asked = { ref, live };
   const asking = planOf(objectPlan(ID, { action: "revert", step: change, answer: asked }));

@@ -24,7 +24,7 @@ function byEve(metadata: string): typeof live {
   return editObject(live, "eve", yaml(`metadata: {${metadata}}`));
 }
 
-describe("planPass, what somebody forged to escape it", () => {
+describe("tampering with Lockstep's marks", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: WrittenSnapshot;
@@ -33,7 +33,7 @@ describe("planPass, what somebody forged to escape it", () => {
   }>([
     {
       title:
-        "a revision annotation that leads to another commit is restored, no way to apply that one",
+        "a revision annotation that names another commit is restored, and that commit is not applied",
       snapshot: {
         git: [a],
         before: [elsewhere],
@@ -44,7 +44,7 @@ describe("planPass, what somebody forged to escape it", () => {
       lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
-      title: "nor while Git's change is held: what was applied before stays",
+      title: "while Git's change is held, it is restored to the last applied commit",
       snapshot: {
         git: [
           manifest("ConfigMap/shop/a", {
@@ -77,13 +77,13 @@ describe("planPass, what somebody forged to escape it", () => {
       ],
     },
     {
-      title: "a list of managers that was reset is written again: fields may hide behind it",
+      title: "managedFields that were reset are written again, because they may hide added fields",
       snapshot: { git: [a], live: [reset] },
       asked: dryRun,
       lines: ["revert ConfigMap/shop/a: legacy reverted [Ready]"],
     },
     {
-      title: "a list of managers that is empty after our write, too, is left: it would never end",
+      title: "managedFields that stay empty after our write are left, to avoid an endless loop",
       snapshot: {
         git: [a],
         live: [reset],

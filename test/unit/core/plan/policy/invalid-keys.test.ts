@@ -29,7 +29,7 @@ function misread(snapshot: WrittenSnapshot): string {
   return found.find(({ type }) => type === "NotUnderstood")?.message ?? "nothing";
 }
 
-describe("planPass, words on a live object that are not understood", () => {
+describe("control keys on a live object that are invalid or have no effect", () => {
   test.each<{ readonly title: string; readonly snapshot: WrittenSnapshot; readonly is: string }>([
     { title: "prune: disabled", snapshot: annotated("prune", "disabled"), is: "nothing" },
     {
@@ -73,17 +73,17 @@ describe("planPass, words on a live object that are not understood", () => {
       is: 'annotation lockstep.dev/prune is "https://(credentials)@git.example/xxxxx…", expected "disabled" or none; the object is not deleted while the annotation is set',
     },
     {
-      title: "where the mode is off",
+      title: "in mode off",
       snapshot: { ...annotated("mode", "on"), rules: { mode: "off" } },
       is: "nothing",
     },
     {
-      title: "what Git says itself",
+      title: "a key that Git sets",
       snapshot: inGit(),
       is: "nothing",
     },
     {
-      title: "what Git said, of an object that is held",
+      title: "a key that the last applied commit set, on a held object",
       snapshot: {
         ...inGit(),
         git: [written],
@@ -96,7 +96,7 @@ describe("planPass, words on a live object that are not understood", () => {
     expect(misread(snapshot)).toBe(is);
   });
 
-  test("an orphan whose prune: is not understood stays, and says what is expected", () => {
+  test("an orphan with an invalid prune annotation is kept, and the reason names the valid value", () => {
     const live = marked({ annotations: { "lockstep.dev/prune": "false" } });
     const { orphans } = decide(snapshotOf({ git: [], live: [live] })).plan;
     expect(orphans.map(({ action, reason }) => [action, reason])).toEqual([

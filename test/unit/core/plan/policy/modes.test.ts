@@ -10,7 +10,7 @@ const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const drifted = manifest("ConfigMap/shop/b", { rest: "data: {x: '1'}" });
 const fresh = manifest("ConfigMap/shop/c");
 
-/** One object with a change, one with drift, one that is not there. */
+/** One changed object, one with drift, and one that is absent. */
 const written = {
   git: [changed, drifted, fresh],
   before: [before],
@@ -21,7 +21,7 @@ const written = {
   absent: ["ConfigMap/shop/c"],
 };
 
-describe("planPass, modes", () => {
+describe("the mode of a stack", () => {
   test.each<{ readonly mode: StackRules["mode"]; readonly lines: readonly string[] }>([
     {
       mode: "enforce",
@@ -59,7 +59,7 @@ describe("planPass, modes", () => {
     expect(decide(snapshotOf({ ...written, rules: { mode } })).lines).toEqual(lines);
   });
 
-  test("create-only says of an object that Git has moved on", () => {
+  test("create-only reports an object that differs from Git", () => {
     const { plan } = decide(snapshotOf({ ...written, rules: { mode: "create-only" } }));
     const [a] = plan.objects;
     expect(a?.conditions).toEqual([
@@ -67,7 +67,7 @@ describe("planPass, modes", () => {
     ]);
   });
 
-  test("off asks the server nothing", () => {
+  test("off sends no queries", () => {
     expect(decide(snapshotOf({ ...written, rules: { mode: "off" } })).asked).toEqual([]);
   });
 });

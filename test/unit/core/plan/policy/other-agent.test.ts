@@ -25,7 +25,7 @@ const OWNS_INSTANCE = { "f:metadata": { "f:labels": { "f:app.kubernetes.io/insta
 
 describe("findOtherAgent", () => {
   test.each([
-    { who: "nobody", live: PLAIN, agent: undefined },
+    { who: "no tool", live: PLAIN, agent: undefined },
     {
       who: "Flux",
       live: marked(PLAIN, FLUX),
@@ -33,7 +33,7 @@ describe("findOtherAgent", () => {
         "Flux (Kustomization flux-system/apps): flux suspend kustomization apps -n flux-system",
     },
     {
-      who: "Flux, as Git says",
+      who: "Flux's labels, set by Git",
       live: marked(PLAIN, FLUX),
       git: marked(PLAIN, FLUX),
       agent: undefined,
@@ -48,14 +48,18 @@ describe("findOtherAgent", () => {
       live: marked(PLAIN, TRACKED),
       agent: "Argo CD (Application argocd_shop): argocd app set argocd_shop --sync-policy manual",
     },
-    { who: "Argo CD by an odd annotation", live: marked(PLAIN, ODD), agent: "Argo CD: " },
+    {
+      who: "Argo CD by an annotation with an invalid name",
+      live: marked(PLAIN, ODD),
+      agent: "Argo CD: ",
+    },
     {
       who: "Argo CD by label",
       live: managed(marked(PLAIN, INSTANCE), [rawEntry("argocd-controller/Apply", OWNS_INSTANCE)]),
       agent: "Argo CD (Application shop): argocd app set shop --sync-policy manual",
     },
     {
-      who: "somebody else with that label",
+      who: "another tool with that label",
       live: managed(marked(PLAIN, INSTANCE), [rawEntry("helm/Update", OWNS_INSTANCE)]),
       agent: undefined,
     },

@@ -13,7 +13,7 @@ function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}'}`, annotations });
 }
 
-/** Without a field for annotations where there is none. */
+/** Has no `annotations` field unless some are given. */
 function bare(annotations?: JsonObject): Manifest {
   const { body, ...rest } = settings("1");
   const metadata = { name: "a", namespace: "shop", ...(annotations && { annotations }) };
@@ -24,7 +24,7 @@ function edited(object: JsonObject): JsonObject {
   return editObject(object, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
-describe("planPass, the mode of an object", () => {
+describe("the mode of an object", () => {
   test.each<{ readonly mode: string; readonly lines: readonly string[] }>([
     {
       mode: "enforce",
@@ -45,7 +45,7 @@ describe("planPass, the mode of an object", () => {
     expect(decide(snapshotOf({ git: [settings("1", mode)], live: [live] })).lines).toEqual(lines);
   });
 
-  test("an annotation that is no mode is told in words", () => {
+  test("an invalid mode annotation is reported with the valid values", () => {
     const live = [appliedAt(settings("1"), NEW)];
     const { plan } = decide(snapshotOf({ git: [settings("1", "obsrve")], live }));
     expect(plan.objects[0]?.refusal?.message).toBe(
@@ -54,7 +54,7 @@ describe("planPass, the mode of an object", () => {
     );
   });
 
-  test("another mode alone is nothing to apply", () => {
+  test("changing only the mode applies nothing", () => {
     const snapshot = snapshotOf({
       git: [settings("1", "observe")],
       before: [settings("1")],
@@ -63,7 +63,7 @@ describe("planPass, the mode of an object", () => {
     expect(decide(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
   });
 
-  test("nor is it where it is the only annotation", () => {
+  test("adding the mode as the only annotation applies nothing", () => {
     const snapshot = snapshotOf({
       git: [bare({ "lockstep.dev/mode": "observe" })],
       before: [bare()],
@@ -87,7 +87,7 @@ describe("planPass, the mode of an object", () => {
     ]);
   });
 
-  test("neither the mode nor a label that people set on live objects is ever applied", () => {
+  test("the mode annotation and skip labels are never applied", () => {
     const written = manifest("ConfigMap/shop/a", {
       annotations: { "lockstep.dev/mode": "create-only" },
       labels: { "example.org/hands-off": "true" },

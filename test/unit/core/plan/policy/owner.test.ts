@@ -43,14 +43,14 @@ function terminating(object: JsonObject, finalizers: readonly string[]): JsonObj
   return { ...object, metadata: { ...objectAt(object, "metadata"), ...metadata } };
 }
 
-describe("planPass, whose object it is", () => {
+describe("which stack owns an object", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: WrittenSnapshot;
     readonly lines: readonly string[];
   }>([
     {
-      title: "one of another stack is never written, whatever it looks like",
+      title: "an object of another stack is never written",
       snapshot: {
         git: [a, b],
         live: [editObject(ofOther, "kubectl", yaml("data: {x: '9'}"))],
@@ -67,7 +67,7 @@ describe("planPass, whose object it is", () => {
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
     {
-      title: "what it took over once, and lost again, it does not take a second time",
+      title: "a take-over annotation works only once",
       snapshot: {
         git: [takingOver],
         before: [takingOver],
@@ -77,7 +77,7 @@ describe("planPass, whose object it is", () => {
       lines: [heldAgain("other")],
     },
     {
-      title: "what it had before Git said so is taken over",
+      title: "an object that was ours before the annotation is taken over",
       snapshot: {
         git: [takingOver],
         before: [a],
@@ -87,12 +87,12 @@ describe("planPass, whose object it is", () => {
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
     {
-      title: "an agent with a stack of the same name, which applied this very commit, keeps it",
+      title: "another agent's stack with the same name keeps it if it applied this commit",
       snapshot: { git: [takingFromTwin], live: [ofTwin] },
       lines: [heldAgain("shop")],
     },
     {
-      title: "naming somebody else does not help",
+      title: "naming another owner has no effect",
       snapshot: {
         git: [manifest("ConfigMap/shop/a", { annotations: { "lockstep.dev/take-over": "third" } })],
         live: [ofOther],
@@ -102,21 +102,21 @@ describe("planPass, whose object it is", () => {
       ],
     },
     {
-      title: "one of nobody's is taken over, and who had it is named",
+      title: "an unowned object is taken over, and its managers are named",
       snapshot: { git: [a], live: [ofKubectl] },
       lines: [
         "apply ConfigMap/shop/a change with transfer: changed /data/x by kubectl-create reverted + added /data/y by kubectl-create reverted + takes over from kubectl-create [ApplyingChanges]",
       ],
     },
     {
-      title: "one that is being deleted is waited for",
+      title: "a terminating object is held",
       snapshot: { git: [a], live: [terminating(live, ["example.com/slow"])] },
       lines: [
         "hold ConfigMap/shop/a: ConfigMap/shop/a TargetTerminating it waits for finalizers: example.com/slow<gone [DelayingChanges]",
       ],
     },
     {
-      title: "an unreadable one is held, and what depends on it, never created",
+      title: "an unreadable object is never created, and holds its dependents",
       snapshot: {
         git: [a, b],
         seen: { "ConfigMap/shop/a": { kind: "unreadable", reason: "forbidden" } },
@@ -128,7 +128,7 @@ describe("planPass, whose object it is", () => {
       ],
     },
     {
-      title: "a kind that is not served is held by that",
+      title: "an object whose kind is not served is held",
       snapshot: {
         git: [a, b],
         seen: { "ConfigMap/shop/a": { kind: "not-served" } },
@@ -140,7 +140,7 @@ describe("planPass, whose object it is", () => {
       ],
     },
     {
-      title: "what Git no longer has is named and left alone",
+      title: "an orphan on which Git still depends is held",
       snapshot: { git: [b], live: [live], absent: ["ConfigMap/shop/b"] },
       lines: [
         "apply ConfigMap/shop/b create [Pending]",
@@ -164,7 +164,7 @@ describe("planPass, whose object it is", () => {
       lines: [],
     },
     {
-      title: "a member of a cycle is refused, the rest goes on",
+      title: "a member of a cycle is rejected, and the other objects proceed",
       snapshot: {
         git: [
           manifest("ConfigMap/shop/p", { after: "ConfigMap/shop/q@exists" }),

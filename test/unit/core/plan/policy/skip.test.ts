@@ -20,7 +20,7 @@ function labelled(object: JsonObject, labels: JsonObject, until?: string): JsonO
 
 const SKIP = { "lockstep.dev/skip-reconciliation": "true" };
 
-describe("planPass, skipped", () => {
+describe("a skipped object", () => {
   const git = [settings("1")];
   const applied = appliedAt(settings("1"), NEW);
 
@@ -37,29 +37,29 @@ describe("planPass, skipped", () => {
       line: "skip ConfigMap/shop/a: Skipped + changed /data/x by kubectl-edit skipped [Skipped]",
     },
     {
-      title: "without: the label is no drift",
+      title: "without drift: the label itself is none",
       live: labelled(applied, SKIP),
       line: "skip ConfigMap/shop/a: Skipped [Skipped]",
     },
     {
-      title: "until a time that is to come",
+      title: "until a future time",
       live: labelled(applied, SKIP, "1970-01-01T01:00:00Z"),
       line: "skip ConfigMap/shop/a: Skipped [Skipped]",
       again: 3_600_000,
     },
     {
-      title: "until a time that is over",
+      title: "until a past time",
       live: edited(labelled(applied, SKIP, "1970-01-01T00:00:01Z")),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
-      title: "denied",
+      title: "with allowSkip: false",
       live: edited(labelled(applied, SKIP)),
       rules: { allowSkip: false },
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
-      title: "another value is none",
+      title: "with a value other than true",
       live: edited(labelled(applied, { "lockstep.dev/skip-reconciliation": "True" })),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
@@ -69,7 +69,7 @@ describe("planPass, skipped", () => {
     expect(plan.requeueAtMs).toBe(again);
   });
 
-  test("what Git wants meanwhile waits, and is told", () => {
+  test("has its change from Git held and reported", () => {
     const live = [labelled(appliedAt(settings("1"), OLD), SKIP)];
     const { lines, plan } = decide(snapshotOf({ git: [settings("2")], before: git, live }));
     expect(lines).toEqual(["skip ConfigMap/shop/a: Skipped [Skipped]"]);

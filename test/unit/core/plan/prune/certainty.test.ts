@@ -46,7 +46,7 @@ test.each<{
   readonly lines: readonly string[];
 }>([
   {
-    title: "what nobody may write nobody deletes",
+    title: "a skipped orphan is kept",
     snapshot: {
       git: [other],
       live: [kept, labelled(live, { "lockstep.dev/skip-reconciliation": "true" })],
@@ -56,7 +56,7 @@ test.each<{
     ],
   },
   {
-    title: "the object of another group that is the same object is none",
+    title: "an object that Git has under another API group is no orphan",
     snapshot: {
       git: [other],
       live: [
@@ -78,7 +78,7 @@ test.each<{
     ],
   },
   {
-    title: "an order that cannot be read holds all",
+    title: "an invalid order annotation holds every prune",
     snapshot: { git: [other], live: [kept, live, appliedAt(unreadable, NEW)] },
     lines: [
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/settings: .*no id at all/),
@@ -91,7 +91,7 @@ test.each<{
   );
 });
 
-test("all that has to be read freshly is asked for in one round, and nothing where nothing is to go", () => {
+test("the fresh reads before a prune are sent in one round, and none without a prune", () => {
   const workloads = Array.from({ length: 15 }, (_, index) =>
     manifest(`Kibana/shop/kb${index + 10}`, { spec: "version: 9.1.0" }),
   );
@@ -113,7 +113,7 @@ function chain(version: string): readonly Manifest[] {
   ];
 }
 
-test("a chain that goes down does not wait for its top to go, which waits for the chain", () => {
+test("a downgrade chain and the prune of its top dependent do not wait for each other", () => {
   const top = manifest("ApmServer/shop/d", { spec: "{version: 9.1.0, kibanaRef: {name: t}}" });
   const before = chain("9.1.0");
   const running = [...before, top].map((each) => runningAt(each, OLD, "9.1.0"));
@@ -136,7 +136,7 @@ describe("orphans that depend on each other", () => {
   const circle = [pair("a", "b"), pair("b", "a")];
   const web = pair("web", "a");
 
-  test("go together, one after the other, and the cycle is named", () => {
+  test("are pruned in one pass, one after the other, and the cycle is named", () => {
     const { plan, lines } = decide(snapshotOf({ git: [other], live: [kept, ...circle] }));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
       `delete orphan ConfigMap/shop/a: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
@@ -151,7 +151,7 @@ describe("orphans that depend on each other", () => {
     readonly lines: readonly string[];
   }>([
     {
-      title: "all wait for a dependent of one of them",
+      title: "all members wait for a dependent of one of them",
       snapshot: { git: [other], live: [kept, ...circle, web] },
       lines: [
         `hold orphan ConfigMap/shop/a: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
@@ -160,7 +160,7 @@ describe("orphans that depend on each other", () => {
       ],
     },
     {
-      title: "dependents outside of the cycle go first",
+      title: "dependents outside the cycle are deleted first",
       snapshot: {
         git: [other],
         live: [kept, pair("a", "b"), pair("b", "c"), pair("c", "d"), pair("d", "c")],
@@ -177,7 +177,7 @@ describe("orphans that depend on each other", () => {
       ],
     },
     {
-      title: "one that stays keeps what it depends on",
+      title: "a kept member holds its targets",
       snapshot: {
         git: [other],
         live: [
@@ -192,7 +192,7 @@ describe("orphans that depend on each other", () => {
       ],
     },
     {
-      title: "a refused delete holds the others, too",
+      title: "a rejected delete holds the other members too",
       snapshot: {
         git: [other],
         live: [kept, ...circle],
@@ -204,7 +204,7 @@ describe("orphans that depend on each other", () => {
       ],
     },
     {
-      title: "one that goes already is not waited for",
+      title: "a terminating member is not waited for",
       snapshot: {
         git: [other],
         live: [
@@ -225,9 +225,9 @@ describe("orphans that depend on each other", () => {
   });
 });
 
-describe("a kind that nobody lets us list", () => {
+describe("a kind that the agent may not list", () => {
   const { id } = settings;
-  test("holds those, too, that can only go together with one of it", () => {
+  test("holds the whole dependency cycle of one of its orphans", () => {
     const circle = [
       manifest("ConfigMap/shop/a", { after: "Secret/shop/b@exists" }),
       manifest("Secret/shop/b", { after: "ConfigMap/shop/a@exists" }),
@@ -244,7 +244,7 @@ describe("a kind that nobody lets us list", () => {
     ]);
   });
 
-  test("keeps nothing else, and what was known of it is not deleted", () => {
+  test("holds its own cached orphans and their targets, and no others", () => {
     const secret = appliedAt(
       manifest("Secret/shop/key", { after: "ConfigMap/shop/db@exists" }),
       NEW,

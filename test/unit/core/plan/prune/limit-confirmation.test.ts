@@ -20,30 +20,30 @@ function orphansOf(snapshot: WrittenSnapshot): readonly string[] {
   return decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "));
 }
 
-describe("the brake", () => {
+describe("the prune limit", () => {
   const many = Array.from({ length: 11 }, (_, index) => manifest(`ConfigMap/shop/m${index + 10}`));
   const rest = Array.from({ length: 60 }, (_, index) => manifest(`ConfigMap/shop/r${index + 10}`));
   const braked =
     /^hold orphan .*: prune limit exceeded \(11 objects of \d+\): to confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop", or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
 
   test.each([
-    { title: "many of few", stay: 5, go: 11, isBraked: true },
-    { title: "a fifth is not many", stay: 60, go: 11, isBraked: false },
-    { title: "ten are not many", stay: 1, go: 10, isBraked: false },
-  ])("$title: $go of $stay and them", ({ stay, go, isBraked }) => {
+    { title: "both limits are exceeded", stay: 5, go: 11, isBraked: true },
+    { title: "the percentage is not exceeded", stay: 60, go: 11, isBraked: false },
+    { title: "the count is not exceeded", stay: 1, go: 10, isBraked: false },
+  ])("$title: removing $go and keeping $stay", ({ stay, go, isBraked }) => {
     const git = rest.slice(0, stay);
     const lines = orphansOf({ git, live: live(...git, ...many.slice(0, go)) });
     expect(lines).toHaveLength(go);
     expect(lines.filter((line) => braked.test(line))).toHaveLength(isBraked ? go : 0);
   });
 
-  test("an empty source deletes nothing, be it one object", () => {
+  test("an empty source holds even a single prune", () => {
     expect(orphansOf({ git: [], live: live(settings) })).toEqual([
       expect.stringContaining("hold orphan ConfigMap/shop/settings: Git contains no objects: "),
     ]);
   });
 
-  test("a person's word for this very revision lets them go", () => {
+  test("only a confirmation of the current revision lifts it", () => {
     const snapshot = { git: [], live: live(settings) };
     const held = orphansOf({ ...snapshot, confirmedPrune: "1".repeat(40) });
     expect(held).toEqual([expect.stringContaining("hold orphan")]);
@@ -52,7 +52,7 @@ describe("the brake", () => {
     ]);
   });
 
-  test("what stays anyway does not count", () => {
+  test("kept orphans do not count", () => {
     const claims = Array.from({ length: 11 }, (_, index) =>
       manifest(`PersistentVolumeClaim/shop/c${index + 10}`),
     );

@@ -65,7 +65,7 @@ describe("what becomes of what Git no longer has", () => {
       lines: ["delete orphan ConfigMap/shop/settings: removed from Git"],
     },
     {
-      title: "dependents go before their targets",
+      title: "dependents are deleted before their targets",
       snapshot: { git: [other], live: live(other, db, web) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
@@ -73,7 +73,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "one that goes already is waited for, with what it waits for itself",
+      title: "a terminating dependent is waited for, and its finalizers are named",
       snapshot: {
         git: [other],
         live: [...live(other, db), terminating(appliedAt(web, NEW), ["example.com/hold"])],
@@ -84,7 +84,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "waves go in reverse order, and what stays is not in their way",
+      title: "waves are deleted in reverse order, regardless of objects that stay",
       snapshot: { git: [other], live: live(other, first, second) },
       lines: [
         "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
@@ -92,33 +92,33 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "a wave that stays keeps no earlier one",
+      title: "a wave that stays does not hold an earlier one",
       snapshot: { git: [second], live: live(first, second) },
       lines: ["delete orphan ConfigMap/shop/first: removed from Git"],
     },
     {
-      title: "what Git still depends on stays, and why",
+      title: "a dependent in Git holds it, and is named",
       snapshot: { git: [web, other], live: live(db, web, other) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (annotation:lockstep.dev/after)",
       ],
     },
     {
-      title: "also by a reference of structure",
+      title: "so does a structural reference",
       snapshot: { git: [user], live: live(user, settings) },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
       ],
     },
     {
-      title: "what a change in Git no longer uses stays until that is rolled out",
+      title: "it is held until the change that drops its use is applied",
       snapshot: { git: [freed], before: [user], live: [appliedAt(user), settingsLive] },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (structure:ConfigMap)",
       ],
     },
     {
-      title: "and when it is applied, until it is rolled out: old pods may use it",
+      title: "and until that change has rolled out, because old pods may use it",
       snapshot: { git: [freed], live: [appliedAt(freed, NEW), settingsLive] },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which may use it until its rollout completes",
@@ -135,7 +135,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "the same in another tool's words",
+      title: "another tool's mark against pruning",
       snapshot: {
         git: [other],
         live: [
@@ -150,7 +150,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "kinds that take data with them stay",
+      title: "protected kinds are kept",
       snapshot: { git: [other], live: live(other, claim, namespace) },
       lines: [
         "keep orphan Namespace/shop: a Namespace is only pruned when prune.protected lists Namespace",
@@ -158,7 +158,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "unless the config names the kind",
+      title: "unless the configuration allows the kind",
       snapshot: {
         git: [other],
         live: live(other, claim),
@@ -174,7 +174,7 @@ describe("what becomes of what Git no longer has", () => {
       lines: ["delete orphan PersistentVolumeClaim/shop/data: removed from Git"],
     },
     {
-      title: "pruning that is off",
+      title: "pruning is off",
       snapshot: {
         git: [other],
         live: live(other, settings),
@@ -185,12 +185,12 @@ describe("what becomes of what Git no longer has", () => {
       lines: ["keep orphan ConfigMap/shop/settings: pruning is off (prune.enabled)"],
     },
     {
-      title: "a mode that only looks",
+      title: "mode observe keeps it",
       snapshot: { git: [other], live: live(other, settings), rules: { mode: "observe" } },
       lines: ["keep orphan ConfigMap/shop/settings: mode observe disables pruning"],
     },
     {
-      title: "one that moves to another stack",
+      title: "an object that moves to another stack is kept",
       snapshot: {
         git: [other],
         live: live(other, settings),
@@ -199,7 +199,7 @@ describe("what becomes of what Git no longer has", () => {
       lines: ["keep orphan ConfigMap/shop/settings: it is moving to stack billing"],
     },
     {
-      title: "while another stack was not looked at, it may be there",
+      title: "it is held while another stack's manifests are not loaded",
       snapshot: {
         git: [other],
         live: live(other, settings),
@@ -228,7 +228,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "a delete that was refused waits for its time",
+      title: "a rejected delete waits for its retry time",
       snapshot: {
         git: [other],
         live: live(other, settings),

@@ -20,7 +20,7 @@ const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
 const SETTINGS = "ConfigMap/shop/settings";
 const settingsLive = appliedAt(settings, NEW);
 
-/** What the open stack `billing` sees of its objects. */
+/** The running stack `billing` with these live objects. */
 function seeing(...objects: readonly JsonObject[]): OtherStack {
   return billing({
     readings: new Map(objects.map((each) => [keyOf(each), readingOf(each, "cache")])),
@@ -54,7 +54,7 @@ const kibana = manifest("Kibana/shop/kb", {
   spec: "{version: 9.1.0, elasticsearchRef: {name: es}}",
 });
 
-describe("what another stack uses now stays, by what its last look saw", () => {
+describe("an orphan waits for objects that use it in another stack's last pass", () => {
   test.each<{
     readonly title: string;
     readonly orphan?: JsonObject;
@@ -62,7 +62,7 @@ describe("what another stack uses now stays, by what its last look saw", () => {
     readonly waits: string | undefined;
   }>([
     {
-      title: "by a reference of structure",
+      title: "by a structural reference",
       sees: [ofSet(appliedAt(user, NEW), "applyset-billing-v1")],
       waits:
         "Deployment.apps/shop/user in stack billing, which still depends on it (structure:ConfigMap)",
@@ -87,13 +87,13 @@ describe("what another stack uses now stays, by what its last look saw", () => {
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
-      title: "by pods of what is not rolled out",
+      title: "by an unfinished rollout",
       sees: [ofSet(appliedAt(freed, NEW), "applyset-billing-v1")],
       waits:
         "Deployment.apps/shop/user in stack billing, which may use it until its rollout completes",
     },
     {
-      title: "not of what is done",
+      title: "not by a finished Job",
       sees: [ofSet(withStatus(appliedAt(job, NEW), DONE), "applyset-billing-v1")],
       waits: undefined,
     },
@@ -108,7 +108,7 @@ describe("what another stack uses now stays, by what its last look saw", () => {
       waits: undefined,
     },
     {
-      title: "not by what it only waits for itself",
+      title: "not by an object that belongs to a third stack",
       sees: [ofSet(appliedAt(user, NEW), "applyset-somebody-v1")],
       waits: undefined,
     },
@@ -143,7 +143,7 @@ describe("orphans of two stacks that depend on each other", () => {
     readonly line: RegExp;
   }>([
     {
-      title: "the first in text order goes",
+      title: "the one with the lowest key is deleted first",
       own: a,
       theirs: [b],
       knows: { waiting: new Map([[B, [A]]]) },
@@ -157,21 +157,21 @@ describe("orphans of two stacks that depend on each other", () => {
       line: /^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a in stack billing/,
     },
     {
-      title: "none goes while the other is not known to wait for it alone",
+      title: "neither is deleted unless the other is known to wait only for it",
       own: a,
       theirs: [b],
       knows: {},
       line: /^hold orphan/,
     },
     {
-      title: "nor while the other waits for somebody else, too",
+      title: "nor while the other also waits for a third object",
       own: a,
       theirs: [b, c],
       knows: { waiting: new Map([[B, [A, C]]]) },
       line: /^hold orphan/,
     },
     {
-      title: "who depends on the knot goes before it",
+      title: "a dependent of the cycle is deleted before it",
       own: a,
       theirs: [b, c],
       knows: {
@@ -190,7 +190,7 @@ describe("orphans of two stacks that depend on each other", () => {
       line: /^hold orphan/,
     },
     {
-      title: "nor while nobody knows what Git has of the other stack",
+      title: "nor while the other stack's manifests are not loaded",
       own: a,
       theirs: [b],
       knows: { waiting: new Map([[B, [A]]]), keys: undefined },
@@ -204,7 +204,7 @@ describe("orphans of two stacks that depend on each other", () => {
   });
 });
 
-test("B9: for what stays anyway nobody looks at what lives in other stacks", () => {
+test("other stacks' objects are not read for an orphan that is kept anyway", () => {
   const unseen: OtherStack = {
     ...billing(),
     get readings(): never {

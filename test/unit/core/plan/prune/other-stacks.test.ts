@@ -22,7 +22,7 @@ const SETTINGS = "ConfigMap/shop/settings";
 const settingsLive = appliedAt(settings, NEW);
 const live = [appliedAt(other, NEW), settingsLive];
 
-/** The questions about other stacks, and what becomes of the orphans. */
+/** The queries about other stacks, and the plans of the orphans. */
 function linesOf(snapshot: WrittenSnapshot, answers: QueryResults = {}): readonly string[] {
   const { asked, lines } = decide(snapshotOf(snapshot), answers);
   return [
@@ -35,7 +35,7 @@ const GONE = `delete orphan ${SETTINGS}: removed from Git`;
 const ASKED = `ask siblings ${SETTINGS}`;
 const UNKNOWN = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
 
-describe("when the repositories of other stacks are asked", () => {
+describe("the repositories of other stacks are checked", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: Omit<WrittenSnapshot, "git">;
@@ -48,23 +48,23 @@ describe("when the repositories of other stacks are asked", () => {
       lines: [ASKED, GONE],
     },
     {
-      title: "also when they were asked in an earlier pass",
+      title: "also if they were checked in an earlier pass",
       snapshot: { live, siblings: [billing()], heard: { [SETTINGS]: NOW_MS - 1 } },
       lines: [ASKED, GONE],
     },
     {
-      title: "what is found there stays, and they are not asked again",
+      title: "an object found there is kept, without a further check",
       snapshot: { live, siblings: [billing({ keys: undefined })] },
       answers: { siblings: [billing({ keys: new Set([keyFrom(SETTINGS)]) })] },
       lines: [ASKED, `keep orphan ${SETTINGS}: it is moving to stack billing`],
     },
     {
-      title: "one that does not tell holds it",
+      title: "a stack whose manifests are not loaded holds the prune",
       snapshot: { live, siblings: [billing({ keys: undefined })] },
       lines: [ASKED, UNKNOWN],
     },
     {
-      title: "and is left alone for a while",
+      title: "and is not checked again for a while",
       snapshot: {
         live,
         siblings: [billing({ keys: undefined })],
@@ -73,7 +73,7 @@ describe("when the repositories of other stacks are asked", () => {
       lines: [UNKNOWN],
     },
     {
-      title: "then it is asked again",
+      title: "and is then checked again",
       snapshot: {
         live,
         siblings: [billing({ keys: undefined })],
@@ -82,14 +82,14 @@ describe("when the repositories of other stacks are asked", () => {
       lines: [ASKED, UNKNOWN],
     },
     {
-      title: "never for what stays anyway",
+      title: "never for a kept orphan",
       snapshot: { live: [appliedAt(claim, NEW)], siblings: [billing({ keys: undefined })] },
       lines: [
         "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
       ],
     },
     {
-      title: "nor for what waits for something else",
+      title: "nor for an orphan that is held for another reason",
       snapshot: {
         live,
         siblings: [billing({ keys: undefined })],
@@ -107,7 +107,7 @@ describe("when the repositories of other stacks are asked", () => {
       lines: [`hold orphan ${SETTINGS}: may not delete`],
     },
     {
-      title: "one that is open and has not looked at the cluster may use it",
+      title: "a running stack that has not read the cluster yet holds the prune",
       snapshot: { live, siblings: [billing({ readings: undefined })] },
       lines: [
         ASKED,
@@ -118,7 +118,7 @@ describe("when the repositories of other stacks are asked", () => {
     expect(linesOf({ git: [other], ...snapshot }, answers)).toEqual(lines);
   });
 
-  test("a stack that does not tell is asked again when its time has come, without an event", () => {
+  test("again after a timer if a stack's manifests are not loaded", () => {
     const snapshot = {
       git: [other],
       live,
@@ -128,7 +128,7 @@ describe("when the repositories of other stacks are asked", () => {
     expect(decide(snapshotOf(snapshot)).plan.requeueAtMs).toBe(NOW_MS + 20_000);
   });
 
-  test("once before the brake counts: what only moves is not many", () => {
+  test("once before the prune limit applies, so that moved objects do not count", () => {
     const moving = [...live, ...many.map((each) => appliedAt(each, NEW))];
     const keys = new Set(many.map(({ id }) => objectKey(id)));
     const snapshot = { git: [other], live: moving, siblings: [billing({ keys: undefined })] };
@@ -137,7 +137,7 @@ describe("when the repositories of other stacks are asked", () => {
     expect(lines).toContain(GONE);
   });
 
-  test("and not again while a person is waited for", () => {
+  test("not again while the prune waits for confirmation", () => {
     const all = many.map((each) => appliedAt(each, NEW));
     const heard = Object.fromEntries(many.map(({ id }) => [objectKey(id), 0]));
     const snapshot = { git: [other], live: [appliedAt(other, NEW), ...all], heard };

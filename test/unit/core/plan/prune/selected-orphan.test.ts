@@ -17,7 +17,7 @@ const judge = manifest("ValidatingWebhookConfiguration.admissionregistration.k8s
 test.each([
   ["a budget", [budget]],
   ["a webhook", [service, judge]],
-])("an orphan whose pods %s of Git selects goes", (_name, git) => {
+])("an orphan is pruned although %s in Git selects its pods", (_name, git) => {
   const live = [...git.map((each) => appliedAt(each, NEW)), appliedAt(old, OLD)];
   const { plan } = decide(snapshotOf({ git, before: [...git, old], live }));
   expect(plan.orphans.map(({ action, reason }) => ({ action, reason }))).toEqual([

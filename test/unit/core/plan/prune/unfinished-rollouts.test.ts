@@ -20,7 +20,7 @@ const workloads = ["a", "b", "c"].map((name) =>
 const slow = manifest("Kibana/shop/slow", { spec: "version: 9.1.0" });
 const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW);
 
-/** The fresh reads that are asked for, and what becomes of the orphan. */
+/** The fresh reads that are queried, and the orphan's plan. */
 function linesBeside(live: JsonObject): readonly string[] {
   const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
   const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
@@ -28,21 +28,21 @@ function linesBeside(live: JsonObject): readonly string[] {
   return [...asked.filter((line) => line.startsWith("ask rollout")), lines.at(-1) ?? ""];
 }
 
-test("B9: while a workload is not rolled out by the cache, no other one is read at each look", () => {
+test("while the cache shows an unfinished rollout, no workload is read", () => {
   const status = { observedGeneration: 1, health: "red", version: "9.0.0" };
   expect(linesBeside(withStatus(appliedAt(slow, NEW), status))).toEqual([
     "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow, which may use it until its rollout completes",
   ]);
 });
 
-test("O19: once it is by the cache, all that this commit changed are read before the delete", () => {
+test("once the cache shows none, all workloads that this commit changed are read before the prune", () => {
   expect(linesBeside(runningAt(slow, NEW, "9.1.0"))).toEqual([
     ...["a", "b", "c", "slow"].map((name) => `ask rollout Kibana/shop/${name}`),
     "delete orphan ConfigMap/shop/settings: removed from Git",
   ]);
 });
 
-test("O19: what is made again as an earlier commit had it may use what that one had", () => {
+test("an object that is restored from an earlier commit holds the orphans that it used then", () => {
   const web = "Kibana/shop/web";
   const settings = manifest("ConfigMap/shop/settings");
   const before = manifest(web, { after: "ConfigMap/shop/settings@exists", spec: "version: 9.1.0" });

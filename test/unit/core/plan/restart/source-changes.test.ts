@@ -31,7 +31,7 @@ const WEB = manifest("Deployment.apps/shop/web", {
 });
 const DB = keyFrom("Secret/shop/db");
 
-/** Digests that can be read. */
+/** Readable digests. */
 const KEYS: ContentKeys = {
   digest: (object) => `k.${contentOf(object)}`,
   isSame: (object, written) => written === `k.${contentOf(object)}`,
@@ -53,12 +53,12 @@ function sources(content: string): ConfigSourceView {
 
 interface Told {
   readonly action: string;
-  /** What is written on the workload; empty: nothing. */
+  /** The kind of write to the workload, or empty. */
   readonly step: string;
   readonly restart: string;
 }
 
-/** Looks one after the other, a minute apart, at a Secret that holds this and then that; nothing is written in between. */
+/** Plans one pass a minute, one for each content of the Secret. No step is executed. */
 function snapshotOn(
   contents: readonly string[],
   start: { readonly live: JsonObject; readonly rules: Partial<StackRules> } & Pick<
@@ -90,7 +90,7 @@ function snapshotOn(
 
 const OBSERVED = "its pods are not restarted in mode observe: Secret/shop/db changed";
 
-/** As applied, with the content that its pods know. */
+/** The applied workload, with the restart mark for this content. */
 function carrying(content: string): JsonObject {
   const slot = slotOf({ kind: "Secret", name: "db" }, digest);
   const marks = {
@@ -106,13 +106,13 @@ function carrying(content: string): JsonObject {
   return applyObject(undefined, withMarks(body, marks, ["spec", "template"]), "lockstep");
 }
 
-/** As a person made it, before Lockstep came. */
+/** The workload as a user created it, before Lockstep. */
 function madeByOthers(): JsonObject {
   return applyObject(undefined, WEB.body, "kubectl");
 }
 
-describe("a Secret that changes where nothing is written", () => {
-  test("observed since it was applied: the first look is the baseline, without a mark on the workload", () => {
+describe("a changed Secret of a workload that is not written", () => {
+  test("in mode observe, the first pass is the baseline and no mark is written", () => {
     const told = snapshotOn(["one", "one", "two", "two", "one"], {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
@@ -126,7 +126,7 @@ describe("a Secret that changes where nothing is written", () => {
     ]);
   });
 
-  test("observed and never applied: it is told, and the first apply will restart nothing for it", () => {
+  test("a workload that was never applied reports the change, and its first apply is no restart", () => {
     const rules = { mode: "observe" } as const;
     const told = snapshotOn(["one", "two"], { live: madeByOthers(), rules });
     expect(told.map(({ action, restart }) => [action, restart])).toEqual([
@@ -135,7 +135,7 @@ describe("a Secret that changes where nothing is written", () => {
     ]);
   });
 
-  test("a label that comes later is a first sight there, too, and one that goes ends it", () => {
+  test("a Secret that loses its watch label keeps its baseline", () => {
     const told = snapshotOn(["one", "(unlabelled)", "two", "three"], {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
@@ -176,14 +176,11 @@ describe("a Secret that changes where nothing is written", () => {
       },
     ],
     [true, { action: "restart", step: "restart", restart: "its pods restart now" }],
-  ])(
-    "no other look follows (%s): a preview and a sync of one pass wait for no window",
-    (isOnlySnapshot, told) => {
-      const live = carrying("one");
-      const [first] = snapshotOn(["two"], { live, rules: {}, isSinglePass: isOnlySnapshot });
-      expect(first).toEqual({ ...told, restart: `${told.restart}: Secret/shop/db changed` });
-    },
-  );
+  ])("a single pass (%s) does not wait for further changes", (isOnlySnapshot, told) => {
+    const live = carrying("one");
+    const [first] = snapshotOn(["two"], { live, rules: {}, isSinglePass: isOnlySnapshot });
+    expect(first).toEqual({ ...told, restart: `${told.restart}: Secret/shop/db changed` });
+  });
 
   test("a skipped workload", () => {
     const live = appliedAt(WEB, NEW);

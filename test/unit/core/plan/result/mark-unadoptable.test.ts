@@ -19,9 +19,14 @@ const ROLE = "Role.rbac.authorization.k8s.io/shop/a";
 test.each<Row>([
   { what: "a value of Git", reason: undefined },
   { what: "a Secret", id: "Secret/shop/a", reason: "secret" },
-  { what: "an ignored one of it", id: "Secret/shop/a", action: "ignored", reason: undefined },
+  { what: "ignored drift of a Secret", id: "Secret/shop/a", action: "ignored", reason: undefined },
   { what: "a Role", id: ROLE, reason: "rights" },
-  { what: "a Role that is offered", id: ROLE, includesRights: true, reason: undefined },
+  {
+    what: "a Role, if pull requests may change permissions",
+    id: ROLE,
+    includesRights: true,
+    reason: undefined,
+  },
   { what: "another owner", drift: { class: "coowned" }, reason: undefined },
   { what: "a deleted object", drift: { class: "missing", path: "" }, reason: "missing-object" },
 ])(

@@ -11,7 +11,7 @@ import {
 const ID = "ConfigMap/shop/a";
 const SAID = "cannot reach postgres://app:hunter2@db.example/shop";
 
-test("what a controller or the server says of an object is told without credentials", () => {
+test("credentials in messages from controllers and the API server are masked", () => {
   const plan = objectPlan(ID, {
     blockers: [{ ...blockerOf("ConfigMap/shop/b"), have: SAID, want: SAID, note: SAID }],
     conditions: [{ type: "NotUnderstood", message: SAID }],

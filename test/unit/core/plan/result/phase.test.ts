@@ -60,7 +60,7 @@ interface Seen {
   readonly isUnread?: boolean;
 }
 
-/** The phase of an applied object by one reading. */
+/** The phase of an applied object with this rollout status. */
 function phaseOf(seen: Seen): PhaseDecision {
   const { object } = seen.rollout;
   const key = keyOf(object);
@@ -77,7 +77,7 @@ function phaseOf(seen: Seen): PhaseDecision {
   return choosePhase(item, { ...NOTHING_DECIDED, ...seen.decision }, context);
 }
 
-/** It has looked like this for so many seconds. */
+/** A history in which the rollout has made no progress for this long. */
 function since(reading: RolloutStatus, seconds: number): Partial<ObjectHistory> {
   const fingerprint = fingerprintProgress(reading, { paths: new Map(), trust: "status" });
   return { progress: { fingerprint, sinceMs: NOW_MS - seconds * 1_000 } };
@@ -92,47 +92,47 @@ function brief({ phase, cause, conditions, requeueAtMs }: PhaseDecision): string
   ].join(", ");
 }
 
-describe("choosePhase, by what was decided", () => {
+describe("the phase that follows from the decision", () => {
   const refusal = { code: "invalid", message: "no", retry: "after-change" } as const;
 
   test.each<{ readonly title: string; readonly seen: Seen; readonly phase: string }>([
     {
-      title: "the mode says hands off",
+      title: "it is skipped",
       seen: { rollout: stuck, decision: { isSkipped: true } },
       phase: "Skipped",
     },
     {
-      title: "its write was refused until somebody changes something",
+      title: "its write was rejected permanently",
       seen: { rollout: healthy, decision: { refusal } },
       phase: "Stalled invalid",
     },
     {
-      title: "its write was refused for now",
+      title: "its write was rejected temporarily",
       seen: { rollout: healthy, decision: { refusal: { ...refusal, retry: "after-wait" } } },
       phase: "Pending invalid",
     },
     {
-      title: "held, and stuck as it is: a held object never stalls",
+      title: "it is held, even if its pods are stuck",
       seen: { rollout: stuck, decision: { blockers: [blockerOf("ConfigMap/shop/b")] } },
       phase: "DelayingChanges",
     },
     {
-      title: "a change goes out",
+      title: "a change is applied",
       seen: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT) } },
       phase: "ApplyingChanges",
     },
     {
-      title: "a revert goes out: it is as healthy as it is",
+      title: "a revert is applied to a healthy object",
       seen: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT, { why: "revert" }) } },
       phase: "Ready",
     },
     {
-      title: "a change of Git's that nobody sends",
+      title: "a change from Git is pending and not applied",
       seen: { rollout: healthy, isPending: true },
       phase: "Pending",
     },
     {
-      title: "nothing is known of its rollout",
+      title: "its rollout status is unknown",
       seen: { rollout: healthy, isUnread: true },
       phase: "Pending",
     },
@@ -141,7 +141,7 @@ describe("choosePhase, by what was decided", () => {
   });
 });
 
-describe("choosePhase, by the rollout", () => {
+describe("the phase that follows from the rollout", () => {
   test.each<{ readonly title: string; readonly seen: Seen; readonly phase: string }>([
     { title: "rolled out", seen: { rollout: healthy }, phase: "Ready" },
     { title: "a Job that ended", seen: { rollout: job }, phase: "Done" },
@@ -161,17 +161,17 @@ describe("choosePhase, by the rollout", () => {
       phase: "Stalled ProgressDeadlineExceeded",
     },
     {
-      title: "progress begins the deadline anew",
+      title: "progress restarts the deadline",
       seen: { rollout: rolling, memory: since(stuck, 600) },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
-      title: "a pod of the new revision that no waiting helps",
+      title: "a pod of the new revision has failed permanently",
       seen: { rollout: stuck },
       phase: "Stalled ImagePullBackOff x-0",
     },
     {
-      title: "a pod of the old revision is not to blame",
+      title: "a failed pod of the old revision does not count",
       seen: { rollout: oldIsStuck },
       phase: "ApplyingChanges, look again in 600 s",
     },
@@ -194,7 +194,7 @@ describe("choosePhase, by the rollout", () => {
     expect(brief(phaseOf(seen))).toBe(phase);
   });
 
-  test("since when it stands still is remembered, and forgotten when it is rolled out", () => {
+  test("the time of the last progress is kept until the rollout completes", () => {
     const memory = since(rolling, 100);
     expect(phaseOf({ rollout: rolling, memory }).progress).toEqual(memory.progress);
     expect(phaseOf({ rollout: healthy, memory }).progress).toBeUndefined();
@@ -222,7 +222,7 @@ describe("choosePhase, by the rollout", () => {
     ).toBe(phase);
   });
 
-  test("the deadline is the stack's", () => {
+  test("a rollout is requeued at the stack's progress deadline", () => {
     const { requeueAtMs } = phaseOf({ rollout: rolling });
     expect(requeueAtMs).toBe(NOW_MS + DEADLINE_MS);
   });

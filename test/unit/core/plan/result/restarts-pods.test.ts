@@ -25,21 +25,21 @@ test.each([
   { what: "the template differs", live: WEB, answer: accepted(NEWER), rolls: true },
   { what: "only the replicas differ", live: WEB, answer: accepted(SCALED), rolls: false },
   {
-    what: "something is taken back in the template",
+    what: "a field in the template is reverted",
     live: WEB,
     answer: accepted(WEB),
     taken: "/spec/template/spec/hostname",
     rolls: true,
   },
   {
-    what: "something else is taken back",
+    what: "another field is reverted",
     live: WEB,
     answer: accepted(WEB),
     taken: "/spec/paused",
     rolls: false,
   },
   { what: "the dry run was refused", live: WEB, answer: REFUSED, rolls: undefined },
-  { what: "there was none", live: WEB, answer: undefined, rolls: undefined },
+  { what: "there was no dry run", live: WEB, answer: undefined, rolls: undefined },
   {
     what: "it runs no pods",
     live: settings("a", {}),
@@ -88,7 +88,7 @@ test.each([
   { kind: "DaemonSet", live: {}, git: {}, taken: [], rolls: true },
   { kind: "DaemonSet", live: ON_DELETE, git: {}, taken: [], rolls: false },
 ] as const)(
-  "$kind that lives with $live, Git says $git, taken back $taken: a new template replaces pods: $rolls, in the plan and in the report of drift",
+  "$kind with live $live, Git $git and reverted $taken: plan and drift report say that pods are replaced: $rolls",
   ({ kind, live, git, taken, rolls }) => {
     const object = workload(kind, live, OLD_POD);
     const id = idOf(object);

@@ -38,7 +38,7 @@ function ignore(...rules: readonly Partial<IgnoreRule>[]): Partial<WrittenSnapsh
   return { rules: rulesOf({ ignore: rules.map((each) => ({ ...NO_RULE, ...each })) }) };
 }
 
-describe("W6: a rule whose path nothing has is a lint", () => {
+describe("the warning about a rule that matches no path", () => {
   const NOTHING = "has no effect now: neither Git nor the cluster has";
 
   test.each<[Partial<IgnoreRule>, string]>([
@@ -68,11 +68,11 @@ describe("W6: a rule whose path nothing has is a lint", () => {
     ["an item of a list", { path: "/spec/template/spec/containers/*/image" }],
     ["a key that may come", { path: "/metadata/annotations/tuner.io~1*" }],
     ["one that is over", { path: "/spec/replica", untilMs: NOW_MS }],
-  ])("%s is none", (_, rule) => {
+  ])("is not given for %s", (_, rule) => {
     expect(lints(ignore(rule))).toEqual([]);
   });
 
-  test("F9: a path of ownership.allow is told with its rule, the others of that rule are not", () => {
+  test("names only the unmatched path of an ownership.allow rule", () => {
     const rule: AllowRule = {
       manager: { kind: "exact", text: "helm" },
       operation: undefined,
@@ -92,7 +92,7 @@ describe("W6: a rule whose path nothing has is a lint", () => {
     ],
     ["files cannot be read", { unparsed: ["a.yaml"] }],
     ["a kind cannot be listed", { listForbidden: { Secret: "forbidden" } }],
-  ])("nothing is said while %s", (_, written) => {
+  ])("is not given while %s", (_, written) => {
     expect(lints({ ...ignore({ path: "/spec/replica" }), ...written })).toEqual([]);
   });
 });
