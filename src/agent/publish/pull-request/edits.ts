@@ -223,7 +223,7 @@ export interface PullRequestInputs {
   readonly report: ReadonlyMap<string, string>;
   readonly wanted: string;
   /**
-   * The `identityOf` each drift that Git has settled at this revision. A pass may still find it,
+   * The ids of drifts that Git has settled at this revision. A pass may still find it,
    * for example in a held object.
    */
   readonly answered: ReadonlySet<string>;
