@@ -91,7 +91,7 @@ describe("querying a target outside the cluster", () => {
     server.handle = () => undefined;
     const ended = new AbortController();
     const answer = queryServer(server, { timeoutMs: 60_000, signal: ended.signal });
-    await vi.waitUntil(() => server.requests.length === 1);
+    await expect.poll(() => server.requests.length).toBe(1);
     ended.abort();
     expect(await answer).toMatchObject({ fault: "timed-out" });
   });

@@ -130,7 +130,7 @@ describeReal("Previews on Gitea", () => {
       expect(await fixture().commentsOf(shop.repository, number)).toEqual([]);
     }
     expect(await fixture().statusesOf(shop.repository, elsewhere.head)).toEqual([]);
-  }, 150_000);
+  }, 300_000);
 
   test.concurrent("a change of a kustomize base outside the stack's folder is previewed", async (context) => {
     const { expect } = context;
@@ -221,5 +221,5 @@ describeReal("Previews on Gitea", () => {
     const [html] = /Lockstep preview: <code[^]*?<sub>/.exec(page) ?? [];
     expect(html).toContain("**bold**");
     expect(html).not.toMatch(/mention|ref-issue|<img|<h1|>link</);
-  }, 150_000);
+  }, 300_000);
 });

@@ -38,7 +38,7 @@ function surroundings(): Parameters<typeof openReportBranch>[2] {
   return { workDir: join(folder, "work"), configFolder: folder, clock: hurriedClock, ...none };
 }
 
-describe("a signed commit", { timeout: 60_000 }, () => {
+describe("a signed commit", () => {
   test.each([
     [["-t", "ed25519"]],
     [["-t", "ecdsa", "-b", "256"]],

@@ -7,7 +7,7 @@ const BRANCH = "lockstep/demo/shop-adopt";
 const FILES = { "shop/web.yaml": "replicas: 1\n", "shop/db.yaml": "size: 1\n", README: "hello\n" };
 const EDIT = new Map([["shop/web.yaml", "replicas: 3\n"]]);
 
-describe("The branch of a pull request", { timeout: 60_000 }, () => {
+describe("The branch of a pull request", () => {
   let fixture: ServedFixture;
   beforeAll(async () => {
     fixture = await makeServedFixture();

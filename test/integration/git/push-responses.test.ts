@@ -21,7 +21,7 @@ function report(...lines: readonly string[]): Buffer {
 
 const END = Buffer.from("0000");
 
-describe("a server's response to a push", { timeout: 60_000 }, () => {
+describe("a server's response to a push", () => {
   let fixture: ServedFixture;
   beforeAll(async () => {
     fixture = await makeServedFixture({ token: "t0ken-of-a-push" });

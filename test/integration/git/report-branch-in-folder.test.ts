@@ -6,7 +6,7 @@ import { git } from "../../support/git/git-repository.ts";
 import { BRANCH, change, hurriedClock, PATH } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
-describe("a report branch in a local repository", { timeout: 60_000 }, () => {
+describe("a report branch in a local repository", () => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await makeFolderFixture();

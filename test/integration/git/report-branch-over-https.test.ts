@@ -6,7 +6,7 @@ import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { BRANCH, change, show } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
-describe("a report branch over HTTPS", { timeout: 60_000 }, () => {
+describe("a report branch over HTTPS", () => {
   let fixture: ServedFixture;
   beforeAll(async () => {
     fixture = await makeServedFixture();

@@ -19,7 +19,7 @@ import {
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("a report branch in $place", { timeout: 60_000 }, ({ make }) => {
+])("a report branch in $place", ({ make }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await make();

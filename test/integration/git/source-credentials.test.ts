@@ -5,7 +5,7 @@ import { makeServedFixture, type ServedFixture } from "../../support/git/git-fix
 import { commitFiles } from "../../support/git/git-repository.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
-describe("a source over HTTPS that requires credentials", { timeout: 60_000 }, () => {
+describe("a source over HTTPS that requires credentials", () => {
   const TOKEN = "s3cret-token/+=";
   let fixture: ServedFixture;
   beforeAll(async () => {

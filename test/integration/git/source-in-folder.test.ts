@@ -7,7 +7,7 @@ import { commitFiles, git, makeRepository } from "../../support/git/git-reposito
 import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 import { realClock } from "../../support/time/real-clock.ts";
 
-describe("a source in a folder", { timeout: 60_000 }, () => {
+describe("a source in a folder", () => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await makeFolderFixture();

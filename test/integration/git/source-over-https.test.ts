@@ -6,7 +6,7 @@ import { makeServedFixture, type ServedFixture } from "../../support/git/git-fix
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
 
-describe("a source over HTTPS", { timeout: 60_000 }, () => {
+describe("a source over HTTPS", () => {
   let fixture: ServedFixture;
   beforeAll(async () => {
     fixture = await makeServedFixture();

@@ -13,7 +13,7 @@ const NOWHERE = "0123456789abcdef0123456789abcdef01234567";
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("a source in $place", { timeout: 60_000 }, ({ make }) => {
+])("a source in $place", ({ make }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await make();

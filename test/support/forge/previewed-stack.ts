@@ -44,7 +44,8 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     what: string,
     check: () => Promise<Value | undefined | false>,
   ): Promise<Value> {
-    return eventually(what, check, { timeoutMs: 60_000 }).catch((error) => {
+    // Longer than the minute for which the publisher backs off after a failed request.
+    return eventually(what, check, { timeoutMs: 120_000 }).catch((error) => {
       throw new Error(`${error.message}\n${agent?.said().slice(-4000)}`);
     });
   }
